@@ -25,8 +25,9 @@
 // a coroutine on a strand, or on a context that a single thread runs.
 //
 // The library may run and free handlers that the program allocated, and vice versa. Therefore,
-// compile every file of both with the same version of Asio and with ASIO_DISABLE_STD_ALIGNED_ALLOC
-// defined. The CMake target memberlist::asio and the pkg-config module memberlist-asio do that.
+// compile all files of the library and the program with the same version of Asio and with
+// ASIO_DISABLE_STD_ALIGNED_ALLOC defined. The CMake target memberlist::asio and the pkg-config
+// module memberlist-asio do that.
 #pragma once
 
 #ifndef ASIO_DISABLE_STD_ALIGNED_ALLOC
@@ -246,8 +247,8 @@ auto async_send(const Memberlist& list, std::string node_name, std::string topic
 
 // Completes with void(std::error_code, EventRecord). See EventStream::start_next(). Keeps the
 // stream alive, not the node. The event is taken only when the completion runs on its executor. If
-// the operation is canceled before that, for example because a combined timer expired first, the
-// event stays queued for the next reader.
+// the operation is canceled before that, for example because a timer combined with it expired
+// first, the event stays queued for the next reader.
 template <class Token>
 auto async_next(const EventStream& stream, Token&& token) {
     return asio::async_initiate<Token, void(std::error_code, EventRecord)>(

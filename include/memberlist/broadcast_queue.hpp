@@ -101,7 +101,7 @@ public:
     std::size_t size() const;
     // Bytes of the queued messages and their names.
     std::size_t bytes() const;
-    // Number of messages that newer ones displaced from the full queue so far.
+    // Number of messages evicted so far because the queue was full.
     std::uint64_t dropped() const;
 
 private:

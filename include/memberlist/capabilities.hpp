@@ -1,4 +1,4 @@
-// Services of the system that an application can replace: Config::clock, Config::entropy and
+// System services that an application can replace: Config::clock, Config::entropy and
 // Config::resolver. Config::transport is the fourth (transport.hpp). For each one that is absent,
 // the node uses the system's.
 //

@@ -43,8 +43,8 @@ inline constexpr std::uint32_t first_incarnation_max = 0x7fff'ffff;
 /// which incarnation it has to exceed (hashicorp/memberlist issue 311).
 ///
 /// The clock must not go back between two starts. While the node runs, each refutation and each
-/// update of its metadata raises its incarnation, usually by one. They must happen less than once a
-/// second on average; otherwise the incarnation overtakes the clock. If you set
+/// update of its metadata raises its incarnation, usually by one. Together, these must happen less
+/// than once a second on average; otherwise the incarnation overtakes the clock. If you set
 /// Limits::incarnation_jump, read its comment.
 MEMBERLIST_API std::uint32_t incarnation_from_clock(std::chrono::system_clock::time_point now);
 
@@ -105,14 +105,14 @@ struct MEMBERLIST_API Config {
     /// Each is written as for Memberlist::join(). If the port is missing, `bind_port` is used. The
     /// list may include this node itself, so that all nodes can share one list.
     ///
-    /// While the node is alone, it tries all of them again and again. The pauses grow from one
-    /// second to half a minute. Host names are looked up anew each time. SeedsTried reports the
+    /// While the node is alone, it keeps retrying all of them, at intervals that grow from one
+    /// second to half a minute. Host names are resolved again each time. SeedsTried reports the
     /// results. Without seeds, the application calls Memberlist::join(). Go has no counterpart.
     std::vector<std::string> seeds;
     /// Time between lookups of `seeds` by a node that already has other members; up to a year. If
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
     /// Groups that started separately thus become one cluster. At first, the node checks more
-    /// often: the pauses start short and double until they reach this time. Zero: never.
+    /// often: the interval starts short and doubles until it reaches this value. Zero: never.
     Duration seed_rejoin_interval = std::chrono::minutes(5);
 
     // --- other nodes ---
@@ -166,12 +166,12 @@ struct MEMBERLIST_API Config {
     /// Time to wait for a direct answer; 1 ms to `probe_interval`. Set it above the usual round
     /// trip.
     Duration probe_timeout = std::chrono::milliseconds(500);
-    /// The most pings per probe while no packets are lost, 1 to 10. After losses, a probe may send
-    /// up to ten. With 1, it never repeats a ping, as in Go. See docs/packet-loss.md.
+    /// Maximum pings per probe while no packets are being lost; 1 to 10. After losses, a probe may
+    /// send up to ten. With 1, it never repeats a ping, as in Go. See docs/packet-loss.md.
     std::uint32_t pings_per_probe = 2;
     /// Members asked to probe on our behalf when a direct probe fails; 0 to 255.
     std::uint32_t indirect_checks = 3;
-    /// Disables the stream ping that follows when packets get no answer.
+    /// Disables the fallback ping over a stream, sent when packet pings get no answer.
     bool disable_tcp_pings = false;
     /// Returns true to skip the stream ping to the member with this name. Null: skip none. Called
     /// on the node's thread, as Delegate functions are (delegate.hpp). Must not throw.
@@ -187,9 +187,9 @@ struct MEMBERLIST_API Config {
     std::uint32_t suspicion_max_timeout_mult = 6;
     /// Makes a member unreachable (NodeUnreachable) instead of dead when the suspicion against it
     /// expires. It becomes dead when the application calls Memberlist::confirm_dead() or when
-    /// another node declares it dead. Nodes without this option do that as soon as their own
-    /// suspicion expires. Until then the member stays in the member list, is probed, and is told of
-    /// the suspicion; it is alive again as soon as it refutes the suspicion.
+    /// another node declares it dead. (Nodes without this option do that as soon as their own
+    /// suspicion expires.) While unreachable, the member stays in the member list, is probed, and
+    /// is told of the suspicion; it is alive again as soon as it refutes the suspicion.
     ///
     /// An unreachable member may have forgotten this node, for example during a partition. Its
     /// refutation would then not reach this node, so partition healing (`heal_interval`) also tries
@@ -257,11 +257,11 @@ struct MEMBERLIST_API Config {
     Bytes secret_key;
     /// The cluster's keys. Messages are plaintext if it is null or empty and `secret_key` is empty.
     std::shared_ptr<Keyring> keyring;
-    /// Rejects plaintext while there are keys. Set it to false only while introducing encryption to
-    /// a running cluster.
+    /// Rejects plaintext if a key is installed. Set it to false only while introducing encryption
+    /// to a running cluster.
     bool gossip_verify_incoming = true;
-    /// Encrypts while there are keys. Set it to false only while introducing encryption to a
-    /// running cluster.
+    /// Encrypts outgoing messages if a key is installed. Set it to false only while introducing
+    /// encryption to a running cluster.
     bool gossip_verify_outgoing = true;
 
     // --- the application ---
@@ -375,8 +375,8 @@ struct MEMBERLIST_API Config {
     Limits limits;
 
     // --- replacements for parts of the system: capabilities.hpp, transport.hpp ---
-    /// The clock. Null: the system's steady clock. The node keeps it for as long as a Memberlist of
-    /// this node exists, so the clock must not own a Memberlist.
+    /// The clock. Null: the system's steady clock. The node keeps it for as long as any Memberlist
+    /// handle to the node exists, so the clock must not own a Memberlist.
     std::shared_ptr<Clock> clock;
     /// The source of unpredictable bytes. Null: the system's.
     std::shared_ptr<Entropy> entropy;

@@ -36,7 +36,7 @@ enum class Errc {
     would_deadlock,
     /// There is no member of that name.
     unknown_node,
-    /// The payload is too large for the chosen way to send it.
+    /// The payload is too large for the chosen send mode.
     message_too_large,
 
     // --- failures of an operation; its effects up to then remain ---

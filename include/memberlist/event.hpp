@@ -57,9 +57,9 @@ struct NodeRefuted {
 struct NameConflict {
     Node existing;  ///< The member.
     Node claimant;  ///< The node that uses the same name at another address.
-    /// False in the first event about a conflict, then true for an hour; the next event after that
-    /// has false again. To log each conflict at most once an hour, skip the events in which this is
-    /// true.
+    /// False in the first event about a conflict, true in the events of the following hour, and
+    /// then false again in the next one. To log each conflict at most once an hour, skip the events
+    /// in which this is true.
     bool is_repeated = false;
     /// Number of claims since the last event in which `is_repeated` was false, including the claim
     /// that caused this event.

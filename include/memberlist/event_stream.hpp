@@ -52,8 +52,8 @@ public:
     // - `timed_out`: no event came within `timeout`.
     // - `invalid_argument`: `timeout` is negative.
     Result<EventRecord> next(Duration timeout = no_timeout);
-    // Takes the oldest queued event, if any, without waiting. nullopt does not say whether more
-    // events can come; next() does.
+    // Takes the oldest queued event, if any, without waiting. nullopt does not tell you whether the
+    // stream has ended; use next() for that.
     std::optional<EventRecord> try_next();
 
     // --- asynchronous reads: any number may be pending; they are served in order ---

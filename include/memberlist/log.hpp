@@ -1,8 +1,8 @@
 // Structured log records. The library builds them; a sink formats and writes them.
 //
 // Building a record does not allocate, and values are rendered only if the sink asks. Where
-// Go's memberlist logs the same thing, the rendered record equals Go's line, with a few exceptions,
-// so that operators can search their logs for the lines they know.
+// Go's memberlist logs the same thing, the rendered record matches Go's line, with a few
+// exceptions, so that operators can search their logs for the lines they know.
 #pragma once
 
 #include <chrono>
@@ -52,12 +52,12 @@ public:
     template <std::unsigned_integral T>
     LogValue(T number) : value_(static_cast<std::uint64_t>(number)) {}
 
-    // Returns the value as text. Cuts text after 128 bytes and an error after 4096, as
+    // Returns the value as text. Truncates text after 128 bytes and an error after 4096, as
     // render_text() does, because both may come from the network. By default, the result may
     // contain line breaks. A sink that writes lines must escape it; render() does.
     std::string to_string(TextForm form = TextForm::utf8) const;
-    // Returns the whole text, as it came, if the value is text. It may be megabytes long, so cut it
-    // before you copy or print it.
+    // Returns the whole, unmodified text if the value is text. It may be megabytes long, so
+    // truncate it before you copy or print it.
     std::optional<std::string_view> whole_text() const;
     // Whether the value is an error, rather than a string, an address or a number.
     bool is_error() const;
@@ -70,7 +70,7 @@ private:
 
 // One named value of a record.
 struct LogField {
-    std::string_view key;  ///< In snake_case; the same key means the same in all records.
+    std::string_view key;  ///< In snake_case; a key has the same meaning in all records.
     LogValue value;        ///< Text, an address, an error or a number.
 };
 
@@ -91,9 +91,9 @@ struct LogRecord {
 
 // Renders a record as one line, without time, level or line break. Fields that the message mentions
 // are inserted there; the others follow as " key=value". Values may come from hostile peers, so
-// they are cut to the same lengths as in LogValue::to_string() and escaped as TextForm::field. An
-// error that the message mentions is printed without quotes where possible, as in Go
-// (TextForm::sentence).
+// they are truncated to the same lengths as in LogValue::to_string() and escaped as
+// TextForm::field. An error that the message mentions is printed without quotes where possible, as
+// in Go (TextForm::sentence).
 MEMBERLIST_API std::string render(const LogRecord& record);
 
 // Receives log records. Called on the node's thread, and by Memberlist::create() before that thread

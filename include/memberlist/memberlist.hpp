@@ -139,8 +139,8 @@ public:
     // members then stop trying to reach it and no longer count it in Stats::lost. If the member is
     // still running, it refutes this once it hears of it; until then, only its own attempts or a
     // join can bring it back. Does not wait until the other members have heard. Errors:
-    // - `unknown_node`: no failed member of that name is remembered. None is if
-    //   Config::heal_interval is zero; otherwise, for Config::heal_retention.
+    // - `unknown_node`: no failed member of that name is remembered. Failed members are remembered
+    //   for Config::heal_retention, or not at all if Config::heal_interval is zero.
     // - `invalid_argument`: the member is neither failed nor unreachable.
     // - `shutting_down`: the node is shut down.
     //
@@ -151,10 +151,10 @@ public:
     // gossiped and at least one member has received it over a stream (Config::leave_streams). If no
     // member can be reached over a stream, gossip is enough. Returns early once no other member is
     // live. If another node has taken this node's name, this node leaves without announcing it:
-    // the announcement has only the name, so the members would believe that the other node left.
-    // Once this node has left, the others ignore its messages on topics, so send the last ones
-    // before you call leave(). The node keeps running and answering the others: call shutdown() to
-    // stop it, or join() to come back. Leaving twice is allowed. Errors:
+    // the announcement carries only the name, so the members would believe that the other node
+    // left. Once this node has left, the others ignore its messages on topics, so send the last
+    // ones before you call leave(). The node keeps running and answering the others: call
+    // shutdown() to stop it, or join() to come back. Leaving twice is allowed. Errors:
     // - `timed_out`: `timeout` passed first. The node has left nevertheless.
     // - `invalid_argument`: `timeout` is negative.
     //
@@ -256,7 +256,7 @@ public:
     //   (Config::udp_buffer_size).
     // - `invalid_argument`: the length of `topic` or `key` is out of range, or Config::topics is
     //   false.
-    // - `shutting_down`: the node is shut down.
+    // - `shutting_down`: this node has left or is shut down.
     //
     // Go: QueueBroadcast of a TransmitLimitedQueue, as Serf uses it.
     Result<void> broadcast(std::string_view topic, BytesView payload, std::string_view key = {});
@@ -278,15 +278,15 @@ public:
     void on_message(std::string topic, MessageHandler handler);
 
     // Stops the node without leaving, so the others see it fail. Open operations end with
-    // `shutting_down`. When this returns, the sockets are closed and no callback runs any more,
-    // except perhaps Config::resolver.
+    // `shutting_down`. When this returns, the sockets are closed and no more callbacks run, except
+    // possibly Config::resolver.
     //
     // If it is called from a callback of any node in this process, or if the node runs on an
     // executor, it only asks the node to stop and does not wait. Callbacks may then still run after
     // it has returned. May be called more than once. Go: Shutdown.
     void shutdown();
 
-    // --- asynchronous versions of the blocking functions: see the comment of the class ---
+    // --- asynchronous versions of the blocking functions: see the class comment ---
     // Returns a new id, for a start_ function and cancel().
     OpId reserve();
     // Starts join(). `done` receives a summary of every seed even if the join fails or is canceled.
@@ -304,7 +304,7 @@ public:
     OpId start_update_metadata(Duration timeout, Completion<> done, OpId id = {});
     // Starts remove_failed_node().
     OpId start_remove_failed_node(std::string_view name, Completion<> done, OpId id = {});
-    // Starts send_reliable(). Takes over `payload`.
+    // Starts send_reliable(). Takes ownership of `payload`.
     OpId start_send_reliable(Node to, Bytes payload, Duration timeout, Completion<> done, OpId id = {});
     // Starts send(). The views need not outlive the call.
     OpId start_send(std::string_view node, std::string_view topic, BytesView payload, SendMode mode,
@@ -325,9 +325,9 @@ public:
     Result<void> block_on(const std::function<void(Completion<>)>& start);
 
     // --- events ---
-    // Opens a stream of the events from now on, with its own queue and limits (event_stream.hpp). A
-    // node may have any number of streams. If you open a stream after shutdown(), it is already at
-    // its end.
+    // Opens a stream of all future events, with its own queue and limits (event_stream.hpp). A
+    // node may have any number of streams. If you open a stream after shutdown(), it has already
+    // ended.
     EventStream events(EventStreamLimits limits = {});
 
     // --- the current view; these functions never wait for the node ---

@@ -1,6 +1,6 @@
 // MetricsSink: receives a node's measurements. Aggregating and exporting them is up to the sink.
 //
-// Names equal those of Go's memberlist (go-metrics keys joined with dots), so dashboards keep
+// Names match those of Go's memberlist (go-metrics keys joined with dots), so dashboards keep
 // working:
 //
 //   memberlist.health.score      gauge    how unhealthy this node believes itself to be (0 is

@@ -3,10 +3,10 @@
 // It is not an alias of std::expected, because that requires C++23, and an alias that depends on
 // the consumer's language mode would change the ABI. Two things differ:
 //
-// - value() of a failure throws std::system_error with the code and the detail, not
+// - On a failure, value() throws std::system_error with the code and the detail, not
 //   std::bad_expected_access.
-// - `*` and `->` of a failure, and error() of a success, are bugs in the caller. They end the
-//   program with a message, in release builds too; std::expected has undefined behavior there.
+// - Using `*` or `->` on a failure, or error() on a success, is a bug in the caller. It terminates
+//   the program with a message, in release builds too; std::expected has undefined behavior there.
 #pragma once
 
 #include <optional>

@@ -30,7 +30,7 @@ struct Stats {
     /// Members that are alive and not suspected, including ourselves.
     std::size_t alive = 0;
     std::size_t suspect = 0;  ///< Suspected members, including unreachable ones.
-    /// Members against which the suspicion has expired (Config::unreachable_first).
+    /// Members whose suspicion timeout has expired (Config::unreachable_first).
     std::size_t unreachable = 0;
     /// Failed nodes that have not been forgotten yet.
     std::size_t dead = 0;
@@ -58,8 +58,8 @@ struct Stats {
     std::uint64_t suspect_messages = 0;  ///< Suspect messages accepted.
     std::uint64_t dead_messages = 0;     ///< Dead messages accepted, including leaves.
     std::uint64_t refutations = 0;       ///< Accusations against this node that it refuted.
-    /// Messages that claimed a member's name for another address. At most one every 30 seconds is
-    /// reported as a NameConflict for each member.
+    /// Messages that claimed a member's name for another address. For each member, at most one
+    /// NameConflict is reported every 30 seconds.
     std::uint64_t name_conflicts = 0;
     /// Messages sent directly to a member because its view is out of date. Each tells the member
     /// one of three things: that we list it as dead or left, that a node which it lists as suspect

@@ -71,7 +71,7 @@ public:
     //   is set.
     Result<Memberlist> create(Config config);
 
-    // Returns the next number of a random sequence that only the network's seed determines.
+    // Returns the next number of a random sequence that depends only on the network's seed.
     // create() takes one for each node without Config::random_seed.
     std::uint64_t next_seed();
 
@@ -100,7 +100,7 @@ public:
     // Separates these nodes from all others: packets between the two sides are lost, and streams
     // stall.
     void partition(const std::vector<std::string>& names);
-    // Ends all partitions and removes the qualities of single links.
+    // Ends all partitions and clears all per-link quality settings.
     void heal();
     // Adds a host name, which must not be empty, to the name server. An empty list means that the
     // name has no address.

@@ -21,7 +21,7 @@ struct LogicalClock {
 // A duration in nanoseconds. Integral std::chrono durations such as std::chrono::seconds(5) convert
 // to it.
 using Duration = LogicalClock::duration;
-// A point in time, on the clock of one node (Config::clock). Only times of the same clock are
+// A point in time, on the clock of one node (Config::clock). Only times from the same clock are
 // comparable.
 using TimePoint = LogicalClock::time_point;
 

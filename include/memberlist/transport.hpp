@@ -1,4 +1,4 @@
-// Transport: carries a node's packets and streams by other means than UDP and TCP sockets, for
+// Transport: carries a node's packets and streams by means other than UDP and TCP sockets, for
 // example over an existing connection, through a proxy or in memory. Set it as Config::transport.
 // Go: Transport.
 //
@@ -105,12 +105,13 @@ public:
     // needs a transport of its own. Go: FinalAdvertiseAddr.
     virtual Result<SocketAddress> start(const SocketAddress& wanted, NodePort node) = 0;
 
-    // Sends one packet, without a guarantee. The packet has at most Config::udp_buffer_size bytes,
-    // with two exceptions: an acknowledgement with a long payload (PingDelegate) and a user message
-    // may each take up to 65,507 bytes. `packet` is valid only during the call. An error means that
-    // the receiver is unreachable, so a probe of it fails early. Two errors say only that this
-    // packet was dropped, and are counted in Stats::datagrams_dropped: std::errc::no_buffer_space
-    // and std::errc::message_size. Go: WriteTo.
+    // Sends one packet, with no guarantee of delivery. The packet has at most
+    // Config::udp_buffer_size bytes, with two exceptions: an acknowledgement with a long payload
+    // (PingDelegate) and a user message may each take up to 65,507 bytes. `packet` is valid only
+    // during the call. An error means that the receiver is unreachable, so a probe of it fails
+    // early. Two errors say only that this packet was dropped, and are counted in
+    // Stats::datagrams_dropped: std::errc::no_buffer_space and std::errc::message_size. Go:
+    // WriteTo.
     virtual std::error_code send_packet(const SocketAddress& to, BytesView packet) = 0;
 
     // Starts to open a stream, whose progress is reported to `port`. Returns null, and reports

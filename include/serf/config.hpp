@@ -28,8 +28,8 @@ struct MEMBERLIST_API Config {
     /// The node's name, its addresses, seeds, keys and timing. Serf itself sets `delegate`,
     /// `ping_delegate`, `metadata`, `topics`, `heal_interval` and the delegate versions; leave them
     /// as they are. It caps `limits.members_bytes` at 8 MiB minus 64 KiB. `node.on_event` receives
-    /// memberlist's own events, such as suspicions, which Serf does not report. Most of them
-    /// only carry Serf's own messages.
+    /// memberlist's own events, such as suspicions, which Serf does not report. Most of the events
+    /// that it receives merely carry Serf's own messages.
     ::memberlist::Config node;
     /// Names and values that all members see. Serf::set_tags() changes them. Together at most 512
     /// bytes on the wire.
@@ -81,7 +81,7 @@ struct MEMBERLIST_API Config {
     /// The largest user event, in bytes on the wire; at most 9216, and no more than fits into a
     /// gossip packet. Must be the same on all members. Go: UserEventSizeLimit.
     std::size_t user_event_bytes_max = 512;
-    /// If another node uses our name: whether we ask the members to vote, and stop if we lose.
+    /// Whether to call a vote when another node uses our name, and to stop if we lose.
     /// SECURITY.md explains who can abuse this vote. Go: EnableNameConflictResolution.
     bool resolves_name_conflicts = true;
 

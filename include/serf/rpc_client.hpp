@@ -6,7 +6,7 @@
 //   agent.user_event("deploy", memberlist::as_bytes("v2"));
 //
 // The connection is not encrypted. All functions block. Each may fail with:
-// - `remote_error`: the agent refuses; the detail is its text.
+// - `remote_error`: the agent refused the request; the detail is its text.
 // - `stream_closed`: the agent has closed the connection, or close() was called.
 // - `malformed_message`, `limit_exceeded`: the peer does not speak Serf's RPC.
 //

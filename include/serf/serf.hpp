@@ -67,7 +67,7 @@ public:
     // Stops the node without leaving, so the others see it fail. See Memberlist::shutdown().
     void shutdown();
 
-    // Declares a failed member to have left, so that nobody contacts it any more. A member that is
+    // Declares that a failed member has left, so that nobody contacts it any more. A member that is
     // still running refutes this. Waits until the cluster has been told.
     // - `prune`: also forget the member at once.
     //
@@ -143,7 +143,7 @@ public:
     // list is copied in pieces, so a member that changes meanwhile may appear in its old or its new
     // state.
     std::vector<Member> members() const;
-    // Returns up to `count` members that follow `name` in the order of names; an empty `name`
+    // Returns up to `count` members whose names sort after `name`; an empty `name`
     // starts at the beginning. Lets a program visit all members without copying them all at once.
     std::vector<Member> members_after(std::string_view name, std::size_t count) const;
     // Returns the member of that name, if any.
