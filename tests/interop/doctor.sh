@@ -121,7 +121,7 @@ check_odd_members() {
 
 check_busy_member() {
     kill -STOP "${pid[a]}"
-    finds "a paused process" 2 "stuck" "^a .* accepts TCP connections, but answers nothing" "${address[b]}"
+    finds "a paused process" 2 "stuck" "^a .* accepts TCP connections, but never answers" "${address[b]}"
     flood "${address[a]}"
     kill -CONT "${pid[a]}"
     finds "a full buffer" 1 "buffer-drops" "^a .* has lost [0-9]+ packets" "${address[b]}"
@@ -217,7 +217,7 @@ check_packets() {
 
 check_restarts() {
     stop b KILL
-    finds "a member has crashed" 2 "unreachable" "^b .* does not run at this address" "${address[c]}"
+    finds "a member has crashed" 2 "unreachable" "^b .* is not running at this address" "${address[c]}"
     start_on_host b memberlist-agent --label red
     finds "a member has another label" 2 "label" "^b .* closes them without an answer" "${address[c]}"
     stop b KILL

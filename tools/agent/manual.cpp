@@ -70,7 +70,7 @@ tools::Manual agent_manual() {
                       "  /etc/memberlist-agent.toml     the agent's options\n"
                       "  /etc/default/memberlist-agent  MEMBERLIST_ENCRYPT, the key of an encrypted cluster\n"
                       "  /run/memberlist                the control socket; commands find it by themselves\n"
-                      "  /var/lib/memberlist            the agent's own files, such as those with keys"}},
+                      "  /var/lib/memberlist            the agent's own files, such as key files"}},
         .exit_status = {"0  left the cluster after SIGINT, SIGTERM or the command leave",
                         "1  stopped by a second signal, could not leave in time, or failed while running",
                         "2  invalid options, or an address that cannot be bound"},

@@ -21,7 +21,7 @@ std::jthread start_worker(Work work) {
         for (bool has_failed = false; !stop.stop_requested();) {
             try {
                 if (std::exchange(has_failed, false))
-                    complain("out of memory; starting the interrupted work again");
+                    complain("out of memory; restarting the interrupted work");
                 return work(stop);
             } catch (const std::bad_alloc&) {
                 has_failed = true;

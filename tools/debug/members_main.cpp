@@ -26,7 +26,7 @@ void add_options(CLI::App& app, MembersOptions& options) {
     app.add_option("TARGET", options.target,
                    "HOST[:PORT] of any member of the cluster (required); the default port is 7946")
         ->required();
-    app.add_flag("--json", options.json, "Print a JSON object per member and line (default: a table)");
+    app.add_flag("--json", options.json, "Print one JSON line per member (default: a table)");
     add_parsed(
         app, "--timeout", "DURATION", parse_duration, [&](Duration time) { options.timeout = time; },
         "Time to wait for the answer, in ms, s, m or h, from 1ms to 1000000h (default 10s)");
@@ -41,7 +41,7 @@ Manual members_manual() {
         .description =
             "Asks one node of a cluster of HashiCorp memberlist, or of this library, for all members that it "
             "knows, and prints their names, addresses, states, incarnations, protocol versions and metadata. "
-            "Clusters of Serf, Consul and Nomad are such clusters, too.\n"
+            "It also works with Serf, Consul and Nomad clusters.\n"
             "\n"
             "It does not join the cluster: it sends a push/pull without members, as nodes do with each "
             "other, "

@@ -65,7 +65,7 @@ TEST_CASE("a member that often suspects healthy members is reported", "[tools][d
     seen.accusations.insert({"c", "b", 2});
     const Finding finding = only_finding(seen);
     CHECK(finding.kind == "accuser");
-    CHECK(finding.problem == "c suspected a and b 3 times while we looked, although they answer.");
+    CHECK(finding.problem == "c suspected a and b 3 times during the check, although they answer.");
 }
 
 TEST_CASE("accusations in thousands of names give a limited number of findings", "[tools][doctor]") {

@@ -89,9 +89,9 @@ TEST_CASE("events that wait for a slow command take bounded memory, and one comp
     }
     finish_errors();
     const std::string text = errors.text();
-    const auto complaint = text.find("too many events wait");
+    const auto complaint = text.find("too many events are queued");
     REQUIRE(complaint != std::string::npos);
-    CHECK(text.find("too many events wait", complaint + 1) == std::string::npos);
+    CHECK(text.find("too many events are queued", complaint + 1) == std::string::npos);
 }
 
 TEST_CASE("a filter chooses the events of a command", "[tools]") {

@@ -51,7 +51,7 @@ TEST_CASE("a member that does not answer at all is an error while it is listed a
     CHECK(only_finding(seen).severity == Severity::error);
     seen.members[1].stream = StreamAnswer::refused;
     CHECK(only_finding(seen).kind == "unreachable");
-    CHECK_THAT(only_finding(seen).problem, Contains("does not run at this address"));
+    CHECK_THAT(only_finding(seen).problem, Contains("is not running at this address"));
     seen.members[1].state = NodeState::dead;
     CHECK(only_finding(seen).kind == "failed");
     CHECK(only_finding(seen).severity == Severity::warning);

@@ -80,7 +80,7 @@ TEST_CASE("an incarnation that keeps rising is odd", "[tools][doctor]") {
     CHECK(diagnose(seen).empty());
     set_last(5);
     CHECK(only_finding(seen).problem ==
-          "The incarnation of b (10.0.0.2:7946) rose from 1 to 5 while we looked.");
+          "The incarnation of b (10.0.0.2:7946) rose from 1 to 5 during the check.");
 }
 
 TEST_CASE("a member that is behind its own incarnation is odd", "[tools][doctor]") {

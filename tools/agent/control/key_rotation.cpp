@@ -32,7 +32,8 @@ Result<bool> KeyRotation::advance() {
     if (!before) return before.error();
     if (!before->contains("members"))
         return Error{Errc::invalid_argument,
-                     "only agents that run with --serf can rotate keys; here, change the keys of each agent"};
+                     "only agents that run with --serf can rotate keys; without it, change the keys on each "
+                     "agent"};
     const bool is_new = fingerprint_ != *key_;
     if (!is_new && !lists(*before, fingerprint_))
         return Error{Errc::unknown_key, "no member has a key with this fingerprint"};

@@ -34,8 +34,8 @@ tools::Manual doctor_manual() {
             "ones, and full buffers.\n"
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
-            "does not join the cluster or change anything in it. If the cluster may have split, name a "
-            "member of each part.",
+            "does not join the cluster or change anything in it. If the cluster may have split, pass one "
+            "member from each side.",
         .exit_status =
             {"0  no problems were found", "1  there are warnings",
              "2  there are errors, the command line is invalid, or the output could not be written"},

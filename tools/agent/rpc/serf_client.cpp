@@ -91,7 +91,7 @@ int run_serf_client(int argc, const char* const* argv) {
         code = ExitCode::bad_input;
     } catch (const CLI::ParseError& error) {
         const bool has_command = !line.app.get_subcommands().empty();
-        complain((has_command ? error.what() : "unknown command, or none") +
+        complain((has_command ? error.what() : "unknown or missing command") +
                  std::string("; see memberlist-agent serf --help"));
         code = ExitCode::bad_input;
     } catch (const Json::exception&) {

@@ -82,7 +82,7 @@ void add_consul(Settings& settings) {
     CLI::Option* const consul = settings.app.add_flag_callback(
         "--consul",
         [&settings] { settings.changes.emplace_back([](Options& to) { to.serf.consul.is_on = true; }); },
-        "Be a client in a Consul datacenter: --serf with the tags that Consul expects. Also accepts the "
+        "Join a Consul datacenter as a client: --serf with the tags that Consul expects. Also accepts the "
         "options for --serf. Addresses without a port get Consul's LAN port, 8301");
     const auto into = [](std::string ConsulOptions::*field) {
         return [field](Options& to, const std::string& text) { to.serf.consul.*field = text; };

@@ -116,7 +116,7 @@ bool EventHandlers::has_room() {
     const std::lock_guard lock(mutex_);
     const bool is_full = waiting_.size() >= waiting_max || waiting_bytes_ >= waiting_input_max;
     if (is_full && !std::exchange(has_complained_, true))
-        complain("--event-handler: too many events wait for their commands; more are dropped");
+        complain("--event-handler: too many events are queued; new ones are dropped");
     return !is_full;
 }
 
@@ -139,7 +139,7 @@ void EventHandlers::run(Waiting& next, const std::stop_token& stop) {
     const std::string about = "--event-handler " + next.command.command + ": ";
     if (!result) return complain(about + result.error().message());
     if (result->exit_code != 0)
-        return complain(about + "ended with code " + std::to_string(result->exit_code));
+        return complain(about + "exited with code " + std::to_string(result->exit_code));
     if (!next.query || result->output.empty()) return;
     if (const auto answered = next.serf.respond(*next.query, as_bytes(result->output)); !answered)
         complain(about + answered.error().message());

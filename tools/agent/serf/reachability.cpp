@@ -57,7 +57,7 @@ public:
         for (const std::string& name : askers_) filter_bytes_ += bytes_of(name);
         if (filter_bytes_ > filter_bytes_max)
             return Error{Errc::invalid_argument,
-                         std::string("the names given with --node are too long together: ") + room_for_names};
+                         std::string("the names given with --node are too long in total: ") + room_for_names};
         return {};
     }
 

@@ -135,7 +135,7 @@ Result<std::string> read_rpc_key(const std::string& path) {
 
 void add_serf(Settings& settings) {
     CLI::Option* const serf = add_flag(settings, "--serf", &SerfOptions::is_on,
-                                       "Be a member of a Serf cluster, with tags, events and queries");
+                                       "Run as a Serf member, with tags, events and queries");
     add_tags(settings);
     add_flag(settings, "--replay", &SerfOptions::replays,
              "With --serf: also print user events that were sent before this agent first joined");

@@ -22,11 +22,11 @@ struct Explanation {
 Explanation explain(const ObservedTarget& target) {
     const std::string node = "The node at " + target.text;
     if (!target.is_resolved)
-        return {"The host is unknown: " + target.error + ".", "Check its name, and the DNS of this host."};
+        return {"The host is unknown: " + target.error + ".", "Check its name and this host's DNS."};
     switch (target.answer) {
         case StreamAnswer::understood:
-            return {node + " lists no members, as nodes that have left their cluster do.",
-                    "Name another member, or start the node again."};
+            return {node + " lists no members, so it has probably left its cluster.",
+                    "Try another member, or start the node again."};
         case StreamAnswer::closed:
             return {node + " closes the connection without an answer, as nodes with a different label do.",
                     "Pass the label of the cluster with --label, or none if it has none."};
@@ -35,17 +35,17 @@ Explanation explain(const ObservedTarget& target) {
                     "Pass the key of the cluster with --key or --keys-file, or none if it has none."};
         case StreamAnswer::not_memberlist:
             return {node + " does not answer as a memberlist node does: " + target.error + ".",
-                    "Check the port. Nodes of memberlist and Serf use 7946 by default, Consul's 8301."};
+                    "Check the port. By default, memberlist and Serf use 7946, and Consul uses 8301."};
         case StreamAnswer::silent:
             return {
                 node + " accepts connections, but does not answer.",
-                "It may be paused or overloaded: look at its log and its CPU usage. Or another program uses "
-                "this port."};
+                "It may be paused or overloaded: look at its log and its CPU usage. Or the port may belong "
+                "to another program."};
         case StreamAnswer::none:
         case StreamAnswer::refused: break;
     }
     return {"Nothing answers over TCP at " + target.text + ": " + target.error + ".",
-            "Check the address, that the node is running, and the firewalls on the way."};
+            "Check the address and any firewalls in between, and make sure that the node is running."};
 }
 
 void diagnose_targets(const Observations& seen, std::vector<Finding>& findings) {
@@ -72,8 +72,8 @@ void diagnose_sizes_and_buffers(const Observations& seen, std::vector<Finding>& 
                                 .problem = "Packets of " + std::to_string(seen.packet_bytes) +
                                            " bytes do not reach " + shown(member) + ", but " + passing +
                                            " do.",
-                                .advice = "Raise the MTU on the way, or let all members send smaller packets "
-                                          "(--udp-buffer-size, in Go UDPBufferSize)."});
+                                .advice = "Raise the path MTU, or make all members send smaller packets "
+                                          "(--udp-buffer-size, or UDPBufferSize in Go)."});
         }
         if (member.buffer_drops.value_or(0) > 0) {
             findings.push_back(
@@ -110,7 +110,7 @@ void diagnose_accusers(const Observations& seen, std::vector<Finding>& findings)
                             .kind = "accuser",
                             .members = std::move(accused),
                             .problem = shown(accuser) + " suspected " + others + " " +
-                                       std::to_string(count[accuser]) + " times while we looked, although " +
+                                       std::to_string(count[accuser]) + " times during the check, although " +
                                        (is_one ? "it answers." : "they answer."),
                             .advice = "Look for the fault at " + shown(accuser) +
                                       ": a busy CPU, a paused process, or packets that do not reach it."});

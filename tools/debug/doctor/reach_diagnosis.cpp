@@ -33,7 +33,7 @@ Finding about_cut_off_host(const ObservedMember& member, const std::string& prot
                            const std::vector<std::string>& reached) {
     return about(member, Severity::warning, "unreachable-from-here",
                  "does not answer this host " + protocols + ", but it answers " + shown(reached),
-                 "The cluster is not affected. If this host is to be a member, allow UDP and TCP between the "
+                 "The cluster is not affected. If this host will join it, allow UDP and TCP between the "
                  "two; otherwise, run the doctor on a member's host.");
 }
 
@@ -48,17 +48,17 @@ Finding about_streams(const ObservedMember& member) {
     if (!accepts_connections(member)) {
         return about(member, Severity::error, "tcp-blocked", "answers over UDP, but not over TCP",
                      "Allow TCP to port " + std::to_string(member.address.port) +
-                         " on the member's host and on the way. " + consequence);
+                         " on the member's host and in any firewalls in between. " + consequence);
     }
     return about(member, Severity::error, "tcp-unanswered",
                  "accepts TCP connections, but does not answer correctly: " + member.stream_error,
-                 "Look at the member's log and CPU usage, and at firewalls on the way. " + consequence);
+                 "Look at the member's log and CPU usage, and at any firewalls in between. " + consequence);
 }
 
 // It answers nothing.
 Finding about_silence(const ObservedMember& member) {
     if (member.stream == StreamAnswer::silent) {
-        return about(member, Severity::error, "stuck", "accepts TCP connections, but answers nothing",
+        return about(member, Severity::error, "stuck", "accepts TCP connections, but never answers",
                      "The process is probably paused, stuck or overloaded. Look at its CPU usage and its "
                      "log, and restart it if it does not recover.");
     }
@@ -71,9 +71,10 @@ Finding about_silence(const ObservedMember& member) {
     const std::string listed =
         ", although the cluster lists it as " + std::string(node_state_name(member.state));
     if (member.stream == StreamAnswer::refused) {
-        return about(member, Severity::error, "unreachable", "does not run at this address" + listed,
-                     "Start it, or correct the address that it advertises. If it does run there, a firewall "
-                     "refuses connections to it.");
+        return about(
+            member, Severity::error, "unreachable", "is not running at this address" + listed,
+            "Start it, or correct the address that it advertises. If it is running there, a firewall "
+            "is refusing connections to it.");
     }
     return about(member, Severity::error, "unreachable", "answers neither over UDP nor over TCP" + listed,
                  "Check its host, the address that it advertises, and that firewalls allow UDP and TCP to "
@@ -131,7 +132,7 @@ Finding about_member(const Observations& seen, std::size_t index) {
     const auto reached = reached_by(seen, index);
     switch (member.stream) {
         case StreamAnswer::other_key:
-            return about(member, Severity::error, "key", "runs, but does not share the cluster's key",
+            return about(member, Severity::error, "key", "is running, but does not share the cluster's key",
                          "Compare its keys with those of another member, by their fingerprints "
                          "(memberlist-agent keys), and install the missing one.");
         case StreamAnswer::closed:
@@ -143,7 +144,8 @@ Finding about_member(const Observations& seen, std::size_t index) {
             if (!reached.empty()) return about_cut_off_host(member, "over UDP", reached);
             return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
                          "Allow UDP to and from port " + std::to_string(member.address.port) +
-                             " on the member's host and on the way. Without it, gossip does not arrive.");
+                             " on the member's host and in any firewalls in between. Without it, gossip "
+                             "does not arrive.");
         case StreamAnswer::none:
         case StreamAnswer::refused:
         case StreamAnswer::silent:

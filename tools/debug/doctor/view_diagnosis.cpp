@@ -92,8 +92,8 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
              .problem = shown(blind) + " " + (blind.size() == 1 ? "does" : "do") + " not see " +
                         shown(names) + ", although " + (is_certain ? answer_text(names) : "") +
                         "others list " + (names.size() == 1 ? "it" : "them") + " as alive.",
-             .advice = "Check the network between them. If it is in order, let a member of one side join one "
-                       "of the other (memberlist-agent join HOST:PORT)."});
+             .advice = "Check the network between them. If it works, make a member on one side join a member "
+                       "on the other (memberlist-agent join HOST:PORT)."});
     }
 }
 
@@ -132,7 +132,7 @@ void diagnose_names(const Observations& seen, const std::map<std::string, Opinio
         if (answering.size() > 1) {
             finding.problem = std::to_string(answering.size()) + " nodes use the name " + shown(name) +
                               ", at " + shown(answering) + ".";
-            finding.advice = "Names must be unique. Restart all but one of them with other names.";
+            finding.advice = "Names must be unique. Restart all but one of them under new names.";
         } else {
             finding.problem =
                 "Members disagree about the address of " + shown(name) + ": " + places_listed(opinion) + ".";
@@ -160,7 +160,7 @@ void diagnose_incarnation(const ObservedMember& member, const Opinions& opinion,
     const std::string now = std::to_string(last->incarnation);
     if (last->incarnation >= incarnation_high) {
         findings.push_back(odd_incarnation(
-            member, shown(member) + " has the incarnation " + now + ", close to the highest possible one.",
+            member, shown(member) + " is at incarnation " + now + ", close to the highest possible one.",
             "Somebody has probably forged messages about it: protect the cluster with a key. The member "
             "will soon be unable to refute suspicions, so restart it with another name."));
         return;
@@ -169,7 +169,7 @@ void diagnose_incarnation(const ObservedMember& member, const Opinions& opinion,
         findings.push_back(
             odd_incarnation(member,
                             "The incarnation of " + shown(member) + " rose from " +
-                                std::to_string(first->incarnation) + " to " + now + " while we looked.",
+                                std::to_string(first->incarnation) + " to " + now + " during the check.",
                             "Either its metadata changes often, or it keeps refuting suspicions. In the "
                             "second case, look for a busy CPU or lost packets on its host."));
     }
@@ -178,7 +178,7 @@ void diagnose_incarnation(const ObservedMember& member, const Opinions& opinion,
         if (theirs.address != member.address || theirs.incarnation <= last->incarnation) continue;
         findings.push_back(odd_incarnation(
             member,
-            shown(viewer->name) + " lists " + shown(member) + " with the incarnation " +
+            shown(viewer->name) + " lists " + shown(member) + " at incarnation " +
                 std::to_string(theirs.incarnation) + ", but the member itself is still at " + now + ".",
             "Other members ignore its updates until its incarnation is higher than the one that they list. "
             "Check that their packets reach it. With --incarnation clock, nodes restart with a higher "
