@@ -7,7 +7,7 @@ foreach(part MAJOR MINOR PATCH)
     list(APPEND version ${CMAKE_MATCH_1})
 endforeach()
 list(JOIN version . version)
-project(memberlist VERSION ${version} DESCRIPTION "SWIM + Lifeguard membership, on the wire of HashiCorp memberlist" LANGUAGES CXX)
+project(memberlist VERSION ${version} DESCRIPTION "SWIM + Lifeguard membership, wire-compatible with HashiCorp memberlist" LANGUAGES CXX)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/memberlist/version.hpp)
 
 set(CMAKE_CXX_STANDARD 20)

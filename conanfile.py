@@ -15,7 +15,7 @@ from conan.tools.system.package_manager import Apt
 
 class Memberlist(ConanFile):
     name = "memberlist"
-    description = "SWIM + Lifeguard membership, on the wire of HashiCorp memberlist"
+    description = "SWIM + Lifeguard membership, wire-compatible with HashiCorp memberlist"
     license = "MIT"
     topics = ("membership", "gossip", "swim", "failure-detection")
     settings = "os", "compiler", "build_type", "arch"

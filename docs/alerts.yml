@@ -9,24 +9,24 @@ groups:
     annotations:
       summary: "{{ $value }} failed member(s) of {{ $labels.job }} have not returned"
       description: >-
-        The other members list them as failed and keep trying to reach them, for a day by default. Check whether their processes run. If
+        The other members list them as failed and keep trying to reach them, for a day by default. Check that they are running. If
         one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` lists it.
 
   - alert: MemberlistFlapping
     expr: increase(memberlist_refutations[15m]) > 5
     annotations:
-      summary: "{{ $labels.instance }} is suspected again and again"
+      summary: "{{ $labels.instance }} keeps being suspected"
       description: >-
-        It had to refute {{ $value | printf "%.0f" }} accusations in 15 minutes. Check its processor time, and whether packets to it are
+        It had to refute {{ $value | printf "%.0f" }} accusations in 15 minutes. Check its CPU usage, and whether packets to it are being
         lost.
 
   - alert: MemberlistUnhealthy
     expr: memberlist_health_score > 0
     for: 5m
     annotations:
-      summary: "{{ $labels.instance }} misses answers from other members"
+      summary: "{{ $labels.instance }} is not getting answers to some of its pings"
       description: >-
-        Its health score has been above 0 for 5 minutes. It lacks processor time, or its network loses packets.
+        Its health score has been above 0 for 5 minutes. It is short of CPU time, or its network is losing packets.
 
   # The two excluded reasons are normal: a member need not handle every topic, and newer broadcasts
   # replace older ones.
@@ -34,14 +34,14 @@ groups:
     expr: sum by (job, instance, reason) (rate(memberlist_drops{reason!~"unhandled_topic|stale_broadcast"}[5m])) > 0.1
     for: 5m
     annotations:
-      summary: "{{ $labels.instance }} drops messages: {{ $labels.reason }}"
+      summary: "{{ $labels.instance }} is dropping messages: {{ $labels.reason }}"
       description: >-
         memberlist's documentation explains the reason and says what to check, in docs/errors.md#{{ $labels.reason }}.
 
   - alert: MemberlistQueueFull
     expr: increase(memberlist_queue_dropped[5m]) + increase(memberlist_topics_dropped[5m]) > 0
     annotations:
-      summary: "{{ $labels.instance }} discards updates instead of passing them on"
+      summary: "{{ $labels.instance }} is discarding updates instead of passing them on"
       description: >-
         Its gossip queue is full: more changes or broadcasts arrive than gossip can carry. Send fewer broadcasts, or lower gossip_interval.
 

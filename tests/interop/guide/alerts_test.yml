@@ -38,7 +38,7 @@ tests:
       exp_annotations:
         summary: 1 failed member(s) of cache have not returned
         description: >-
-          The other members list them as failed and keep trying to reach them, for a day by default. Check whether their processes run. If
+          The other members list them as failed and keep trying to reach them, for a day by default. Check that they are running. If
           one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` lists it.
 
 - name: a member refutes an accusation every minute
