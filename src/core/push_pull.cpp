@@ -45,7 +45,7 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     // As long as the queue roughly fits a packet, all news travels in every one.
     const bool is_slow = context_.broadcasts.bytes() > context_.budget.packet_bytes();
     const Duration pause = gossip_time(expected_bytes()) / catch_up_share;
-    if (!is_slow || context_.counters.news() == news_at_merge_) {
+    if (!is_slow || context_.counters.news() == news_when_caught_up_) {
         next_catch_up_ = std::max(next_catch_up_, now + pause);
         return;
     }

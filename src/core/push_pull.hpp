@@ -18,12 +18,12 @@ public:
     Duration interval() const;
 
     // Call after each gossip tick. Begins an extra push/pull, at most once per second, while more
-    // news is queued than fits into a packet.
+    // news is queued than fits into a packet, until one of them tells us nothing new.
     void catch_up(TimePoint now, Effects& out);
-    // Call after merging a table of this many members. One with less than half of ours does not
-    // count as catching up.
-    void on_merged(std::size_t members) {
-        if (members >= context_.members.size() / 2) news_at_merge_ = context_.counters.news();
+    // Call after merging a table of this many members that told us nothing new. One with less than
+    // half of ours does not show that we have caught up.
+    void on_nothing_new(std::size_t members) {
+        if (members >= context_.members.size() / 2) news_when_caught_up_ = context_.counters.news();
     }
 
     // Encodes the next slice of a PUSH_PULL message with all members and the application's state,
@@ -46,8 +46,8 @@ private:
     Duration gossip_time(std::size_t bytes) const;
 
     NodeContext& context_;
-    std::size_t user_state_bytes_ = 0;  // of the last state
-    std::uint64_t news_at_merge_ = 0;   // SwimCounters::news() after the last merge
+    std::size_t user_state_bytes_ = 0;       // of the last state
+    std::uint64_t news_when_caught_up_ = 0;  // SwimCounters::news() at that time
     TimePoint next_catch_up_{};
 };
 

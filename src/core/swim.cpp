@@ -58,7 +58,7 @@ Result<bool> Swim::merge(TimePoint now, const SocketAddress& from, const wire::P
                          TableMerge& merge, Effects& out) {
     const PeerLog::Handling handling(context_.peer_log, from);
     auto merged = merger_.advance(now, remote, merge, out);
-    if (merged && *merged) push_pull_.on_merged(remote.nodes.size());
+    if (merged && *merged && !merge.had_news()) push_pull_.on_nothing_new(remote.nodes.size());
     waits_.finish_broadcasts(out);
     return merged;
 }

@@ -31,6 +31,8 @@ public:
     const std::optional<OwnRecord>& own_record() const { return own_record_; }
     // Whether the peer's table holds anybody but us. Complete when the merge is.
     bool lists_others() const { return lists_others_; }
+    // Whether the peer's table told us anything new. Complete when the merge is.
+    bool had_news() const { return !marks_.empty(); }
 
 private:
     friend class TableMerger;

@@ -240,6 +240,23 @@ TEST_CASE("a node with more news than a packet holds makes further push/pulls, u
     CHECK(s.syncs.empty());
 }
 
+TEST_CASE("a node whose last push/pull brought news makes another one") {
+    core::SwimConfig config;
+    config.probe_interval = 0s;
+    SwimScript s(config);
+    const std::string meta(500, 'm');
+    for (int i = 0; i < 10; ++i) s.alive("n" + std::to_string(i), 1, {}, meta);
+    std::vector<wire::PushNodeState> table;
+    for (const char* name : {"n11", "n12", "n13", "n14", "n15", "n16", "n17", "n18", "n19", "n20"})
+        table.push_back(told(name, NodeState::alive));
+    REQUIRE(merge(s, table));
+    s.run_for(1s);
+    CHECK(s.syncs.size() == 1);
+    REQUIRE(merge(s, table));
+    s.run_for(3s);
+    CHECK(s.syncs.size() == 1);
+}
+
 TEST_CASE("the larger the table, the longer a node waits between push/pulls that catch up") {
     core::SwimConfig config;
     config.probe_interval = 0s;
