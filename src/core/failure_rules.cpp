@@ -81,17 +81,25 @@ void FailureRules::confirm_suspicion(TimePoint now, MemberId id, const wire::Sus
     broadcaster_.broadcast(now, member.name(), suspect);
 }
 
+// Go does not look at losses.
+SuspicionTimeouts FailureRules::timeouts() const {
+    const SwimConfig& config = context_.config;
+    Duration interval = config.probe_interval;
+    if (config.resilience.extends_suspicions_on_loss)
+        interval += std::chrono::duration_cast<Duration>(interval * context_.answers.loss());
+    return suspicion_timeouts(config.suspicion_mult, config.suspicion_max_timeout_mult,
+                              context_.members.size(), interval);
+}
+
 void FailureRules::start_suspicion(TimePoint now, MemberId id, std::uint32_t incarnation,
                                    std::optional<std::string_view> accuser, Effects& out) {
     const SwimConfig& config = context_.config;
     const std::size_t members = context_.members.size();
-    const auto timeouts = suspicion_timeouts(config.suspicion_mult, config.suspicion_max_timeout_mult,
-                                             members, config.probe_interval);
     Member& member = context_.members[id];
     const std::uint32_t wanted =
         config.suspicion_confirmations.value_or(confirmations_wanted(config.suspicion_mult, members));
     const auto first = accuser ? std::optional(accuser_id(config.hash_key, *accuser)) : std::nullopt;
-    auto suspicion = std::make_unique<Suspicion>(timeouts, wanted, first, now);
+    auto suspicion = std::make_unique<Suspicion>(timeouts(), wanted, first, now);
     member.suspicion_timer = context_.timers.schedule(suspicion->deadline(),
                                                       {TimerKind::suspicion, static_cast<std::uint64_t>(id)});
     member.suspicion = std::move(suspicion);

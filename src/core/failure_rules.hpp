@@ -49,6 +49,7 @@ private:
     bool believes(const Member& member, std::uint32_t incarnation, std::string_view from);
     bool is_accusation_of_us_refutable(std::uint32_t incarnation, std::string_view from);
     void confirm_suspicion(TimePoint now, MemberId id, const wire::Suspect& suspect);
+    SuspicionTimeouts timeouts() const;
     // `accuser` is absent if unknown.
     void start_suspicion(TimePoint now, MemberId id, std::uint32_t incarnation,
                          std::optional<std::string_view> accuser, Effects& out);

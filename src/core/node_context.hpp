@@ -25,6 +25,7 @@
 #include "core/peer_log.hpp"
 #include "core/ping_numbers.hpp"
 #include "core/questions.hpp"
+#include "core/recent_answers.hpp"
 #include "core/swim_config.hpp"
 #include "core/swim_counters.hpp"
 #include "core/timer.hpp"
@@ -74,6 +75,7 @@ struct NodeContext {
     bool is_leaving = false;
     OwnName own_name;
     Awareness awareness;
+    RecentAnswers answers;
 
     // --- what is still to do ---
     BroadcastQueue broadcasts;

@@ -61,6 +61,7 @@ void Prober::forget_the_long_gone(TimePoint now) {
         const bool is_old = now - members[id].state_changed > context_.config.gossip_to_the_dead_time;
         const bool is_probed = round_ && round_->target == id;
         if (!is_old || is_probed || id == context_.self) continue;
+        context_.answers.forget(id);
         members.remove(id);
         context_.needs_room = false;
         ++removed;
@@ -139,15 +140,24 @@ void Prober::on_send_failed(const SocketAddress& to, Effects& out) {
     ask_others(out);
 }
 
+// Go always picks among all members.
+void Prober::pick_helpers(const Member& target) {
+    const std::size_t wanted = context_.config.indirect_checks;
+    const auto can_help = [&](const Member& member) {
+        return context_.is_alive_peer(member) && member.name() != target.name();
+    };
+    if (context_.config.resilience.prefers_responsive_helpers) {
+        pick_random(context_.members, context_.answers.responsive(), wanted, context_.rng, can_help,
+                    helpers_);
+        if (helpers_.size() == wanted) return;
+    }
+    pick_random(context_.members, context_.members.live(), wanted, context_.rng, can_help, helpers_);
+}
+
 void Prober::ask_others(Effects& out) {
     round_->phase = Phase::indirect;
     const Member& target = context_.members[round_->target];
-    pick_random(
-        context_.members, context_.members.live(), context_.config.indirect_checks, context_.rng,
-        [&](const Member& member) {
-            return context_.is_alive_peer(member) && member.name() != target.name();
-        },
-        helpers_);
+    pick_helpers(target);
     for (const MemberId id : helpers_) {
         const Member& helper = context_.members[id];
         const bool wants_nack = helper.versions().protocol_max >= protocol_with_nack;
@@ -188,8 +198,15 @@ bool Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
     const Duration round_trip = now - ping->sent;
     // Neither if a helper passes the ack on.
     context_.members.note_answer(round_->target, from);
-    if (context_.members[round_->target].address() == from) repeats_.on_round_trip(round_trip);
+    const bool is_direct = context_.members[round_->target].address() == from;
+    if (is_direct) repeats_.on_round_trip(round_trip);
     repeats_.on_answer(round_->ping_count);
+    // Before helpers are asked, an ack from another address is the member's own, through a NAT.
+    if (ack.seq_no == round_->seq_no && (is_direct || round_->phase == Phase::direct)) {
+        context_.answers.on_prompt_answer(round_->target);
+    } else {
+        context_.answers.on_late_answer(round_->target);
+    }
     if (round_->phase == Phase::direct && context_.questions.ping != nullptr) {
         context_.questions.ping->on_ping_complete(context_.members[round_->target].to_node(), round_trip,
                                                   ack.payload.bytes);
@@ -218,6 +235,7 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
         context_.log.warn(
             "Was able to connect to {node} over TCP but UDP probes failed, network may be misconfigured",
             {{"node", name}});
+        context_.answers.on_late_answer(round.target);
         return finish_round(now, round.health_delta, out);
     }
     const int delta = health_lost(round);

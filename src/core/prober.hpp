@@ -73,6 +73,7 @@ private:
     void send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out);
     void schedule_repeat(TimePoint now);
     const DirectPing* find_ping(std::uint32_t seq_no) const;
+    void pick_helpers(const Member& target);
     void ask_others(Effects& out);
     bool takes_stream_pings(const Member& target) const;
     int health_lost(const Round& round) const;

@@ -15,6 +15,10 @@ struct Resilience {
     std::uint32_t pings_per_probe = 2;
     /// Sends our record directly to a member that accuses us, at most twice per probe interval.
     bool answers_accusers = true;
+    /// Picks the helpers for indirect pings among the members that answered our latest probes.
+    bool prefers_responsive_helpers = false;
+    /// Lengthens a new suspicion by the share of our latest probes that lost their first ping.
+    bool extends_suspicions_on_loss = false;
 };
 
 }  // namespace memberlist::core

@@ -121,10 +121,19 @@ std::vector<ClusterKind> main_cluster_kinds() {
 
 std::vector<ClusterKind> partial_cluster_kinds() {
     return {
-        {"C++ without both", our_config({.pings_per_probe = 1, .answers_accusers = false})},
-        {"C++, only repeated pings", our_config({.pings_per_probe = 2, .answers_accusers = false})},
-        {"C++, only direct answers", our_config({.pings_per_probe = 1, .answers_accusers = true})},
-        {"C++, ten pings per probe", our_config({.pings_per_probe = 10, .answers_accusers = true})},
+        {"no measure", our_config({.pings_per_probe = 1, .answers_accusers = false})},
+        {"only repeated pings", our_config({.pings_per_probe = 2, .answers_accusers = false})},
+        {"only direct answers", our_config({.pings_per_probe = 1, .answers_accusers = true})},
+        {"only responsive helpers",
+         our_config({.pings_per_probe = 1, .answers_accusers = false, .prefers_responsive_helpers = true})},
+        {"only extended suspicions",
+         our_config({.pings_per_probe = 1, .answers_accusers = false, .extends_suspicions_on_loss = true})},
+        {"C++ with ten pings", our_config({.pings_per_probe = 10})},
+        {"C++ with responsive helpers", our_config({.prefers_responsive_helpers = true})},
+        {"C++ with extended suspicions", our_config({.extends_suspicions_on_loss = true})},
+        {"C++ with all three", our_config({.pings_per_probe = 10,
+                                           .prefers_responsive_helpers = true,
+                                           .extends_suspicions_on_loss = true})},
     };
 }
 

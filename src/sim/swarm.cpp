@@ -144,6 +144,9 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
     calm_between_zones = calm;
     calm_between_zones.delay += rng.below(Duration(60ms));  // no timeout expires
     pick_limits(config, nodes, has_seeds, rng);
+    config.swim.resilience.prefers_responsive_helpers = one_in(4, rng);
+    config.swim.resilience.extends_suspicions_on_loss = one_in(4, rng);
+    if (one_in(5, rng)) config.swim.ignores_hearsay = false;
 }
 
 void Swarm::configure(endpoint::EndpointConfig& node, Rng& rng) const {
