@@ -171,6 +171,9 @@ struct MEMBERLIST_API Config {
     std::uint32_t pings_per_probe = 2;
     /// Members asked to probe on our behalf when a direct probe fails; 0 to 255.
     std::uint32_t indirect_checks = 3;
+    /// Picks these helpers among the members that answered this node's latest probes at once. If
+    /// false, picks them among all members, as in Go. See docs/packet-loss.md.
+    bool prefer_responsive_helpers = false;
     /// Disables the fallback ping over a stream, sent when packet pings get no answer.
     bool disable_tcp_pings = false;
     /// Returns true to skip the stream ping to the member with this name. Null: skip none. Called
@@ -185,6 +188,9 @@ struct MEMBERLIST_API Config {
     /// is at most 2, or there are fewer members than `suspicion_mult`, the shortest timeout applies
     /// from the start.
     std::uint32_t suspicion_max_timeout_mult = 6;
+    /// Makes suspicions last up to twice as long while this node's pings get lost. Fewer live
+    /// members are then declared dead, but crashes are detected later. See docs/packet-loss.md.
+    bool extend_suspicions_on_loss = false;
     /// Makes a member unreachable (NodeUnreachable) instead of dead when the suspicion against it
     /// expires. It becomes dead when the application calls Memberlist::confirm_dead() or when
     /// another node declares it dead. (Nodes without this option do that as soon as their own

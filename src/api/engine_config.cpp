@@ -18,6 +18,8 @@ core::SwimConfig to_swim_config(const Config& config) {
     swim.probe_interval = config.probe_interval;
     swim.probe_timeout = config.probe_timeout;
     swim.resilience.pings_per_probe = config.pings_per_probe;
+    swim.resilience.prefers_responsive_helpers = config.prefer_responsive_helpers;
+    swim.resilience.extends_suspicions_on_loss = config.extend_suspicions_on_loss;
     swim.indirect_checks = config.indirect_checks;
     swim.stream_pings = !config.disable_tcp_pings;
     swim.suspicion_mult = config.suspicion_mult;

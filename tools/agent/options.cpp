@@ -171,11 +171,23 @@ void add_member_rules(Settings& settings) {
         [](Options& to, std::uint32_t number) { to.config.first_incarnation = number; },
         "First incarnation number (default 1). The word clock derives it from the time, so that it is higher "
         "than in earlier runs and other nodes accept a restarted node at once");
+}
+
+void add_probing(Settings& settings) {
     add_setting(
         settings, "--pings-per-probe", "NUMBER", parse_pings,
         [](Options& to, std::uint32_t count) { to.config.pings_per_probe = count; },
         "Maximum pings per probe on a network without packet loss, 1 to 10 (default 2). If your network "
         "often loses packets, a higher number prevents false suspicions");
+    add_setting(
+        settings, "--prefer-responsive-helpers", "BOOL", parse_bool,
+        [](Options& to, bool yes) { to.config.prefer_responsive_helpers = yes; },
+        "Relay pings through members that answered recently, not through random ones: true or false "
+        "(default)");
+    add_setting(
+        settings, "--extend-suspicions-on-loss", "BOOL", parse_bool,
+        [](Options& to, bool yes) { to.config.extend_suspicions_on_loss = yes; },
+        "While packets are lost, give suspects up to twice as long to answer: true or false (default)");
     add_setting(
         settings, "--tcp-pings", "BOOL", parse_bool,
         [](Options& to, bool yes) { to.config.disable_tcp_pings = !yes; },
@@ -274,6 +286,7 @@ void add_all(Settings& settings) {
     add_timing(settings);
     add_wire_format(settings);
     add_member_rules(settings);
+    add_probing(settings);
     add_output(settings);
     add_http(settings);
     add_config_file(settings.app);

@@ -272,6 +272,17 @@ TEST_CASE("configured settings are passed on to the layers below") {
     CHECK(engine.endpoint.streams.join_parallel == 15);
 }
 
+TEST_CASE("the options against packet loss reach the protocol") {
+    Config config = valid_config();
+    config.pings_per_probe = 7;
+    config.prefer_responsive_helpers = GENERATE(false, true);
+    config.extend_suspicions_on_loss = GENERATE(false, true);
+    const core::Resilience resilience = api::to_engine_config(config)->endpoint.swim.resilience;
+    CHECK(resilience.pings_per_probe == 7);
+    CHECK(resilience.prefers_responsive_helpers == config.prefer_responsive_helpers);
+    CHECK(resilience.extends_suspicions_on_loss == config.extend_suspicions_on_loss);
+}
+
 TEST_CASE("the default limits are those of the layers below") {
     const core::SwimConfig swim;
     const endpoint::StreamLimits streams;

@@ -64,6 +64,15 @@ TEST_CASE("without --name, an agent has the name of its host", "[tools]") {
     CHECK(std::get<Options>(options).config.name == host);
 }
 
+TEST_CASE("each option against packet loss sets its own field", "[tools]") {
+    const Config helpers = parsed({"--prefer-responsive-helpers", "true"}).config;
+    CHECK(helpers.prefer_responsive_helpers);
+    CHECK_FALSE(helpers.extend_suspicions_on_loss);
+    const Config suspicions = parsed({"--extend-suspicions-on-loss", "true"}).config;
+    CHECK(suspicions.extend_suspicions_on_loss);
+    CHECK_FALSE(suspicions.prefer_responsive_helpers);
+}
+
 TEST_CASE("options set the fields of the configuration", "[tools]") {
     using namespace std::chrono_literals;
     const Config config =
