@@ -229,10 +229,7 @@ void VirtualStreams::hand_over(Connection& connection, std::uint8_t side) {
     const auto first = from.unsent.begin() + static_cast<std::ptrdiff_t>(from.sent);
     const Bytes piece(first, first + static_cast<std::ptrdiff_t>(size));
     from.sent += size;
-    if (from.left() == 0) {
-        from.unsent.clear();
-        from.sent = 0;
-    }
+    if (from.left() == 0) from.drop_unsent();
     if (receiver == no_host) return append(answer_, piece);
     if (to.is_finishing) return;
     world_.step(receiver, [&](Endpoint& process, TimePoint now, Actions& out) {
@@ -298,8 +295,7 @@ void VirtualStreams::forget(End& end) {
     if (end.host != no_host) world_.at(end.host).streams.erase(end.id);
     end.is_open = false;
     end.is_finishing = false;
-    end.unsent.clear();
-    end.sent = 0;
+    end.drop_unsent();
 }
 
 void VirtualStreams::remove_if_over(std::uint64_t name, const Connection& connection) {

@@ -66,6 +66,11 @@ private:
 
         std::size_t left() const { return unsent.size() - sent; }
         bool has_more() const { return left() > 0 || (is_finishing && !end_was_sent); }
+        // Frees the memory, too. Unused slots would otherwise each keep a whole member table.
+        void drop_unsent() {
+            unsent = Bytes();
+            sent = 0;
+        }
     };
     struct Connection {
         std::array<End, 2> ends;
