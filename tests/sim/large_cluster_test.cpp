@@ -44,3 +44,10 @@ TEST_CASE("only the accuser and what divides or stops a cluster may cause false 
     CHECK(allowed("accuser", 300) == 4);
     CHECK(allowed("accuser", 1'000) == 1);
 }
+
+TEST_CASE("a cluster with lean settings starts and heals, too", "[sim][scale]") {
+    scale::LargeCluster cluster([] {}, scale::Settings::lean);
+    cluster.start_from_nothing(40);
+    CHECK(cluster.cluster().state("n0").config.broadcasts_max < core::SwimConfig{}.broadcasts_max);
+    for (const char* run : {"start", "split"}) CHECK(carry_out(*scale::find_run(run), cluster, [] {}).is_met);
+}

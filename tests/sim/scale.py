@@ -22,20 +22,26 @@ FROM_CONVERGED = ("churn", "crashes")
 # In these, all nodes have news about all others.
 EVERYBODY = ("start", "split", "restart", "long-split")
 OTHERS = {"long-split": 3_000, "restart": 5_000, "replace": 1_000, "crash-loop": 1_000, "accuser": 1_000, "keys": 1_000}
+# A size that runs with both the usual and lean settings, to show what difference they make.
+LEAN_COMPARED = 1_000
 PROFILES = {"lan": (10, 30, 100, 300, 1_000, 3_000, 10_000, 30_000, 100_000), "wan": (10, 100, 1_000, 10_000), "local": (10, 100, 1_000)}
-GIGABYTES_MAX = 16
+GIGABYTES_MAX = 21
 CORES = 2
 
 
 class Job:
     """One process of sim-run, which makes some runs in the same cluster."""
 
-    def __init__(self, nodes, *runs):
-        self.nodes, self.runs = nodes, runs
+    def __init__(self, nodes, *runs, is_lean=False):
+        self.nodes, self.runs, self.is_lean = nodes, runs, is_lean
+        self.is_lean |= self.gigabytes() > GIGABYTES_MAX
 
     def gigabytes(self):
-        """What it takes at most, as measured with 3,000 nodes. Queued news takes more than the tables."""
-        return 0.1 + self.nodes * 150e-6 + self.nodes ** 2 * (400e-9 if set(self.runs) & set(EVERYBODY) else 140e-9)
+        """What it takes at most. Queued news takes more than the tables."""
+        per_entry = 140e-9
+        if set(self.runs) & set(EVERYBODY):
+            per_entry = 190e-9 if self.is_lean else 400e-9
+        return 0.1 + self.nodes * 150e-6 + self.nodes ** 2 * per_entry
 
 
 def plan(largest):
@@ -43,6 +49,7 @@ def plan(largest):
     sizes = [size for size in SIZES if size <= largest]
     others = [job for size in sizes for job in (Job(size, *FROM_CONVERGED), Job(size, "split"), Job(size, "start"))]
     others += [Job(min(nodes, largest), name) for name, nodes in OTHERS.items()]
+    others += [Job(min(LEAN_COMPARED, largest), name, is_lean=True) for name in ("split", "start")]
     return [Job(size, "quiet") for size in sizes], sorted(others, key=Job.gigabytes, reverse=True)
 
 
@@ -85,6 +92,7 @@ class Results:
     def add(self, row):
         row |= self.origin
         with self.lock:
+            self.figures = scale_page.load()  # another process may have added rows
             self.figures["runs"] = [other for other in self.figures["runs"] if scale_page.key(other) != scale_page.key(row)] + [row]
             scale_page.save(self.figures)
         return "stopped" not in row and row["is_met"]
@@ -118,15 +126,17 @@ class Runner:
 
     def measure(self, job, minutes):
         command = [self.program, "--measure", str(job.nodes), "--json", "--minutes", str(minutes),
-                   "--gigabytes", str(GIGABYTES_MAX), "--run", *job.runs]
-        process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+                   "--gigabytes", str(GIGABYTES_MAX), *(["--lean"] if job.is_lean else []), "--run", *job.runs]
+        # Huge pages save about a sixth of the time.
+        environment = os.environ | {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
+        process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment)
         self.processes.add(process)
         # sim-run stops by itself, unless it has not even started its nodes by then.
         killer = threading.Timer(60 * (minutes + 1), process.kill)
         killer.start()
         left, is_met = list(job.runs), True
         for line in process.stdout:
-            row = json.loads(line)
+            row = json.loads(line) | {"is_lean": job.is_lean}
             left.remove(row["run"])
             is_met = self.results.add(row) and is_met
             print(scale_page.sentence(row), flush=True)
@@ -139,7 +149,7 @@ class Runner:
 
     def give_up(self, job, runs, reason):
         for name in runs:
-            row = {"run": name, "nodes": job.nodes, "stopped": reason}
+            row = {"run": name, "nodes": job.nodes, "is_lean": job.is_lean, "stopped": reason}
             if not self.results.has(row):  # an older result says more
                 self.results.add(row)
             print(scale_page.sentence(row), flush=True)
@@ -181,6 +191,7 @@ def main():
     parser.add_argument("--preset", required=True)
     parser.add_argument("--run", nargs="+", metavar="NAME")
     parser.add_argument("--nodes", type=int)
+    parser.add_argument("--lean", action="store_true")
     parser.add_argument("--largest", type=int, default=max(SIZES))
     parser.add_argument("--minutes", type=int, default=120)
     options = parser.parse_args()
@@ -191,11 +202,11 @@ def main():
     runner = Runner(options.program, options.minutes, results)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, runner.stop)
-    quiet, others = ([Job(options.nodes, *options.run)], []) if options.run else plan(options.largest)
+    quiet, others = ([Job(options.nodes, *options.run, is_lean=options.lean)], []) if options.run else plan(options.largest)
     are_met = [runner.run(quiet, 1), runner.run(others, CORES)]
-    results.figures["sizing"] = sizing(options.program)
-    scale_page.save(results.figures)
-    scale_page.plot(results.figures)
+    figures = scale_page.load() | {"sizing": sizing(options.program)}
+    scale_page.save(figures)
+    scale_page.plot(figures)
     return 0 if all(are_met) else 1
 
 

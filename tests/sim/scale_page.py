@@ -86,7 +86,11 @@ def save(figures):
 
 
 def key(row):
-    return ORDER.index(row["run"]), row["nodes"]
+    return ORDER.index(row["run"]), row["nodes"], row.get("is_lean", False)
+
+
+def title(row):
+    return row["run"] + (" (lean)" if row.get("is_lean") else "")
 
 
 # --- numbers in words -----------------------------------------------------------------------------
@@ -113,7 +117,7 @@ def table(head, rows):
 
 def sentence(row):
     """For the terminal."""
-    text = f"{row['run']}, {row['nodes']:,} nodes: "
+    text = f"{title(row)}, {row['nodes']:,} nodes: "
     if "stopped" in row:
         return text + f"STOPPED, because {row['stopped']}"
     agreed = "did not agree" if row["settled"] is None else f"agreed after {seconds(row['settled'])}"
@@ -136,7 +140,7 @@ def origins(runs):
     """When and where the rows were measured. They may be of different days."""
     rows = {}
     for row in runs:
-        rows.setdefault("on {date} at commit {commit}, {build} build: {machine}".format(**row), []).append(f"{row['run']} {row['nodes']:,}")
+        rows.setdefault("on {date} at commit {commit}, {build} build: {machine}".format(**row), []).append(f"{title(row)} {row['nodes']:,}")
     if len(rows) < 2:
         return "".join(rows) or "never"
     return "at different times:\n\n" + "\n".join(f"- {origin} ({', '.join(names)})" for origin, names in rows.items())
@@ -151,13 +155,13 @@ def sizing_table(rows):
 def events_table(runs):
     def cells(row):
         if "stopped" in row:
-            return row["run"], f"{row['nodes']:,}", "", f"stopped: {row['stopped']}", "", "", ""
+            return title(row), f"{row['nodes']:,}", "", f"stopped: {row['stopped']}", "", "", "", ""
         settled = row["settled"]
-        return (row["run"], f"{row['nodes']:,}", seconds(row["bound"]),
+        return (title(row), f"{row['nodes']:,}", seconds(row["bound"]),
                 marked("never", True) if settled is None else marked(seconds(settled), settled > row["bound"]),
                 marked(f"{row['false_deaths']:,}", exceeds(row["false_deaths"], row["false_deaths_max"])),
-                size(row["bytes"] / row["nodes"]), seconds(row["processor_seconds"]))
-    head = ("<Run", "Nodes", "Bound", "Agreed after", "False deaths", "Sent per node", "Processor time")
+                size(row["bytes"] / row["nodes"]), seconds(row["processor_seconds"]), size(row["memory_bytes"]))
+    head = ("<Run", "Nodes", "Bound", "Agreed after", "False deaths", "Sent per node", "Processor time", "Memory")
     return table(head, [cells(row) for row in runs if row["run"] != "quiet"])
 
 

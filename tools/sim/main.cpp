@@ -89,6 +89,9 @@ CLI::Option* add_measure_options(CLI::App& app, Options& options) {
         app, "--gigabytes", "N", gigabytes_allowed, [&measure](std::uint64_t n) { measure.gigabytes = n; },
         "with --measure, stop at this much memory (default: " + std::to_string(measure.gigabytes) + ")")
         ->needs(measured);
+    app.add_flag("--lean", measure.is_lean,
+                 "with --measure, save memory and time: no compression, fewer broadcasts and lost members")
+        ->needs(measured);
     return measured;
 }
 

@@ -216,7 +216,8 @@ int measure(const MeasureOptions& options) {
         return 2;
     }
     Watch watch(options);
-    LargeCluster cluster([&] { watch.look(cluster); });
+    LargeCluster cluster([&] { watch.look(cluster); },
+                         options.is_lean ? scale::Settings::lean : scale::Settings::usual);
     bool is_well = true;
     try {
         for (const Run& run : scale::all_runs()) {

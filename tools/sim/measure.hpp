@@ -14,6 +14,8 @@ struct MeasureOptions {
     std::uint64_t minutes = 60;
     /// The program stops when it takes this much memory, and does not begin if it would.
     std::uint64_t gigabytes = 16;
+    /// See scale::Settings::lean.
+    bool is_lean = false;
     /// Prints a JSON object per run instead of a sentence.
     bool prints_json = false;
 };

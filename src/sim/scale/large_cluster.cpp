@@ -29,13 +29,20 @@ void describe(std::size_t nodes) {
     }
 }
 
+void make_lean(endpoint::EndpointConfig& config) {
+    config.frame.compression = wire::Compression::none;
+    config.swim.broadcasts_max = 512;
+    config.swim.lost_members_max = 128;
+}
+
 const Host& host_at(const World& world, std::size_t index) {
     return world.host(HostId{static_cast<std::uint32_t>(index)});
 }
 
 }  // namespace
 
-LargeCluster::LargeCluster(std::function<void()> on_second) : on_second_(std::move(on_second)) {
+LargeCluster::LargeCluster(std::function<void()> on_second, Settings settings)
+    : on_second_(std::move(on_second)), settings_(settings) {
     cluster_.world().add_observer(*this);
 }
 
@@ -46,6 +53,7 @@ Cluster::Customize LargeCluster::configuration() {
     return [this](endpoint::EndpointConfig& config, core::Questions&) {
         config.frame.keyring = keyrings_[config.local.name] = std::make_shared<Keyring>();
         config.seed_rejoin_interval = 5min;
+        if (settings_ == Settings::lean) make_lean(config);
         for (std::size_t i = 0; i < seeds_per_node; ++i)
             config.seeds.push_back(assigned_address(next_seed_++ % std::min(seeds, size_)).to_string());
     };

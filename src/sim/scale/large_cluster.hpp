@@ -15,10 +15,17 @@
 
 namespace memberlist::sim::scale {
 
+enum class Settings : std::uint8_t {
+    usual,
+    /// No compression, and each node keeps fewer broadcasts and lost members. When all of 10,000
+    /// nodes have news about each other, the usual settings need more than 30 GB.
+    lean,
+};
+
 class LargeCluster final : private Observer {
 public:
     // `on_second` is called after every second of virtual time. It may throw, which ends the run.
-    explicit LargeCluster(std::function<void()> on_second);
+    explicit LargeCluster(std::function<void()> on_second, Settings settings = Settings::usual);
 
     // --- how it begins ---
     // Every node lists all others from the start.
@@ -66,6 +73,7 @@ private:
     SharedDescriptions descriptions_;
     Cluster cluster_{Seed{1}, Recording::counts_only};
     std::function<void()> on_second_;
+    Settings settings_;
     TimePoint next_second_{};
     std::map<std::string, std::shared_ptr<Keyring>> keyrings_;
     std::size_t size_ = 0;
