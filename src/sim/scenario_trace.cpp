@@ -69,7 +69,8 @@ std::string ScenarioTrace::describe(const std::string& reporter, const Event& ev
                 return updated.node.name + " now has '" + std::string(as_text(updated.node.meta)) + "'";
             },
             [](const NodeSuspected& suspected) {
-                return suspected.node.name + " suspected by " + suspected.accuser;
+                return suspected.node.name + " suspected " +
+                       (suspected.accuser.empty() ? "after a push/pull" : "by " + suspected.accuser);
             },
             [](const NodeUnreachable& gone) { return gone.node.name + " unreachable"; },
             [](const NodeRefuted& refuted) { return refuted.node.name + " refuted"; },
