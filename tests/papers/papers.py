@@ -10,6 +10,7 @@ import time
 
 import checks
 import experiments
+import published
 
 DOCS = pathlib.Path(__file__).parents[2] / "docs" / "papers"
 LOSSES = (0, 0.05, 0.25)
@@ -50,6 +51,15 @@ def everything(runner, is_full, is_large):
     return results
 
 
+def update_ours(runner, results):
+    """Only these rows depend on the library's extensions."""
+    ours = {experiments.OURS: experiments.VARIANTS[experiments.OURS]}
+    is_full = results["interval"]["SWIM"]["runs"] == published.CELLS
+    results["threshold"] |= experiments.threshold(runner, ours, 10 if is_full else 4)
+    cells = experiments.interval(runner, ours, experiments.all_gaps if is_full else experiments.half_of_gaps)
+    results["interval"][experiments.OURS] = experiments.interval_sums(cells[experiments.OURS])
+
+
 def step(name):
     print(f"{time.strftime('%H:%M:%S')}  {name}", flush=True)
 
@@ -69,6 +79,7 @@ def main():
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--quick", action="store_true")
     mode.add_argument("--full", action="store_true")
+    mode.add_argument("--ours", action="store_true")
     mode.add_argument("--report", action="store_true")
     parser.add_argument("--large", action="store_true")
     options = parser.parse_args()
@@ -79,9 +90,15 @@ def main():
     file, holds = DOCS / "results.json", True
     if not options.report:
         measured = commit()  # there may be another one when this ends
-        results = everything(runner, options.full, options.large)
-        file.write_text(json.dumps(results | {"origin": origin(measured, options, begun)}, indent=1) + "\n")
-        holds = checks.report(results)
+        if options.ours:
+            results = json.loads(file.read_text())
+            update_ours(runner, results)
+        else:
+            results = everything(runner, options.full, options.large)
+            holds = checks.report(results)
+            results["origin"] = origin(measured, options, begun)
+        results["origin_of_ours"] = origin(measured, options, begun)
+        file.write_text(json.dumps(results, indent=1) + "\n")
     report.write(json.loads(file.read_text()), DOCS)
     return 0 if holds else 1
 

@@ -67,7 +67,8 @@ Go's code differs from the paper in five points. The rows with the paper's names
 | a failed probe costs | 1 point, and 1 more if a nack is missing | 1 point for each missing nack |
 | a helper sends its nack after | 80 % of the timeout | the whole timeout; by then, a healthy node's probe has ended |
 
-"{ours}" are those of a default `Config`: α is 4, and the extensions of Go's protocol are on.
+"{ours}" are those of a default `Config`: α is 4, and the extensions of Go's protocol are on. These rows are from
+{origin_of_ours[date]}, commit {origin_of_ours[commit]} and seed {origin_of_ours[seed]}; `scripts/papers --ours` repeats only them.
 
 ### Table IV: false positives
 
@@ -252,7 +253,8 @@ def write(results, folder):
     plots.draw(results, folder)
     fields = {make.__name__: make(results) for make in TABLES}
     runs = results["interval"]["SWIM"]["runs"]
-    page = PAGE.format(**results["origin"], **fields, ours=OURS, interval_runs=runs, published_runs=published.RUNS, cells=published.CELLS,
+    page = PAGE.format(**results["origin"], **fields, ours=OURS, origin_of_ours=results["origin_of_ours"],
+                       interval_runs=runs, published_runs=published.RUNS, cells=published.CELLS,
                        # Table VII has half as many, except after scripts/papers --full.
                        tuning_runs=runs if runs == published.CELLS else runs // 2, samples=results["threshold"]["SWIM"]["samples"])
     remarks = folder / "remarks.md"
