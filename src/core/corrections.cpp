@@ -35,6 +35,14 @@ void Corrections::correct_accuser(TimePoint now, Member& gone, std::string_view 
     if (may_correct(now, gone)) tell(gone, context_.members[*receiver], out);
 }
 
+void Corrections::warn_suspect(TimePoint now, Member& suspect, Effects& out) {
+    if (!may_correct(now, suspect)) return;
+    ++context_.counters.corrections;
+    out.begin_packet(suspect.address(), understands_crc(suspect.versions()));
+    out.add_message(wire::Suspect{
+        .incarnation = suspect.incarnation, .node = suspect.name(), .from = context_.local.name});
+}
+
 void Corrections::report_divergence(TimePoint now, MemberId id, const wire::PushNodeState& theirs,
                                     Effects& out) {
     Member& member = context_.members[id];

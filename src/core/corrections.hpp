@@ -30,6 +30,11 @@ public:
     // may still refute the suspicion.
     void correct_accuser(TimePoint now, Member& gone, std::string_view accuser, Effects& out);
 
+    // Tells `suspect` that we suspect it, after we took that from a push/pull and gossiped nothing.
+    // Its accuser may have used up its gossip while it was cut off. No node passes on a suspicion
+    // of itself, so we do not become a further accuser.
+    void warn_suspect(TimePoint now, Member& suspect, Effects& out);
+
     // Sends a live member both versions of its record, ours and `theirs`, if they differ at the
     // same incarnation; the member refutes the wrong one. One version stems from an earlier run of
     // the member, or from an accusation that overtook its own message. Go keeps both until their

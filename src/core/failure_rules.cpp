@@ -63,10 +63,11 @@ void FailureRules::on_suspected_elsewhere(TimePoint now, const wire::Suspect& su
     const auto id = context_.members.find(suspect.node);
     if (!id) return;
     if (*id == context_.self || !context_.config.ignores_hearsay) return on_suspect(now, suspect, out);
-    const Member& member = context_.members[*id];
+    Member& member = context_.members[*id];
     const bool is_news = member.state == NodeState::alive && suspect.incarnation >= member.incarnation;
     if (!is_news || !believes(member, suspect.incarnation, suspect.from)) return;
     start_suspicion(now, *id, suspect.incarnation, std::nullopt, out);
+    corrections_.warn_suspect(now, member, out);
 }
 
 void FailureRules::confirm_suspicion(TimePoint now, MemberId id, const wire::Suspect& suspect) {

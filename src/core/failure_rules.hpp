@@ -27,8 +27,8 @@ public:
                  std::optional<OpId> waiter = std::nullopt);
     // Records and announces that we have left, and tells nobody else.
     void leave_silently(TimePoint now, Effects& out);
-    // A peer's table lists the member as a suspect; `suspect.from` is ourselves. Suspects it too,
-    // but waits for an accuser before it gossips that.
+    // A peer's table lists the member as a suspect; `suspect.from` is ourselves. Suspects it too
+    // and tells it so, but waits for an accuser before it gossips the suspicion.
     void on_suspected_elsewhere(TimePoint now, const wire::Suspect& suspect, Effects& out);
     // A peer's table lists the member as dead; `dead.from` is ourselves. Suspects the member so
     // that it can refute. Declares an unreachable member dead, because it has had its time to

@@ -18,7 +18,7 @@ public:
     Duration interval() const;
 
     // Call after each gossip tick. Begins an extra push/pull, at most once per second, while more
-    // news is queued than fits into a packet, until one of them tells us nothing new.
+    // news is queued than fits into a packet, until a peer's table tells us nothing new.
     void catch_up(TimePoint now, Effects& out);
     // Call after merging a table of this many members that told us nothing new. One with less than
     // half of ours does not show that we have caught up.

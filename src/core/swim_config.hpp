@@ -59,7 +59,7 @@ struct SwimConfig {
     /// Corrects peers directly that missed a death or leave: the member itself if it shows up, and
     /// a node that suspects a member that left.
     bool corrects_the_outdated = true;
-    /// A push/pull that lists a suspect does not say who accuses it. We do not take its sender for
+    /// A push/pull that lists a suspect does not say who accuses it. We do not count its sender as
     /// a further accuser, and gossip no accusation of our own.
     bool ignores_hearsay = true;
     /// Makes further push/pulls while there is more news than a gossip packet holds.

@@ -31,7 +31,7 @@ public:
     const std::optional<OwnRecord>& own_record() const { return own_record_; }
     // Whether the peer's table holds anybody but us. Complete when the merge is.
     bool lists_others() const { return lists_others_; }
-    // Whether the peer's table told us anything new. Complete when the merge is.
+    // Whether any entry changed a member or had an effect. Complete when the merge is.
     bool had_news() const { return !marks_.empty(); }
 
 private:

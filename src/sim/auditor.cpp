@@ -142,9 +142,7 @@ bool Auditor::is_correction(HostId host, const wire::PacketMessage& message, con
     const core::NodeContext& state = world_.process(host).state();
     if (messages_.size() != 1 || at(host).corrections >= state.counters.corrections) return false;
     if (std::holds_alternative<wire::Dead>(message)) return true;
-    const auto* alive = std::get_if<wire::Alive>(&message);
-    if (alive == nullptr) return false;
-    const auto id = state.members.find(alive->node);  // sent only to the member that it is about
+    const auto id = state.members.find(subject_of(message));  // sent only to the member that it is about
     return id && state.members[*id].address() == to;
 }
 

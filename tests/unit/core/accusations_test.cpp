@@ -68,13 +68,13 @@ TEST_CASE("a failed probe counts as one accusation by us, and the suspicion's ti
     CHECK(counts(s.swim.state().accusations) == Counts{{"self", 1}});
 }
 
-TEST_CASE("a suspect heard of in a push/pull is nobody's accusation", "[core][accusations]") {
+TEST_CASE("a suspicion or death heard of in a push/pull is nobody's accusation", "[core][accusations]") {
     SwimScript s;
     s.alive("n2");
     wire::PushNodeState told;
     told.name = "n2";
     told.incarnation = 1;
-    told.state = static_cast<std::int64_t>(NodeState::suspect);
+    told.state = static_cast<std::int64_t>(GENERATE(NodeState::suspect, NodeState::dead));
     wire::PushPull remote;
     remote.nodes.push_back(told);
     REQUIRE(merge_all(s.swim, s.now, at("10.0.0.3:7946"), remote, false, s.effects).has_value());

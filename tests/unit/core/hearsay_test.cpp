@@ -15,11 +15,11 @@ struct Cluster : SwimScript {
         for (int i = 1; i <= 10; ++i) alive("n" + std::to_string(i));
     }
 
-    void hear_that_n1_is_a_suspect() {
+    void hear_that_n1_is_a_suspect(std::uint32_t incarnation = 1) {
         wire::PushPull remote;
         wire::PushNodeState& n1 = remote.nodes.emplace_back();
         n1.name = "n1";
-        n1.incarnation = 1;
+        n1.incarnation = incarnation;
         n1.state = static_cast<std::int64_t>(NodeState::suspect);
         REQUIRE(merge_all(swim, now, at("10.0.0.10:7946"), remote, false, effects).has_value());
         collect();
@@ -53,6 +53,26 @@ TEST_CASE("a suspect heard of in a push/pull is suspected, but not accused in go
     CHECK(s.member("n1").state == NodeState::suspect);
     CHECK(s.suspicion_lasts() == longest);
     CHECK(s.gossiped_accusers().empty());
+}
+
+TEST_CASE("a suspect heard of in a push/pull is told directly, so that it can refute") {
+    Cluster s;
+    s.hear_that_n1_is_a_suspect();
+    s.hear_that_n1_is_a_suspect();
+    const auto warnings = s.sent_of(wire::MessageType::suspect);
+    REQUIRE(warnings.size() == 1);
+    CHECK(warnings[0].to == SwimScript::address_of("n1"));
+    CHECK(warnings[0].as<wire::Suspect>().node == "n1");
+    CHECK(warnings[0].as<wire::Suspect>().incarnation == 1);
+}
+
+TEST_CASE("a suspect in a push/pull is ignored if it has refuted, or could not") {
+    Cluster s;
+    s.alive("n1", 5);
+    s.hear_that_n1_is_a_suspect(GENERATE(4U, 0xffff'ffffU));
+    CHECK(s.member("n1").state == NodeState::alive);
+    CHECK(s.member("n1").incarnation == 5);
+    CHECK(s.sent.empty());
 }
 
 TEST_CASE("the accuser who follows a push/pull's word is passed on and confirms nothing") {
