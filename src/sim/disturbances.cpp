@@ -38,6 +38,17 @@ void pause_again_and_again(Cluster& cluster, std::size_t nodes) {
     cluster.at(cluster.now() + 10s, [&cluster, nodes] { pause_again_and_again(cluster, nodes); });
 }
 
+// Long enough that a node uses up its gossip about the members that it suspects meanwhile.
+void cut_off_again_and_again(Cluster& cluster, std::size_t nodes) {
+    const auto cut_off = [&cluster, nodes](bool is_cut_off) {
+        for (std::size_t i = 0; i < an_eighth(nodes); ++i)
+            cluster.cut_off("n" + std::to_string(i), is_cut_off);
+    };
+    cut_off(true);
+    cluster.at(cluster.now() + 4s, [cut_off] { cut_off(false); });
+    cluster.at(cluster.now() + 20s, [&cluster, nodes] { cut_off_again_and_again(cluster, nodes); });
+}
+
 constexpr Disturbance all[] = {
     {"loss-0", "nothing", lose<0>, nobody},
     {"loss-5", "5 % of all packets are lost", lose<5>, nobody},
@@ -48,6 +59,8 @@ constexpr Disturbance all[] = {
      lose_one_way, nobody},
     {"delay", "round trips take 450 to 550 ms, and the probe timeout is 500 ms", delay, nobody},
     {"pauses", "an eighth of the nodes stop for 5 s in every 10 s", pause_again_and_again, an_eighth},
+    {"cut-offs", "an eighth of the nodes lose their network for 4 s in every 20 s", cut_off_again_and_again,
+     an_eighth},
 };
 
 }  // namespace

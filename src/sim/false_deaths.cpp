@@ -26,9 +26,16 @@ core::SwimConfig our_config(core::Resilience resilience) {
     return swim;
 }
 
+core::SwimConfig trusting_hearsay() {
+    core::SwimConfig swim;
+    swim.ignores_hearsay = false;
+    return swim;
+}
+
 class Meter final : public Observer {
 public:
-    Meter(const World& world, std::size_t ill) : world_(world), ill_(ill) {}
+    Meter(const World& world, std::size_t ill)
+        : world_(world), ill_(ill), probes_failed_(world.host_count()) {}
 
     void on_action(HostId host, const endpoint::Action& action, BytesView datagram) override {
         if (std::holds_alternative<endpoint::SendDatagram>(action)) {
@@ -36,17 +43,27 @@ public:
         } else if (const auto* written = std::get_if<endpoint::WriteStream>(&action)) {
             bytes_ += written->data.size();
         } else if (const auto* announce = std::get_if<endpoint::Announce>(&action)) {
-            count(world_.host(host), announce->event);
+            count(host, announce->event);
         }
+    }
+    void on_step(HostId host) override {
+        probes_failed_[static_cast<std::size_t>(host)] = probes_failed(host);
     }
 
     std::uint64_t bytes() const { return bytes_; }
     const FalseDeathFigures& figures() const { return figures_; }
 
 private:
-    void count(const Host& observer, const Event& event) {
+    std::uint64_t probes_failed(HostId host) const {
+        return world_.process(host).state().counters.probes_failed;
+    }
+
+    void count(HostId host, const Event& event) {
+        const Host& observer = world_.host(host);
         if (const auto* suspected = std::get_if<NodeSuspected>(&event)) {
-            if (suspected->accuser == observer.name && is_healthy(suspected->node)) ++figures_.suspicions;
+            // The accuser's name does not tell: Go also puts its own on what it finds in a push/pull.
+            const bool has_probed = probes_failed(host) > probes_failed_[static_cast<std::size_t>(host)];
+            if (has_probed && is_healthy(suspected->node)) ++figures_.suspicions;
         } else if (const auto* left = std::get_if<NodeLeft>(&event)) {
             if (left->graceful || !is_healthy(left->node)) return;
             ++figures_.deaths;
@@ -62,6 +79,7 @@ private:
 
     const World& world_;
     std::size_t ill_;
+    std::vector<std::uint64_t> probes_failed_;  // by host, after its last step
     std::uint64_t bytes_ = 0;
     FalseDeathFigures figures_;
 };
@@ -128,6 +146,7 @@ std::vector<ClusterKind> partial_cluster_kinds() {
          our_config({.pings_per_probe = 1, .answers_accusers = false, .prefers_responsive_helpers = true})},
         {"only extended suspicions",
          our_config({.pings_per_probe = 1, .answers_accusers = false, .extends_suspicions_on_loss = true})},
+        {"C++ that trusts hearsay", trusting_hearsay()},
         {"C++ with ten pings", our_config({.pings_per_probe = 10})},
         {"C++ with responsive helpers", our_config({.prefers_responsive_helpers = true})},
         {"C++ with extended suspicions", our_config({.extends_suspicions_on_loss = true})},

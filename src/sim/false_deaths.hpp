@@ -20,11 +20,11 @@ struct ClusterKind {
 
 // Go, this library, and half of each.
 std::vector<ClusterKind> main_cluster_kinds();
-// This library with other settings of core::Resilience.
+// This library with each measure against false deaths by itself, and with each option.
 std::vector<ClusterKind> partial_cluster_kinds();
 
 struct FalseDeathFigures {
-    /// Failed probes of healthy members.
+    /// Suspicions of healthy members that began with a failed probe.
     std::uint64_t suspicions = 0;
     /// How often a node declared a healthy member dead, on its own or because another node said so.
     std::uint64_t deaths = 0;

@@ -1,6 +1,7 @@
 #include "sim/false_deaths.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 #include "support/catch.hpp"
 
@@ -14,18 +15,24 @@ const Disturbance& disturbance(std::string_view name) {
     return *std::find_if(all.begin(), all.end(), [&](const Disturbance& one) { return one.name == name; });
 }
 
-FalseDeathFigures sum_of(const ClusterKind& kind, std::string_view name, std::uint64_t runs) {
+FalseDeathFigures sum_of(const ClusterKind& kind, std::string_view name, std::uint64_t runs,
+                         std::size_t nodes = 8) {
     FalseDeathFigures sum;
     for (std::uint64_t seed = 1; seed <= runs; ++seed)
-        sum.add(count_false_deaths(kind, disturbance(name), 8, seed));
+        sum.add(count_false_deaths(kind, disturbance(name), nodes, seed));
     return sum;
+}
+
+double mean(const std::vector<double>& seconds) {
+    return std::accumulate(seconds.begin(), seconds.end(), 0.0) / static_cast<double>(seconds.size());
 }
 
 }  // namespace
 
-// Both tests compare with nodes of this library that behave like Go. docs/interop.md has figures of
+// These tests compare with nodes of this library that behave like Go. docs/interop.md has figures of
 // real Go nodes.
-TEST_CASE("when packets are lost, our extensions prevent at least three of four false deaths", "[sim]") {
+TEST_CASE("when packets are lost, our extensions prevent three of four false deaths and delay no detection",
+          "[sim]") {
     const auto kinds = main_cluster_kinds();
     for (const char* loss : {"loss-25", "loss-40"}) {
         const FalseDeathFigures plain = sum_of(kinds[0], loss, 20);
@@ -34,10 +41,21 @@ TEST_CASE("when packets are lost, our extensions prevent at least three of four 
         CHECK(plain.deaths >= 20);
         CHECK(4 * ours.deaths <= plain.deaths);
         CHECK(ours.full_detections.size() == 20);
+        CHECK(mean(ours.full_detections) <= 1.1 * mean(plain.full_detections));  // 10 % for chance
     }
 }
 
 TEST_CASE("when nothing is lost, our extensions add at most 1 % of traffic", "[sim]") {
     const auto kinds = main_cluster_kinds();
     CHECK(sum_of(kinds[1], "loss-0", 5).bytes <= 1.01 * sum_of(kinds[0], "loss-0", 5).bytes);
+}
+
+TEST_CASE("nodes that were cut off briefly cause far fewer false deaths if hearsay is ignored",
+          "[sim][large]") {
+    const auto deaths = [](bool ignores_hearsay) {
+        ClusterKind kind;
+        kind.swim.ignores_hearsay = ignores_hearsay;
+        return sum_of(kind, "cut-offs", 16, 32).deaths;
+    };
+    CHECK(4 * deaths(true) < deaths(false));
 }

@@ -19,6 +19,7 @@ struct Options {
     std::uint64_t seeds = 10;
     std::vector<std::string> disturbances;
     bool shows_parts = false;
+    bool mixes_parts = false;
 };
 
 std::string rounded(double value, int digits) {
@@ -52,7 +53,10 @@ void print_row(const ClusterKind& kind, const Disturbance& disturbance, std::siz
 void print_table(const Disturbance& disturbance, const Options& options) {
     std::vector<ClusterKind> kinds = main_cluster_kinds();
     if (options.shows_parts) {
-        for (ClusterKind& kind : partial_cluster_kinds()) kinds.push_back(std::move(kind));
+        for (ClusterKind& kind : partial_cluster_kinds()) {
+            kind.is_half_go = options.mixes_parts;
+            kinds.push_back(std::move(kind));
+        }
     }
     std::cout << "\n**" << disturbance.name << "**: " << disturbance.description << "\n\n"
               << "| nodes | cluster | false suspicions | false deaths | first detection, s | all know, s | "
@@ -74,7 +78,10 @@ void add_options(CLI::App& app, Options& options) {
     app.add_option("--disturbance", options.disturbances, "measure only these")
         ->type_name("NAME...")
         ->check(CLI::IsMember(names));
-    app.add_flag("--parts", options.shows_parts, "also measure each part of core::Resilience by itself");
+    CLI::Option* const parts =
+        app.add_flag("--parts", options.shows_parts, "also try each measure by itself, and each option");
+    app.add_flag("--half-go", options.mixes_parts, "with --parts, every other node there behaves like Go")
+        ->needs(parts);
 }
 
 }  // namespace
