@@ -168,6 +168,9 @@ std::string Swarm::to_string() const {
         " bytes, delay " + ms(chaos.delay) + " + " + ms(chaos.jitter) + ", loss " +
         std::to_string(chaos.loss_ppm) + " ppm, skew up to " + std::to_string(skew_max_ppm) + " ppm";
     if (mixes_versions) text += ", mixed versions";
+    if (config.swim.resilience.prefers_responsive_helpers) text += ", responsive helpers";
+    if (config.swim.resilience.extends_suspicions_on_loss) text += ", extended suspicions";
+    if (!config.swim.ignores_hearsay) text += ", trusts hearsay";
     if (has_delegate) text += ", delegate";
     if (has_seeds) text += ", seeds";
     if (zones > 1) {

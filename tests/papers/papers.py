@@ -96,6 +96,8 @@ def main():
         else:
             results = everything(runner, options.full, options.large)
             holds = checks.report(results)
+            if not options.large and (large := json.loads(file.read_text())["spread"].get("10000")):
+                results["spread"][10_000] = large  # keeps the last measurement
             results["origin"] = origin(measured, options, begun)
         results["origin_of_ours"] = origin(measured, options, begun)
         file.write_text(json.dumps(results, indent=1) + "\n")

@@ -45,9 +45,14 @@ TEST_CASE("only the accuser and what divides or stops a cluster may cause false 
     CHECK(allowed("accuser", 1'000) == 1);
 }
 
-TEST_CASE("a cluster with lean settings starts and heals, too", "[sim][scale]") {
+TEST_CASE("a large cluster with lean settings heals, although it cannot remember all lost members",
+          "[sim][scale][large]") {
     scale::LargeCluster cluster([] {}, scale::Settings::lean);
-    cluster.start_from_nothing(40);
-    CHECK(cluster.cluster().state("n0").config.broadcasts_max < core::SwimConfig{}.broadcasts_max);
-    for (const char* run : {"start", "split"}) CHECK(carry_out(*scale::find_run(run), cluster, [] {}).is_met);
+    cluster.start_converged(300);
+    const core::NodeContext& node = cluster.cluster().state("n0");
+    const auto check_lost = [&] {
+        CHECK(node.members.live_count() == 150);
+        CHECK(node.lost.size() == 128);
+    };
+    CHECK(carry_out(*scale::find_run("split"), cluster, check_lost).is_met);
 }

@@ -2,7 +2,9 @@
 """scale.py: what scripts/sim scale runs once sim-run is built. See scripts/sim scale --help. Needs Debian's Python, for matplotlib."""
 import argparse
 import concurrent.futures
+import contextlib
 import datetime
+import fcntl
 import json
 import os
 import pathlib
@@ -79,22 +81,29 @@ class Queue:
             self.changed.notify_all()
 
 
+@contextlib.contextmanager
+def changing_figures():
+    """Loads the figures and saves them afterwards. Other threads and processes wait meanwhile."""
+    with open(__file__) as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        figures = scale_page.load()
+        yield figures
+        scale_page.save(figures)
+
+
 class Results:
     """The figures in docs/. Each row replaces the older one of the same run and size, as soon as it is there."""
 
     def __init__(self, origin):
-        self.origin, self.lock = origin, threading.Lock()
-        self.figures = scale_page.load()
+        self.origin = origin
 
     def has(self, row):
-        return any(scale_page.key(other) == scale_page.key(row) for other in self.figures["runs"])
+        return any(scale_page.key(other) == scale_page.key(row) for other in scale_page.load()["runs"])
 
     def add(self, row):
         row |= self.origin
-        with self.lock:
-            self.figures = scale_page.load()  # another process may have added rows
-            self.figures["runs"] = [other for other in self.figures["runs"] if scale_page.key(other) != scale_page.key(row)] + [row]
-            scale_page.save(self.figures)
+        with changing_figures() as figures:
+            figures["runs"] = [other for other in figures["runs"] if scale_page.key(other) != scale_page.key(row)] + [row]
         return "stopped" not in row and row["is_met"]
 
 
@@ -197,6 +206,8 @@ def main():
     options = parser.parse_args()
     if (options.run is None) != (options.nodes is None):
         parser.error("--run and --nodes need each other")
+    if options.lean and not (options.run and set(options.run) <= set(EVERYBODY)):
+        parser.error(f"--lean needs --run with some of these: {', '.join(EVERYBODY)}")
 
     results = Results(origin(options.preset))
     runner = Runner(options.program, options.minutes, results)
@@ -204,8 +215,8 @@ def main():
         signal.signal(number, runner.stop)
     quiet, others = ([Job(options.nodes, *options.run, is_lean=options.lean)], []) if options.run else plan(options.largest)
     are_met = [runner.run(quiet, 1), runner.run(others, CORES)]
-    figures = scale_page.load() | {"sizing": sizing(options.program)}
-    scale_page.save(figures)
+    with changing_figures() as figures:
+        figures["sizing"] = sizing(options.program)
     scale_page.plot(figures)
     return 0 if all(are_met) else 1
 
