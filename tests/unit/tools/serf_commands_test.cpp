@@ -83,6 +83,23 @@ TEST_CASE("the command `members` filters by name, status and tag, as the RPC doe
     CHECK(web.call("members", {{"name", "nobody"}}).error().code == Errc::unknown_node);
 }
 
+TEST_CASE("the filters of the command `members` are limited in number, length and memory", "[tools]") {
+    testing::Network network;
+    TestAgent web(network, "web-1");
+    const auto refusal = [&](const Json& filters) {
+        const auto answer = web.call("members", filters);
+        return answer ? std::string() : answer.error().message();
+    };
+    Names tags;
+    for (int i = 0; i < 16; ++i) tags.push_back("tag" + std::to_string(i) + "=.*");
+    CHECK(web.members({{"tag", tags}}) == Names{"web-1"});
+    tags.emplace_back("last=.*");
+    CHECK(refusal({{"tag", tags}}) == "at most 16 tags can have a filter");
+    CHECK(refusal({{"matching", std::string(1'024, 'x')}}).empty());
+    CHECK(refusal({{"matching", std::string(1'025, 'x')}}) == "a filter is longer than 1 KiB");
+    CHECK_THAT(refusal({{"tag", Names{"a=\\pL{40}"}}}), Catch::Contains("more than 64 KiB of memory"));
+}
+
 TEST_CASE("an agent without Serf refuses the commands and filters for Serf", "[tools]") {
     testing::Network network;
     Config config = Config::lan();
