@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "http_clients.hpp"
+#include "serf/testing.hpp"
 
 namespace memberlist::agent {
 
@@ -36,6 +37,26 @@ struct HttpAgent : test::AgentNode {
     std::unique_ptr<HttpServer> server;
 };
 
+// Answers as an agent with --serf does.
+struct SerfHttpAgent : HttpAgent {
+    SerfHttpAgent() {
+        serf::Config config = serf::Config::lan();
+        config.node.name = "serf";
+        config.node.log = nullptr;
+        node.serf = serf::create_in(network, std::move(config)).value();
+        server = HttpServer::open({.address = "127.0.0.1:0"}, node).value();
+    }
+};
+
+// Its filters are within the limits, but RE2 takes long to parse their Unicode classes.
+std::string costly_request() {
+    std::string expression = "(?i)[";
+    for (int i = 0; i < 150; ++i) expression += "%5CpL%5CPL";
+    expression += "]";
+    return "GET /v1/members?tag=a%3D" + expression + "&tag=b%3D" + expression +
+           " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+}
+
 const std::string broadcast = R"({"topic":"news","text":"hello"})";
 
 }  // namespace
@@ -65,6 +86,21 @@ TEST_CASE("an agent is ready until it says why it is not", "[tools]") {
     CHECK_THAT(ask(), StartsWith("HTTP/1.1 200"));
     obstacle = "the agent is leaving the cluster";
     CHECK_THAT(ask(), StartsWith("HTTP/1.1 503") && Contains(obstacle));
+}
+
+TEST_CASE("clients that wait for lists of members cannot take all threads", "[tools]") {
+    const SerfHttpAgent agent;
+    const std::string request = costly_request();
+    std::vector<int> clients(24);
+    for (int& client : clients) {
+        client = agent.connect();
+        test::send_text(client, request);
+    }
+    CHECK_THAT(agent.get("/healthz"), StartsWith("HTTP/1.1 200"));
+    std::string answers;
+    for (const int client : clients) answers += test::read_answer(client);
+    CHECK_THAT(answers, Contains("HTTP/1.1 200") && Contains("HTTP/1.1 503") && Contains("too many clients"));
+    CHECK_THAT(agent.get("/v1/members"), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_CASE("commands need the token before their body is read", "[tools]") {

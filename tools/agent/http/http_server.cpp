@@ -8,9 +8,12 @@ namespace memberlist::agent {
 
 namespace {
 
-// Each follower holds a thread. Some are always left for commands and for monitoring.
+// Each client that follows events or waits for a list of members holds a thread. Some are always
+// left for commands and for monitoring.
 constexpr std::size_t threads = 24;
 constexpr int followers_max = 16;
+constexpr int listers_max = 6;
+static_assert(std::size_t{followers_max + listers_max} < threads);
 
 // Listing the keys is one, too: with --serf, it asks all members.
 bool is_command(const HttpRequest& request) {
@@ -43,6 +46,7 @@ HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Con
       routes_(std::make_unique<Routes>(
           std::move(node),
           Routes::Options{.followers_max = followers_max,
+                          .listers_max = listers_max,
                           .check = [this](const HttpRequest& request) { return check(rules_, request); }})),
       listener_(std::move(socket), threads, *routes_) {}
 

@@ -178,8 +178,12 @@ void Routes::respond_to_valid(const HttpRequest& request, HttpResponse& response
 }
 
 void Routes::run_command(const Command& command, const Json& arguments, HttpResponse& response) {
-    std::unique_lock lock(list_, std::defer_lock);
-    if (lists_members(command)) lock.lock();
+    if (!lists_members(command)) return reply(response, run(command, node_, arguments));
+    const bool is_full = listers_.fetch_add(1) >= options_.listers_max;
+    const std::shared_ptr<void> place(nullptr, [this](void*) { --listers_; });
+    if (is_full)
+        return reply_error(response, 503, "too many clients are waiting for a list of members; try again");
+    const std::lock_guard lock(list_);
     reply(response, run(command, node_, arguments));
 }
 

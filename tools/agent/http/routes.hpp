@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <functional>
+#include <limits>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -35,6 +36,9 @@ public:
         /// How many clients may follow events or the log. Each holds a thread, so allow fewer than
         /// there are threads.
         int followers_max = 4;
+        /// How many clients may wait for a list of members, including the one being served. Each
+        /// holds a thread, too.
+        int listers_max = std::numeric_limits<int>::max();
         /// Called first for each request, before its body is read. Null: all are answered.
         std::function<std::optional<Refusal>(const HttpRequest&)> check = {};
     };
@@ -67,6 +71,7 @@ private:
     // A list of thousands of members takes several times the memory of its text until it is text,
     // so only one is made at a time.
     std::mutex list_;
+    std::atomic<int> listers_{0};
     std::atomic<int> followers_{0};
     std::atomic<bool> is_ending_{false};
 };
