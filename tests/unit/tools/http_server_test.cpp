@@ -133,6 +133,9 @@ TEST_CASE("requests for unknown hosts are refused, and so are those of other sit
                StartsWith("HTTP/1.1 403"));
     CHECK_THAT(agent.get("/v1/events", "Sec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image\r\n"),
                StartsWith("HTTP/1.1 403"));
+    const std::string link = "Sec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: document\r\n";
+    CHECK_THAT(agent.get("/", link), StartsWith("HTTP/1.1 200"));
+    CHECK_THAT(agent.get("/v1/members", link), StartsWith("HTTP/1.1 403"));
 }
 
 TEST_CASE("a command may have a body in chunks, or none", "[tools]") {

@@ -42,14 +42,18 @@ TEST_CASE("pages of other sites may not send requests", "[tools]") {
     CHECK(status("null") == 403);
 }
 
-TEST_CASE("pages of other sites may link to the agent, but not load anything from it", "[tools]") {
-    const auto status = [](std::string_view site, std::string_view destination) {
-        return status_of({}, {.host = own_host, .fetch_site = site, .fetch_destination = destination});
+TEST_CASE("pages of other sites may link to the status page, but not load anything else", "[tools]") {
+    const auto status = [](std::string_view site, std::string_view destination, std::string_view path = "/") {
+        return status_of(
+            {}, {.path = path, .host = own_host, .fetch_site = site, .fetch_destination = destination});
     };
     CHECK(status("", "") == 200);  // no browser
     CHECK(status("none", "document") == 200);
     CHECK(status("same-origin", "empty") == 200);
     CHECK(status("cross-site", "document") == 200);
+    CHECK(status("cross-site", "document", "/v1/compare") == 403);
+    CHECK(status("same-site", "document", "/v1/keys") == 403);
+    CHECK(status("none", "document", "/v1/members") == 200);  // typed by the user
     CHECK(status("cross-site", "image") == 403);
     CHECK(status("cross-site", "iframe") == 403);
     CHECK(status("same-site", "script") == 403);  // another port of this host

@@ -22,6 +22,7 @@ bool is_command(const HttpRequest& request) {
 
 std::optional<Refusal> check(const AccessRules& rules, const HttpRequest& request) {
     return check_request(rules, {.is_command = is_command(request),
+                                 .path = request.path,
                                  .host = request.only_field("Host"),
                                  .origin = request.field("Origin"),
                                  .authorization = request.only_field("Authorization"),

@@ -29,10 +29,12 @@ bool is_own_origin(const RequestFields& request) {
 }
 
 // Pages of other sites can load images and scripts from us without an origin. Browsers say so if we
-// are on their own host or behind TLS. Links to our page are welcome.
-bool is_embedded_elsewhere(const RequestFields& request) {
+// are on their own host or behind TLS. Links to our page are welcome, but not to
+// other paths: opening them makes the agent work, or ask other members.
+bool is_from_other_site(const RequestFields& request) {
     const bool is_elsewhere = request.fetch_site == "cross-site" || request.fetch_site == "same-site";
-    return is_elsewhere && request.fetch_destination != "document";
+    const bool opens_page = request.fetch_destination == "document" && request.path == "/";
+    return is_elsewhere && !opens_page;
 }
 
 bool has_token(const AccessRules& rules, std::string_view authorization) {
@@ -52,7 +54,7 @@ std::optional<Refusal> check_request(const AccessRules& rules, const RequestFiel
                                 "--http-host NAME"};
     if (!is_own_origin(request))
         return Refusal{403, "requests from pages of '" + std::string(request.origin) + "' are refused"};
-    if (is_embedded_elsewhere(request)) return Refusal{403, "requests from pages of other sites are refused"};
+    if (is_from_other_site(request)) return Refusal{403, "requests from pages of other sites are refused"};
     if (!request.is_command) return std::nullopt;
     if (rules.token.empty()) {
         if (rules.is_loopback) return std::nullopt;

@@ -18,6 +18,7 @@ struct AccessRules {
 // The parts of a request that the rules depend on. A field that the request lacks is empty.
 struct RequestFields {
     bool is_command = false;  ///< Whether it does more than look at this agent.
+    std::string_view path = {};
     std::string_view host = {};
     std::string_view origin = {};
     std::string_view authorization = {};
