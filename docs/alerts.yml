@@ -3,8 +3,10 @@
 groups:
 - name: memberlist
   rules:
+  # Serf keeps its own list of failed members. Its metric comes first, because a Serf agent also
+  # has the second one, which stays 0. Agents with `--heal-interval 0` never raise this alert.
   - alert: MemberlistMemberFailed
-    expr: max by (job) (memberlist_node_lost) > 0
+    expr: max by (job) (serf_failed_members or memberlist_node_lost) > 0
     for: 1m
     annotations:
       summary: "{{ $value }} failed member(s) of {{ $labels.job }} have not returned"

@@ -48,6 +48,7 @@ constexpr Help help_texts[] = {
     {"serf.coordinate.zero-rtt", "Pings with a round-trip time of zero."},
     {"serf.events", "User events received, including our own."},
     {"serf.events.", "User events with this name."},
+    {"serf.failed_members", "Members that Serf lists as failed."},
     {"serf.member.failed", "Members that failed."},
     {"serf.member.flap", "Members that returned within a minute after failing."},
     {"serf.member.join", "Members that joined or returned."},

@@ -200,6 +200,10 @@ interop_test("the dashboard and the alerts use metrics that exist"
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide/dashboard.py --bin ${CMAKE_BINARY_DIR}/bin metrics)
 interop_test("Prometheus evaluates the dashboard and the alerts"
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide/dashboard.py --bin ${CMAKE_BINARY_DIR}/bin prometheus)
+interop_test("the dashboard and the alerts use metrics that exist, with --serf"
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide/dashboard.py --bin ${CMAKE_BINARY_DIR}/bin --serf metrics)
+interop_test("Prometheus evaluates the dashboard and the alerts, with --serf"
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide/dashboard.py --bin ${CMAKE_BINARY_DIR}/bin --serf prometheus)
 
 # Messages on topics between Go and C++ nodes.
 interop_test("topics" COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/topics.sh ${CMAKE_BINARY_DIR}/bin)

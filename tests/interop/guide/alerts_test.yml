@@ -41,6 +41,20 @@ tests:
           The other members list them as failed and keep trying to reach them, for a day by default. Check that they are running. If
           one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` lists it.
 
+- name: a member of a Serf cluster fails, and is later declared to have left
+  interval: 1m
+  input_series:
+  - {series: 'memberlist_node_lost{job="cache", instance="a"}', values: 0x12}
+  - {series: 'serf_failed_members{job="cache", instance="a"}', values: 0 0 1x5 0x4}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 2m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 4m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistMemberFailed", alertstate="firing", job="cache"}', value: 1}]
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 10m
+
 - name: a member refutes an accusation every minute
   interval: 1m
   input_series:

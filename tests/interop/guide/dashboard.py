@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""dashboard.py --bin BIN metrics|prometheus
+"""dashboard.py --bin BIN [--serf] metrics|prometheus
 
 Checks docs/alerts.yml and docs/grafana.json against a live cluster. `metrics`: every metric that they use exists. `prometheus`: Prometheus
-evaluates every expression, and an alert fires when a member is killed. Needs root, for a network of its own. Exit code 77 (skipped) without
-root, and without Debian's package prometheus if the test needs it."""
+evaluates every expression, and an alert fires when a member is killed. With --serf, the members are Serf agents. Needs root, for a network
+of its own. Exit code 77 (skipped) without root, and without Debian's package prometheus if the test needs it."""
 import argparse
 import json
 import pathlib
@@ -28,7 +28,8 @@ scrape_configs:
 """
 EVALUATIONS = 5
 # How promtool objects to names that the metrics have in Go.
-GO_NAMES = ('counter metrics should have "_total" suffix', "should be written in 'snake_case' not 'camelCase'")
+GO_NAMES = ('counter metrics should have "_total" suffix', "should be written in 'snake_case' not 'camelCase'",
+            "serf_coordinate_adjustment_ms metric names should not contain abbreviated units")
 failures = 0
 
 
@@ -68,11 +69,11 @@ def dashboard_rules():
     return {"groups": [{"name": "dashboard", "rules": [{"record": f"panel{i}", "expr": text} for i, text in enumerate(expressions)]}]}
 
 
-def check_metrics(metrics):
+def check_metrics(metrics, is_serf):
     known = set(re.findall(r"^# TYPE (\w+)", metrics, re.MULTILINE))
     report("the agent offers metrics", "" if known else f"it answers '{metrics[:200]}'")
     for name in ("alerts.yml", "grafana.json"):
-        used = set(re.findall(r"\b(?:memberlist|serf)_\w+", (DOCS / name).read_text()))
+        used = set(re.findall(r"\b(?:memberlist|serf)_\w+" if is_serf else r"\bmemberlist_\w+", (DOCS / name).read_text()))
         report(f"docs/{name} uses {len(used)} metrics, which all exist", ", ".join(sorted(used - known)) if used else "it uses none")
 
 
@@ -136,6 +137,7 @@ def alerts():
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", type=pathlib.Path, required=True)
+    parser.add_argument("--serf", action="store_true")
     parser.add_argument("part", choices=("metrics", "prometheus"))
     options = parser.parse_args()
     if options.part == "prometheus" and not (shutil.which("prometheus") and shutil.which("promtool")):
@@ -146,11 +148,12 @@ def main():
         folder = pathlib.Path(name)
         with open(folder / "agents.log", "w") as log:
             agents = [subprocess.Popen([options.bin / "memberlist-agent", "--name", str(host), "--bind", f"127.0.0.{host}", "--join",
-                                        "127.0.0.1", "--http", f"127.0.0.{host}:8080"], stdout=log, stderr=log) for host in (1, 2, 3)]
+                                        "127.0.0.1", "--http", f"127.0.0.{host}:8080", *(["--serf"] if options.serf else [])],
+                                       stdout=log, stderr=log) for host in (1, 2, 3)]
         wait_until(lambda: 'node_state="alive"} 3' in get("127.0.0.1:8080/metrics"))
         metrics = get("127.0.0.1:8080/metrics")
         if options.part == "metrics":
-            check_metrics(metrics)
+            check_metrics(metrics, options.serf)
         else:
             check_with_promtool(metrics)
             check_with_prometheus(folder, agents[2])
