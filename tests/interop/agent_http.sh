@@ -52,6 +52,25 @@ answers "an agent that has joined is ready" 200 "${url[b]}/readyz"
 start_http lonely --join 127.0.0.1:1
 answers "one that has not is not" 503 "${url[lonely]}/readyz"
 
+# ---- leaving ----
+
+# is_unready_while_leaving NAME OPTIONS...: its only peer is frozen and cannot confirm the leave,
+# which therefore takes seconds.
+is_unready_while_leaving() {
+    local name=$1 peer=$1-peer answer
+    start_http "$peer" "${@:2}"
+    start_http "$name" --join "${address[$peer]}" "${@:2}"
+    await "$name" '"event":"joined"'
+    answers "$name is ready before it leaves" 200 "${url[$name]}/readyz"
+    kill -STOP "${pid[$peer]}"
+    kill -TERM "${pid[$name]}"
+    while answer=$(curl -sS -m 60 -w ' %{http_code}' "${url[$name]}/readyz" 2>&1) && [[ "$answer" == *200 ]]; do sleep 0.1; done
+    report "$name is not ready while it leaves" "$([[ "$answer" == *"is leaving"*503 ]] || echo "$answer")"
+    stop "$peer" KILL
+}
+is_unready_while_leaving plain-agent
+is_unready_while_leaving serf-agent --serf
+
 # ---- who may run commands ----
 
 "$program" keygen >"$dir/token"
