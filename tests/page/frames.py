@@ -40,7 +40,7 @@ def main():
     argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
     program = find_chromium()
     if program is None:
-        sys.exit("there is no Chromium; scripts/bootstrap --all installs it")
+        sys.exit("there is no Chromium; scripts/bootstrap --ci installs it")
     server = fake_agent.serve(MEMBERS)
     # Without a limit on the frame rate, the time between two frames is what a frame costs.
     with Browser(program, "--disable-frame-rate-limit", "--disable-gpu-vsync") as browser:

@@ -254,7 +254,7 @@ def main():
     options = parser.parse_args()
     program = find_chromium()
     if program is None:
-        print("SKIPPED: there is no Chromium; scripts/bootstrap --all installs it")
+        print("SKIPPED: there is no Chromium; scripts/bootstrap --ci installs it")
         return 77
     if options.images:
         options.images.mkdir(parents=True, exist_ok=True)
@@ -264,6 +264,10 @@ def main():
     except AssertionError as failure:
         print(f"FAIL: {failure}")
         return 1
+    # ctest hides the output of a test that passes.
+    if options.test == "cluster" and not (options.bin / "go-peer").exists():
+        print("SKIPPED: there is no go-peer; the page passed with C++ nodes only")
+        return 77
     print("PASS")
     return 0
 
