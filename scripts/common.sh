@@ -47,6 +47,9 @@ can_build_go() {
     [[ -n "$go" ]] && (cd interop && GOTOOLCHAIN=local GOPROXY=off "$go" list -deps ./go-peer >/dev/null 2>&1)
 }
 
+# recorded_releases: prints "VERSION COMMIT" for each release, oldest first.
+recorded_releases() { grep -s '^[0-9]' packaging/releases.txt || true; }
+
 # become SCRIPT ARGUMENTS...: continues as another script of the project, in the caller's folder, so
 # that relative paths among the arguments keep their meaning.
 become() {

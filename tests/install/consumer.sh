@@ -9,7 +9,7 @@
 #   pkg_config        without CMake: static, shared, and with the in-memory network, after moving
 #                     the installed folder
 #   add_subdirectory  CMake, from the sources; compiles the library, which takes long without ccache
-#   fetch_content     CMake, from a clone of SOURCE's last commit; also compiles the library
+#   fetch_content     CMake, from a clone of SOURCE; compiles the last release and the last commit
 #   headers           compiles each header except asio.hpp alone, with Asio and msgpack hidden from
 #                     compiler and CMake
 #   symbols           the shared library exports the API and nothing else of ours
@@ -176,16 +176,18 @@ check_add_subdirectory() {
 
 check_fetch_content() {
     cp "$here/fetch_content/CMakeLists.txt" "$source/tests/examples/quickstart.cpp" .
-    # The clone has the tag that the file asks for, and Git finds it at the address in the file.
-    local address tag
+    # The clone has no tags, and Git finds it at the address in the file.
+    local address release commit
     address=$(sed -n 's/^ *GIT_REPOSITORY //p' CMakeLists.txt)
-    tag=$(sed -n 's/^ *GIT_TAG \(.*\))$/\1/p' CMakeLists.txt)
-    git clone --quiet --bare "$source" clone.git
-    git -C clone.git tag --force "$tag" HEAD >/dev/null
+    release=$(sed -n 's/^ *GIT_TAG \([^)]*\)).*/\1/p' CMakeLists.txt)
+    git clone --quiet --bare --no-tags "$source" clone.git
     export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$work/clone.git.insteadOf" GIT_CONFIG_VALUE_0=$address
-    build_from_sources "$work/tree" "$work"
-    [[ "$(git -C "$work/tree/_deps/memberlist-src" rev-parse HEAD)" == "$(git -C "$source" rev-parse HEAD)" ]] ||
-        fail "another commit was built"
+    for commit in "$release" "$(git -C "$source" rev-parse HEAD)"; do
+        sed -i "s/GIT_TAG [^)]*/GIT_TAG $commit/" CMakeLists.txt
+        rm -rf "$work/tree"
+        build_from_sources "$work/tree" "$work"
+        [[ "$(git -C "$work/tree/_deps/memberlist-src" rev-parse HEAD)" == "$commit" ]] || fail "another commit was built"
+    done
 }
 
 check_headers() {
