@@ -6,7 +6,7 @@
 #pragma once
 
 #define MEMBERLIST_VERSION_MAJOR 0  ///< From 1.0 on, changes with every breaking API change.
-#define MEMBERLIST_VERSION_MINOR 1  ///< Additions; before 1.0, also breaking changes.
+#define MEMBERLIST_VERSION_MINOR 2  ///< Additions; before 1.0, also breaking changes.
 #define MEMBERLIST_VERSION_PATCH 0  ///< Fixes only.
 
 // Turns a number into a string literal.
