@@ -49,7 +49,7 @@ std::vector<std::pair<std::string, std::string>> command_list() {
 tools::Manual agent_manual() {
     return {
         .summary = "run one member of a memberlist cluster",
-        .arguments = "--name NAME [OPTIONS]\nmemberlist-agent COMMAND [ARGUMENTS]",
+        .arguments = "[OPTIONS]\nmemberlist-agent COMMAND [ARGUMENTS]",
         .description =
             "Runs a node that speaks the protocol of HashiCorp's memberlist. It joins a cluster of Go or "
             "C++ nodes, or forms its own, and prints events to standard output, one per line. Logs go to "

@@ -65,7 +65,8 @@ Finding about_silence(const ObservedMember& member) {
     if (member.state == NodeState::dead) {
         return about(member, Severity::warning, "failed", "has failed, and still does not answer",
                      "Restart it. If it is gone for good, Go members soon forget it, but C++ members keep "
-                     "trying to reach it for a day. To stop them, run: memberlist-agent force-leave " +
+                     "trying to reach it for a day by default. To stop them, run: memberlist-agent "
+                     "force-leave " +
                          shown(member.name));
     }
     const std::string listed =
