@@ -87,7 +87,7 @@ TEST_CASE("a member that is behind its own incarnation is odd", "[tools][doctor]
     Observations seen = healthy_cluster({"a", "b"});
     change_views(seen.members[0], [](View& view) { view["b"].incarnation = 8; });
     CHECK(only_finding(seen).kind == "incarnation");
-    CHECK_THAT(only_finding(seen).problem, Contains("a lists b") && Contains("the incarnation 8"));
+    CHECK_THAT(only_finding(seen).problem, Contains("a lists b") && Contains("at incarnation 8"));
 }
 
 TEST_CASE("mixed versions are a warning, and an error if members do not understand each other",
