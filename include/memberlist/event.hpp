@@ -35,8 +35,8 @@ struct NodeUpdated {
 /// A node is suspected of having failed, and may still refute the suspicion. Go has no such event.
 struct NodeSuspected {
     Node node;  ///< Still a member.
-    /// The name of the first node that accused it, possibly ours. Empty if we heard of the
-    /// suspicion in a push/pull (a full state exchange), which does not name the accuser.
+    /// The name of the first node that accused it, possibly ours. Empty if a push/pull (a full
+    /// state exchange) listed it as a suspect, because a push/pull does not name the accuser.
     std::string accuser;
 };
 
