@@ -142,7 +142,8 @@ bool Auditor::is_correction(HostId host, const wire::PacketMessage& message, con
     const core::NodeContext& state = world_.process(host).state();
     if (messages_.size() != 1 || at(host).corrections >= state.counters.corrections) return false;
     if (std::holds_alternative<wire::Dead>(message)) return true;
-    const auto id = state.members.find(subject_of(message));  // sent only to the member that it is about
+    // The other kinds go only to the member that they are about.
+    const auto id = state.members.find(subject_of(message));
     return id && state.members[*id].address() == to;
 }
 

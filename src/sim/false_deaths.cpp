@@ -61,7 +61,7 @@ private:
     void count(HostId host, const Event& event) {
         const Host& observer = world_.host(host);
         if (const auto* suspected = std::get_if<NodeSuspected>(&event)) {
-            // The accuser's name does not tell: Go also puts its own on what it finds in a push/pull.
+            // Not by the accuser's name: Go also signs what it finds in a push/pull.
             const bool has_probed = probes_failed(host) > probes_failed_[static_cast<std::size_t>(host)];
             if (has_probed && is_healthy(suspected->node)) ++figures_.suspicions;
         } else if (const auto* left = std::get_if<NodeLeft>(&event)) {
