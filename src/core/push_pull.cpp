@@ -45,12 +45,13 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     // As long as the queue roughly fits a packet, all news travels in every one.
     const bool is_slow = context_.broadcasts.bytes() > context_.budget.packet_bytes();
     const Duration pause = gossip_time(expected_bytes()) / catch_up_share;
-    if (!is_slow || context_.counters.news() == news_when_caught_up_) {
-        next_catch_up_ = std::max(next_catch_up_, now + pause);
-        return;
-    }
-    if (now < next_catch_up_) return;
-    next_catch_up_ = now + std::max(catch_up_pause, pause);
+    const Duration between = std::max(catch_up_pause, pause);
+    const bool has_news = context_.counters.news() != news_when_caught_up_;
+    if (!is_slow || !has_news) next_catch_up_ = std::max(next_catch_up_, now + pause);
+    if (!is_slow) next_check_ = now + catch_up_share * between;
+    if (!is_slow || now < (has_news ? next_catch_up_ : next_check_)) return;
+    next_catch_up_ = now + between;
+    next_check_ = now + catch_up_share * between;
     on_tick(out);
 }
 

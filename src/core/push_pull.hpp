@@ -18,7 +18,8 @@ public:
     Duration interval() const;
 
     // Call after each gossip tick. Begins an extra push/pull, at most once per second, while more
-    // news is queued than fits into a packet, until a peer's table tells us nothing new.
+    // news is queued than fits into a packet, and a quarter as often once a peer's table has told
+    // us nothing new. That peer may have missed the same news as we have.
     void catch_up(TimePoint now, Effects& out);
     // Call after merging a table of this many members that told us nothing new. One with less than
     // half of ours does not show that we have caught up.
@@ -49,6 +50,7 @@ private:
     std::size_t user_state_bytes_ = 0;       // of the last state
     std::uint64_t news_when_caught_up_ = 0;  // SwimCounters::news() at that time
     TimePoint next_catch_up_{};
+    TimePoint next_check_{};  // of an exchange although there has been no news
 };
 
 // Appends the entry of a PUSH_PULL message about `member`.

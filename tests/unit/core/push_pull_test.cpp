@@ -257,6 +257,30 @@ TEST_CASE("a node whose last push/pull brought news makes another one") {
     CHECK(s.syncs.size() == 1);
 }
 
+TEST_CASE("a node that seems to have caught up checks every four seconds until its queue is empty") {
+    core::SwimConfig config;
+    config.probe_interval = 0s;
+    config.retransmit_mult = 40;  // gossip is busy for about 20 seconds
+    config.push_pull_interval = 1h;
+    SwimScript s(config);
+    const std::string meta(500, 'm');
+    for (int i = 0; i < 10; ++i) s.alive("n" + std::to_string(i), 1, {}, meta);
+    std::vector<wire::PushNodeState> table;
+    for (const char* name : {"n11", "n12", "n13", "n14", "n15", "n16", "n17", "n18", "n19", "n20"})
+        table.push_back(told(name, NodeState::alive));
+    REQUIRE(merge(s, table));
+    s.run_for(500ms);
+    REQUIRE(merge(s, table));
+    s.syncs.clear();
+    s.run_for(13s);
+    CHECK(s.syncs.size() == 3);
+    s.run_for(1min);
+    REQUIRE(s.queued() == 0);
+    s.syncs.clear();
+    s.run_for(1min);
+    CHECK(s.syncs.empty());
+}
+
 TEST_CASE("the larger the table, the longer a node waits between push/pulls that catch up") {
     core::SwimConfig config;
     config.probe_interval = 0s;
