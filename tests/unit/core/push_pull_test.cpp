@@ -233,8 +233,10 @@ TEST_CASE("a node with more news than a packet holds makes further push/pulls, u
     CHECK(s.syncs.size() <= 10);
     s.syncs.clear();
     std::vector<wire::PushNodeState> table;
-    for (const char* name : {"n0", "n1", "n2", "n3", "n4", "n5"})
+    for (const char* name : {"n0", "n1", "n2", "n3", "n4", "n5"}) {
         table.push_back(told(name, NodeState::alive));
+        table.back().address = s.member(name).address().ip.wire_bytes();  // no name conflicts
+    }
     REQUIRE(merge(s, table));
     s.run_for(3s);
     CHECK(s.syncs.empty());
