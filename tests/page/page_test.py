@@ -224,11 +224,18 @@ def all_members_can_be_reached(browser, size):
     browser.evaluate("document.activeElement.blur()")
 
 
+def the_legend_shows_the_whole_scale(browser):
+    """The colors span at least a factor of two, even if all members are about equally far away."""
+    shows(browser, "the legend of the round trips spans a factor of two",
+          "(ends => parseFloat(ends.at(-1).textContent) >= 1.9 * parseFloat(ends[0].textContent))([...document.querySelector('.legend').children])")
+
+
 def test_sizes(options, browser):
     for size, has_serf in [(3, False), (300, False), (300, True), (5000, False)]:
         server = fake_agent.serve(size, has_serf)
         browser.open("http://{}:{}/".format(*server.server_address))
         all_members_can_be_reached(browser, size)
+        the_legend_shows_the_whole_scale(browser)
         if size > 8:
             all_changes_can_be_reached(browser)
         for width, height, theme in [(1280, 860, "light"), (1280, 860, "dark"), (390, 780, "light")]:

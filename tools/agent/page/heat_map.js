@@ -100,11 +100,12 @@ export class HeatMap {
     #scale(values) {
         const least = 0.01;
         const low = values.reduce((a, b) => Math.min(a, b), Infinity);
-        const high = values.reduce((a, b) => Math.max(a, b), 0);
+        // At least twice the lowest value, so that small differences do not look large.
+        const high = values.reduce((a, b) => Math.max(a, b), 2 * Math.max(low, least));
         this.#legend.hidden = values.length === 0;
         setText(this.#low, roundTrip(low));
         setText(this.#high, roundTrip(high));
-        const [from, to] = [Math.log(Math.max(low, least)), Math.log(Math.max(high, 2 * low, 2 * least))];
+        const [from, to] = [Math.log(Math.max(low, least)), Math.log(high)];
         return value => Math.max(0, Math.min(steps - 1, Math.floor((Math.log(value) - from) / (to - from) * steps)));
     }
 
