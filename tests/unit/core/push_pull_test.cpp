@@ -31,6 +31,17 @@ Result<void> merge(SwimScript& s, std::vector<wire::PushNodeState> nodes, bool j
     return merged;
 }
 
+// Queues more news than a packet holds, and merges a table with further news. Returns that table.
+std::vector<wire::PushNodeState> fall_behind(SwimScript& s) {
+    const std::string meta(500, 'm');
+    for (int i = 0; i < 10; ++i) s.alive("n" + std::to_string(i), 1, {}, meta);
+    std::vector<wire::PushNodeState> table;
+    for (const char* name : {"n11", "n12", "n13", "n14", "n15", "n16", "n17", "n18", "n19", "n20"})
+        table.push_back(told(name, NodeState::alive));
+    REQUIRE(merge(s, table));
+    return table;
+}
+
 }  // namespace
 
 TEST_CASE("a merge adds live members, suspects accused ones and believes leaves") {
@@ -246,12 +257,7 @@ TEST_CASE("a node whose last push/pull brought news makes another one") {
     core::SwimConfig config;
     config.probe_interval = 0s;
     SwimScript s(config);
-    const std::string meta(500, 'm');
-    for (int i = 0; i < 10; ++i) s.alive("n" + std::to_string(i), 1, {}, meta);
-    std::vector<wire::PushNodeState> table;
-    for (const char* name : {"n11", "n12", "n13", "n14", "n15", "n16", "n17", "n18", "n19", "n20"})
-        table.push_back(told(name, NodeState::alive));
-    REQUIRE(merge(s, table));
+    const auto table = fall_behind(s);
     s.run_for(1s);
     CHECK(s.syncs.size() == 1);
     REQUIRE(merge(s, table));
@@ -265,12 +271,7 @@ TEST_CASE("a node that seems to have caught up checks every four seconds until i
     config.retransmit_mult = 40;  // gossip is busy for about 20 seconds
     config.push_pull_interval = 1h;
     SwimScript s(config);
-    const std::string meta(500, 'm');
-    for (int i = 0; i < 10; ++i) s.alive("n" + std::to_string(i), 1, {}, meta);
-    std::vector<wire::PushNodeState> table;
-    for (const char* name : {"n11", "n12", "n13", "n14", "n15", "n16", "n17", "n18", "n19", "n20"})
-        table.push_back(told(name, NodeState::alive));
-    REQUIRE(merge(s, table));
+    const auto table = fall_behind(s);
     s.run_for(500ms);
     REQUIRE(merge(s, table));
     s.syncs.clear();
