@@ -12,7 +12,8 @@ groups:
       summary: "{{ $value }} failed member(s) of {{ $labels.job }} have not returned"
       description: >-
         The other members list them as failed and keep trying to reach them, for a day by default. Check that they are running. If
-        one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` lists it.
+        one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` names it
+        for an hour; after that, look for the event `failed` in the agent's output.
 
   - alert: MemberlistFlapping
     expr: increase(memberlist_refutations[15m]) > 5
