@@ -43,18 +43,23 @@ runs that affect all nodes. To repeat a single run, use `scripts/sim scale --run
 A figure in bold is a failure: the nodes agreed too late, or there were more false deaths than the run allows. "False deaths" counts how often
 a node declared a running member dead. "Processor time" is what it took to simulate the run.
 
-Two runs with 10,000 nodes are missing: simulating their start or a partition would take more than 30 GB, extrapolated from 5,000 nodes. With 3,000
-nodes, `long-split` stands for `split`, which is easier. It has no margin: they agreed just within the bound, in a single run.
+**Lean runs.** When all of 10,000 nodes have news about each other, simulating them would take more than 30 GB, extrapolated from 5,000
+nodes. So their start and their partition run with `--lean`: without compression, and each node keeps at most 512 queued broadcasts and 128
+lost members. The rows for 1,000 nodes show what difference that makes.
+
+**The partition of 10,000 nodes misses its bound.** 34 seconds after it ended, 9,963 nodes agreed, and after 48 seconds all but two. These
+two needed 4.2 minutes. Nodes make extra push/pulls only while their gossip has a backlog, and a lean queue is soon empty. We think that the two
+then had to wait for their regular push/pull, which comes every five minutes at this size. This run is also older than the occasional
+extra push/pulls of nodes that seem to have caught up. With those, 3,000 nodes agreed 22 seconds after `long-split`, instead of 63.
+
+With 3,000 nodes, `long-split` stands for `split`, which is easier. Each row is a single run.
 
 In the run `accuser`, a few false deaths are a matter of chance. Each node passes a message on L times, to random nodes, so the message misses
 any one node with a chance of e^-L; L is 12 for 100 to 999 nodes, and 16 for up to 9,999. In a cluster of 300, the accuser makes 300 nodes
 suspect 300 members, six times. Each of these 540,000 suspicions ends only with a refutation, and 540,000 times e^-12 is 3.3, so four false
-deaths are allowed. A node that misses the refutation has about ten seconds to hear of it some other way. An unconfirmed
-suspicion would last a minute but, as in Go, a push/pull that lists the member as suspect counts as a confirmation. The other nodes have
-heard the refutation, so they ignore that node's verdict.
-
-With 1,000 nodes, the accuser caused six false deaths, and this formula allows one. We do not know why yet. Gossip that cannot keep up with
-the next round is not the reason: with a minute between the rounds instead of ten seconds, there were 19.
+deaths are allowed. Nobody confirms these suspicions, so a node that misses a refutation has about a minute to hear of it some other way.
+That holds for clusters of C++ nodes. A Go node that finds a suspect in a push/pull accuses it, too, which shortens the suspicion on all
+nodes. When our nodes did the same, the accuser caused six false deaths among 1,000.
 
 The runs:
 
