@@ -19,9 +19,9 @@ Measured {origins}.
 ## What to expect of a cluster
 
 `sim-run --size N --profile lan|wan|local` prints this table for any number of nodes. The figures come from formulas, and
-`tests/sim/sizing_test.cpp` compares them with simulated clusters. Members have no metadata, which would add to the push/pulls (full
-state exchanges) and to the table. Traffic is what a node sends while nothing happens, without the headers of UDP, TCP and IP; it receives
-as much.
+`tests/sim/sizing_test.cpp` compares them with simulated clusters. They assume members without metadata; metadata would enlarge the push/pulls
+(full state exchanges) and the member table. Traffic is what a node sends while nothing happens, without the headers of UDP, TCP and IP; it
+receives as much.
 
 {sizing}
 
@@ -34,32 +34,33 @@ as much.
 ## How clusters recover from faults
 
 Each run disturbs a cluster. Afterwards, the nodes have to agree again within a bound: every node must list exactly the running nodes, all as
-alive. Unless the run divides the network, or starts or restarts many nodes at once, no node may declare a running member dead; the run
-`accuser` allows a few such errors, as explained below. Each node has three of the first sixteen as its seeds; these are disturbed only in
-runs that affect all nodes. To repeat a single run, use `scripts/sim scale --run NAME --nodes N`.
+alive. False deaths are allowed only in runs that split the network or that start or restart many nodes at once, and a few in the run
+`accuser` (see below). Each node uses three of the first sixteen nodes as its seeds. Those sixteen are disturbed only in runs that affect all
+nodes. To repeat a single run, use `scripts/sim scale --run NAME --nodes N`.
 
 {events}
 
 A figure in bold is a failure: the nodes agreed too late, or there were more false deaths than the run allows. "False deaths" counts how often
 a node declared a running member dead. "Processor time" is what it took to simulate the run.
 
-**Lean runs.** When all of 10,000 nodes have news about each other, simulating them would take more than 30 GB, extrapolated from 5,000
-nodes. So their start and their partition run with `--lean`: without compression, and each node keeps at most 512 queued broadcasts and 128
-lost members. The rows for 1,000 nodes show what difference that makes.
+**Lean runs.** Simulating 10,000 nodes that all have news about each other would take more than 30 GB, judging by the run with 5,000. At that
+size, `start` and `split` therefore use `--lean`: compression is off, and each node keeps at most 512 queued broadcasts and 128 lost members.
+The rows for 1,000 nodes show what difference that makes.
 
-**The partition of 10,000 nodes misses its bound.** 34 seconds after it ended, 9,963 nodes agreed, and after 48 seconds all but two. These
-two needed 4.2 minutes. Nodes make extra push/pulls only while their gossip has a backlog, and a lean queue is soon empty. We think that the two
-then had to wait for their regular push/pull, which comes every five minutes at this size. This run is also older than the occasional
-extra push/pulls of nodes that seem to have caught up. With those, 3,000 nodes agreed 22 seconds after `long-split`, instead of 63.
+**The partition of 10,000 nodes misses its bound.** Of these nodes, 9,963 agreed within 34 seconds after the partition ended, and all but two
+within 48 seconds. These two needed 4.2 minutes. Nodes make extra push/pulls only while their gossip has a backlog, and a lean queue is soon
+empty. We think that the two then had to wait for their regular push/pull, which comes every five minutes at this size. This run also predates
+a change: nodes with a backlog now make an occasional extra push/pull even if they seem to have caught up. That cut the time for `long-split`
+with 3,000 nodes from 63 to 22 seconds.
 
-With 3,000 nodes, `long-split` stands for `split`, which is easier. Each row is a single run.
+With 3,000 nodes, we ran only `long-split`, because it is harder than `split`. Each row is a single run.
 
 In the run `accuser`, a few false deaths are a matter of chance. Each node passes a message on L times, to random nodes, so the message misses
-any one node with a chance of e^-L; L is 12 for 100 to 999 nodes, and 16 for up to 9,999. In a cluster of 300, the accuser makes 300 nodes
-suspect 300 members, six times. Each of these 540,000 suspicions ends only with a refutation, and 540,000 times e^-12 is 3.3, so four false
-deaths are allowed. Nobody confirms these suspicions, so a node that misses a refutation has about a minute to hear of it some other way.
-That holds for clusters of C++ nodes. A Go node that finds a suspect in a push/pull accuses it, too, which shortens the suspicion on all
-nodes. When our nodes did the same, the accuser caused six false deaths among 1,000.
+any one node with a chance of e^-L; L is 12 for 100 to 999 nodes, and 16 for 1,000 to 9,999. In a cluster of 300, the accuser makes 300 nodes
+suspect 300 members, six times. Each of these 540,000 suspicions needs a refutation. We expect 540,000 × e^-12 = 3.3 refutations to be missed,
+so the run allows four false deaths. Nobody confirms these suspicions, so a node that misses a refutation has about a minute to hear of it
+some other way. That holds for clusters of C++ nodes. A Go node that finds a suspect in a push/pull accuses it, too, which shortens the
+suspicion on all nodes. When our nodes did the same, the accuser caused six false deaths in a cluster of 1,000.
 
 The runs:
 
