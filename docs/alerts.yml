@@ -4,7 +4,7 @@ groups:
 - name: memberlist
   rules:
   # Serf keeps its own list of failed members. Its metric comes first, because a Serf agent also
-  # has the second one, which stays 0. Agents with `--heal-interval 0` never raise this alert.
+  # has the second one, which stays 0. Other agents never raise this alert with `--heal-interval 0`.
   - alert: MemberlistMemberFailed
     expr: max by (job) (serf_failed_members or memberlist_node_lost) > 0
     for: 1m

@@ -61,7 +61,8 @@ private:
     void count(HostId host, const Event& event) {
         const Host& observer = world_.host(host);
         if (const auto* suspected = std::get_if<NodeSuspected>(&event)) {
-            // Not by the accuser's name: Go also signs what it finds in a push/pull.
+            // The accuser's name cannot tell us this: Go also names itself as the accuser of
+            // suspects from a push/pull.
             const bool has_probed = probes_failed(host) > probes_failed_[static_cast<std::size_t>(host)];
             if (has_probed && is_healthy(suspected->node)) ++figures_.suspicions;
         } else if (const auto* left = std::get_if<NodeLeft>(&event)) {

@@ -67,7 +67,7 @@ Go's code differs from the paper in five points. The rows with the paper's names
 | a failed probe costs | 1 point, and 1 more if a nack is missing | 1 point for each missing nack |
 | a helper sends its nack after | 80 % of the timeout | the whole timeout; by then, a healthy node's probe has ended |
 
-"{ours}" are those of a default `Config`: α is 4, and the extensions of Go's protocol are on. These rows are from
+The rows "{ours}" use a default `Config`: α is 4, and the extensions of Go's protocol are on. These rows are from
 {origin_of_ours[date]}, commit {origin_of_ours[commit]} and seed {origin_of_ours[seed]}; `scripts/papers --ours` repeats only them.
 
 ### Table IV: false positives

@@ -29,9 +29,10 @@ struct Share {
     }
 };
 
-// The share required of a band, and the smallest band of which it is required. README.md has the
-// figures.
-constexpr double smoke_percent_min = 80;
+// The shares required of a band, and the smallest band of which they are required.
+// src/sim/README.md has the figures.
+constexpr int informed_percent_min = 80;
+constexpr int refuted_percent_min = 90;
 constexpr std::uint64_t smoke_seeds_min = 30;
 
 // Totals over a band. If one of the counts is zero, the band proves nothing about what it counts.
@@ -123,18 +124,18 @@ struct Sums {
 // tell.
 std::string smoke_failure(const Sums& sums) {
     if (sums.runs < smoke_seeds_min) return {};
-    const auto too_few = [](const Share& share, const std::string& what) {
+    const auto too_few = [](const Share& share, int percent_min, const std::string& what) {
         return what + " in time, " + std::to_string(share.count) + " of " + std::to_string(share.expected) +
-               "; at least " + std::to_string(static_cast<int>(smoke_percent_min)) + " % are required";
+               "; at least " + std::to_string(percent_min) + " % are required";
     };
-    if (sums.informed.percent() < smoke_percent_min)
-        return too_few(sums.informed, "gossip reached too few members");
+    if (sums.informed.percent() < informed_percent_min)
+        return too_few(sums.informed, informed_percent_min, "gossip reached too few members");
     if (sums.refutations.expected < sums.runs) {
         return "too few suspicions, " + std::to_string(sums.refutations.expected) + " in " +
                std::to_string(sums.runs) + " seeds; at least one per seed is required";
     }
-    if (sums.refutations.percent() < smoke_percent_min)
-        return too_few(sums.refutations, "too few suspicions were refuted");
+    if (sums.refutations.percent() < refuted_percent_min)
+        return too_few(sums.refutations, refuted_percent_min, "too few suspicions were refuted");
     return {};
 }
 

@@ -80,7 +80,7 @@ void add_options(CLI::App& app, Options& options) {
         ->check(CLI::IsMember(names));
     CLI::Option* const parts =
         app.add_flag("--parts", options.shows_parts, "also try each measure by itself, and each option");
-    app.add_flag("--half-go", options.mixes_parts, "with --parts, every other node there behaves like Go")
+    app.add_flag("--half-go", options.mixes_parts, "with --parts, half of the nodes behave like Go")
         ->needs(parts);
 }
 
