@@ -28,9 +28,9 @@ bool is_own_origin(const RequestFields& request) {
            equals_ignoring_case(request.origin, "https://" + host);
 }
 
-// Pages of other sites can load images and scripts from us without an origin. Browsers say so if we
-// are on their own host or behind TLS. Links to our page are welcome, but not to
-// other paths: opening them makes the agent work, or ask other members.
+// Pages of other sites can load images and scripts from us without an origin. Browsers mark such
+// requests only on loopback or over TLS. We allow links to the status page only, because other
+// paths make the agent do work or query other members.
 bool is_from_other_site(const RequestFields& request) {
     const bool is_elsewhere = request.fetch_site == "cross-site" || request.fetch_site == "same-site";
     const bool opens_page = request.fetch_destination == "document" && request.path == "/";
