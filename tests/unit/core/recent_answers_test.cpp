@@ -1,4 +1,4 @@
-// What a node remembers of its latest probes, and the two options of Resilience that use it.
+// Tests RecentAnswers, and the two options of Resilience that use it.
 #include "core/recent_answers.hpp"
 
 #include <set>
