@@ -2,6 +2,9 @@ find_package(Catch2 2 REQUIRED)
 include(Catch)
 include(Tests)
 
+# Optimizing the tests' own code takes longer than running it.
+add_compile_options($<$<CONFIG:Debug>:-O0>)
+
 # ThreadSanitizer is slow and finds nothing in a single thread. Its preset therefore leaves out the
 # tests of the sans-IO protocol, and the differential test, whose second thread only feeds Go's
 # side.

@@ -1,8 +1,5 @@
-# With sanitizers, optimizing doubles the time that these files take to compile, and does not make a
-# check better.
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
-    add_compile_options(-O0)
-endif()
+# Optimizing doubles the time that these files take to compile, and makes no check better.
+add_compile_options($<$<CONFIG:Debug>:-O0>)
 add_subdirectory(common)
 add_subdirectory(agent)
 add_subdirectory(debug)

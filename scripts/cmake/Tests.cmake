@@ -20,16 +20,12 @@ endfunction()
 
 # memberlist_test_options(TARGET): how tests are compiled.
 #
-# Under sanitizers, the tests' own code takes more than half of the build time, so it is built
-# plainly: with -O0, which also keeps GCC's data-flow warnings from misjudging instrumented code,
-# and without UBSan, which instruments the library. Modules with much code in header templates are
-# instantiated only by their tests, so those tests keep UBSan.
+# UBSan instruments the library. Modules with much code in header templates are instantiated only by
+# their tests, so those tests keep it, too.
 function(memberlist_test_options target)
-    if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
-        target_compile_options(${target} PRIVATE -O0)
-        if(NOT target MATCHES "^unit_(base|msgpack|wire|frame)$|^precompiled_tests_ubsan$")
-            target_compile_options(${target} PRIVATE -fno-sanitize=undefined)
-        endif()
+    if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=" AND
+            NOT target MATCHES "^unit_(base|msgpack|wire|frame)$|^precompiled_tests_ubsan$")
+        target_compile_options(${target} PRIVATE -fno-sanitize=undefined)
     endif()
 endfunction()
 
