@@ -24,7 +24,10 @@ fail() {
     exit 1
 }
 
-is_preset() { [[ "$1" =~ ^(dev|release|asan|tsan|clang)$ ]]; }
+# The labels of the tests that scripts/test runs.
+default_labels="unit|sim|loopback|mixed"
+
+is_preset() { [[ "$1" =~ ^(dev|demo|release|asan|tsan|clang)$ ]]; }
 
 # find_go: prints the path of a Go that can build interop/, or nothing.
 find_go() {
@@ -40,7 +43,7 @@ find_go() {
 }
 
 # can_build_go: whether there is a Go and the modules of interop/ are here, so that CMake builds the
-# Go programs. CMake asks the same question (tests/interop/CMakeLists.txt).
+# Go programs. CMake asks the same question (interop/CMakeLists.txt).
 can_build_go() {
     local go
     go=$(find_go)
@@ -92,4 +95,12 @@ run_stoppable() {
     wait "$!" || code=$?
     children=()
     return "$code"
+}
+
+# use_sanitizer_options: those of the test presets in CMakePresets.json, unless the caller has set
+# others.
+use_sanitizer_options() {
+    export ASAN_OPTIONS=${ASAN_OPTIONS-detect_stack_use_after_return=1}
+    export UBSAN_OPTIONS=${UBSAN_OPTIONS-print_stacktrace=1}
+    export TSAN_OPTIONS=${TSAN_OPTIONS-halt_on_error=1 suppressions=$PWD/tests/support/tsan.supp}
 }

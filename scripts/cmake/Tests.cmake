@@ -1,3 +1,13 @@
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+
+# The timeout only ends tests that hang. Some take minutes under sanitizers on a busy machine.
+set(hang_seconds 900)
+
+set(sanitized FALSE)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
+    set(sanitized TRUE)
+endif()
+
 # With this on, a test that forgets an include may still compile. The clang preset turns it off.
 option(MEMBERLIST_PRECOMPILE "Precompile what tests include, with compilers that can" ON)
 
@@ -23,8 +33,7 @@ endfunction()
 # UBSan instruments the library. Modules with much code in header templates are instantiated only by
 # their tests, so those tests keep it, too.
 function(memberlist_test_options target)
-    if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=" AND
-            NOT target MATCHES "^unit_(base|msgpack|wire|frame)$|^precompiled_tests_ubsan$")
+    if(sanitized AND NOT target MATCHES "^unit_(base|msgpack|wire|frame)$|^precompiled_tests_ubsan$")
         target_compile_options(${target} PRIVATE -fno-sanitize=undefined)
     endif()
 endfunction()
@@ -49,13 +58,42 @@ function(memberlist_test_program target)
     endif()
 endfunction()
 
-# memberlist_unit_tests(MODULE): builds tests/unit/MODULE/*_test.cpp into one program and registers
-# each case with ctest.
-function(memberlist_unit_tests module)
-    file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*_test.cpp)
-    memberlist_test_program(unit_${module} ${sources})
+# memberlist_test_cases(TARGET PREFIX LABEL [SPEC]): registers each case of a Catch2 program that
+# matches SPEC. The tags [slow] and [loopback] give a case that label instead of LABEL.
+function(memberlist_test_cases target prefix label)
     # If CMake mangles a test name, for example one with a semicolon, the program does not know it.
-    # NoTests makes that a failure instead of an empty pass. The timeout ends only tests that hang:
-    # some take a minute under sanitizers on a busy machine.
-    catch_discover_tests(unit_${module} TEST_PREFIX "${module}: " EXTRA_ARGS --warn NoTests PROPERTIES TIMEOUT 300)
+    # NoTests makes that a failure instead of an empty pass.
+    set(options TEST_PREFIX "${prefix}: " EXTRA_ARGS --warn NoTests PROPERTIES TIMEOUT ${hang_seconds})
+    get_target_property(sources ${target} SOURCES)
+    set(others "${ARGN}")
+    foreach(tag slow loopback)
+        # Discovery warns if it finds no case.
+        foreach(source IN LISTS sources)
+            file(STRINGS ${source} tagged REGEX "\\[${tag}\\]" LIMIT_COUNT 1)
+            if(tagged)
+                set(serial)
+                if(tag STREQUAL slow)
+                    set(serial RUN_SERIAL TRUE)
+                endif()
+                catch_discover_tests(${target} TEST_SPEC "[${tag}]${others}" ${options} LABELS ${tag} ${serial})
+                string(APPEND others "~[${tag}]")
+                break()
+            endif()
+        endforeach()
+    endforeach()
+    catch_discover_tests(${target} TEST_SPEC "${others}" ${options} LABELS ${label})
+endfunction()
+
+# memberlist_test(LABEL NAME COMMAND...): registers a test; tests/README.md explains the labels.
+# Exit code 77 means skipped.
+function(memberlist_test label name)
+    add_test(NAME "${name}" COMMAND ${ARGN})
+    set_tests_properties("${name}" PROPERTIES LABELS ${label} TIMEOUT ${hang_seconds} SKIP_RETURN_CODE 77)
+    # They take longer than Catch2's cases, so they start first.
+    set_tests_properties("${name}" PROPERTIES COST 10)
+    if(label MATCHES "^(live|slow)$")
+        # Two at a time, with the six slots of the presets: on a busy machine nodes look slow to
+        # each other, and these tests measure that.
+        set_tests_properties("${name}" PROPERTIES PROCESSORS 3)
+    endif()
 endfunction()

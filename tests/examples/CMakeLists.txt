@@ -6,8 +6,7 @@ function(example name)
 endfunction()
 
 function(example_test name)
-    add_test(NAME "example: ${name}" COMMAND ${ARGN})
-    set_tests_properties("example: ${name}" PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+    memberlist_test(loopback "example: ${name}" ${ARGN})
 endfunction()
 
 foreach(name quickstart membership messaging raw_messages encrypted key_rotation own_transport)
@@ -52,8 +51,7 @@ target_link_libraries(example_sharded_cache_test PRIVATE memberlist_warnings mem
 example_test("sharded cache, its test" example_sharded_cache_test)
 
 example(join_go_cluster memberlist::shared)
-example_test(join_go_cluster ${CMAKE_CURRENT_SOURCE_DIR}/join_go_cluster.sh ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties("example: join_go_cluster" PROPERTIES RUN_SERIAL TRUE TIMEOUT 300)
+memberlist_test(mixed "example: join_go_cluster" ${CMAKE_CURRENT_SOURCE_DIR}/join_go_cluster.sh ${CMAKE_BINARY_DIR}/bin)
 
 # The library does not depend on spdlog.
 find_package(spdlog QUIET)
@@ -62,5 +60,5 @@ if(spdlog_FOUND)
     example_test(spdlog example_spdlog)
 else()
     message(WARNING "No spdlog: its example is SKIPPED (scripts/bootstrap)")
-    example_test(spdlog sh -c "echo SKIPPED: no spdlog; exit 77")
+    example_test(spdlog sh -c "echo SKIPPED: no spdlog && exit 77")
 endif()

@@ -16,8 +16,8 @@ target_link_libraries(make_corpus PRIVATE fuzz_support memberlist_warnings nlohm
 target_compile_definitions(make_corpus PRIVATE
     MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden"
     MEMBERLIST_SERF_RECORDED="${PROJECT_SOURCE_DIR}/tests/unit/serf/recorded.json")
-add_test(NAME "fuzz: corpora are as they would be made today"
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_corpora.sh $<TARGET_FILE:make_corpus> ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
+memberlist_test(unit "fuzz: corpora are as they would be made today"
+    ${CMAKE_CURRENT_SOURCE_DIR}/check_corpora.sh $<TARGET_FILE:make_corpus> ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 
 add_custom_target(fuzz)
 foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_framing push_pull endpoint
@@ -36,8 +36,6 @@ foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_f
         add_executable(replay_${target} ${target}.cpp replay_main.cpp)
         target_include_directories(replay_${target} PRIVATE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
         target_link_libraries(replay_${target} PRIVATE ${support} memberlist_warnings)
-        add_test(NAME "fuzz: ${target} corpus"
-            COMMAND replay_${target} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target})
-        set_tests_properties("fuzz: ${target} corpus" PROPERTIES TIMEOUT 300)
+        memberlist_test(unit "fuzz: ${target} corpus" replay_${target} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target})
     endif()
 endforeach()

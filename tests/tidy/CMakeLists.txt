@@ -1,21 +1,22 @@
 # The layout of the source, checked like everything else.
-add_test(NAME "tidy: modules include only what the layering allows"
-    COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/layering)
-add_test(NAME "tidy: the layering check catches each kind of violation"
-    COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/layering --self-test)
-add_test(NAME "tidy: no file and no function is too long" COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/file-sizes)
-add_test(NAME "tidy: code in the README and the guide is the code that is compiled"
-    COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/snippets)
-add_test(NAME "tidy: links lead to files that exist" COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/links)
-add_test(NAME "tidy: docs/errors.md explains each error" COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/errors)
-add_test(NAME "tidy: each finding of the doctor is documented, and tested with a live cluster"
-    COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/findings)
-add_test(NAME "tidy: docs/benchmarks.md shows the figures beside it"
-    COMMAND ${PROJECT_SOURCE_DIR}/tests/bench/report/page.py --check)
-add_test(NAME "tidy: all that is public is documented, without a warning of Doxygen"
-    COMMAND ${PROJECT_SOURCE_DIR}/scripts/docs --check)
-set_tests_properties("tidy: all that is public is documented, without a warning of Doxygen" PROPERTIES SKIP_RETURN_CODE 77)
-add_test(NAME "tidy: the documentation builds as a site whose links all lead somewhere"
-    COMMAND ${PROJECT_SOURCE_DIR}/scripts/docs)
-set_tests_properties("tidy: the documentation builds as a site whose links all lead somewhere" PROPERTIES
-    SKIP_RETURN_CODE 77 TIMEOUT 300)
+set(checks ${PROJECT_SOURCE_DIR}/scripts/checks)
+memberlist_test(unit "tidy: modules include only what the layering allows" ${checks}/layering)
+memberlist_test(unit "tidy: the layering check catches each kind of violation" ${checks}/layering --self-test)
+memberlist_test(unit "tidy: code in the README and the guide is the code that is compiled" ${checks}/snippets)
+memberlist_test(unit "tidy: links lead to files that exist" ${checks}/links)
+memberlist_test(unit "tidy: docs/errors.md explains each error" ${checks}/errors)
+memberlist_test(unit "tidy: each finding of the doctor is documented, and tested with a live cluster" ${checks}/findings)
+memberlist_test(unit "tidy: docs/benchmarks.md shows the figures beside it"
+    ${PROJECT_SOURCE_DIR}/tests/bench/report/page.py --check)
+memberlist_test(unit "tidy: every test has one label"
+    ${CMAKE_CURRENT_SOURCE_DIR}/labels.py ${CMAKE_BINARY_DIR})
+memberlist_test(unit "tidy: the count at the end of a run names failed and skipped tests"
+    ${CMAKE_CURRENT_SOURCE_DIR}/results.sh)
+memberlist_test(unit "tidy: scripts/ci runs every lane, even after one has failed" ${CMAKE_CURRENT_SOURCE_DIR}/lanes.sh)
+
+# These need ctags, Doxygen, MkDocs or the linters, which scripts/test does not install.
+memberlist_test(slow "tidy: no file and no function is too long" ${checks}/file-sizes)
+memberlist_test(slow "tidy: all that is public is documented, without a warning of Doxygen"
+    ${PROJECT_SOURCE_DIR}/scripts/docs --check)
+memberlist_test(slow "tidy: the documentation builds as a site whose links all lead somewhere"
+    ${PROJECT_SOURCE_DIR}/scripts/docs)

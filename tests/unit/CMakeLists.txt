@@ -1,18 +1,26 @@
 find_package(nlohmann_json 3.11 REQUIRED)
-# One test program per module, from tests/unit/MODULE/*_test.cpp.
-foreach(module security net api tools testing)
-    memberlist_unit_tests(${module})
+
+# unit_tests(MODULE LABEL): one program from MODULE/*_test.cpp.
+function(unit_tests module label)
+    file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*_test.cpp)
+    memberlist_test_program(unit_${module} ${sources})
+    memberlist_test_cases(unit_${module} ${module} ${label})
+endfunction()
+
+unit_tests(net loopback)
+foreach(module security api tools testing)
+    unit_tests(${module} unit)
 endforeach()
 if(tests_one_thread)
     foreach(module base msgpack wire frame golden core endpoint)
-        memberlist_unit_tests(${module})
+        unit_tests(${module} unit)
     endforeach()
     # The simulator provides clusters of endpoints.
     target_link_libraries(unit_endpoint PRIVATE memberlist_sim)
 endif()
 
 if(TARGET memberlist_serf)
-    memberlist_unit_tests(serf)
+    unit_tests(serf unit)
     target_link_libraries(unit_serf PRIVATE
         memberlist::serf_testing memberlist::status nlohmann_json::nlohmann_json)
     target_compile_definitions(unit_serf PRIVATE

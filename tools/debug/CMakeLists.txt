@@ -1,5 +1,4 @@
 # memberlist-debug-codec, -recv, -ping and -members, and their common library.
-find_package(Pcap MODULE REQUIRED)
 
 # The part that memberlist-agent uses, too. It needs no libpcap.
 add_library(memberlist_tools_exchange STATIC stream_exchange.cpp)
@@ -9,6 +8,10 @@ file(GLOB doctor_sources CONFIGURE_DEPENDS doctor/*.cpp)
 add_library(memberlist_tools_doctor STATIC ${doctor_sources} packet_socket.cpp)
 target_link_libraries(memberlist_tools_doctor PUBLIC memberlist_tools_exchange PRIVATE memberlist_warnings)
 
+if(NOT MEMBERLIST_DEVELOPER_MODE)
+    return()
+endif()
+find_package(Pcap MODULE REQUIRED)
 add_library(memberlist_tools_debug STATIC
     capture_frame.cpp capture_writer.cpp codec_app.cpp decode_command.cpp encode_command.cpp encode_form.cpp
     encode_manual.cpp envelope.cpp member_list.cpp packet_pinger.cpp pcap_command.cpp ping_report.cpp receiver.cpp round_trips.cpp selftest_command.cpp

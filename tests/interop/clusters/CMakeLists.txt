@@ -1,0 +1,41 @@
+# Clusters of Go and C++ nodes; the scenarios are in interop/clusters.
+
+foreach(script interop-basic.sh interop-encrypted.sh interop-go-joins.sh interop-udp-only.sh)
+    interop_test(mixed "scripts/${script}" ${PROJECT_SOURCE_DIR}/scripts/${script} --bin ${bin})
+endforeach()
+
+# cluster_test(NAME SCENARIO OPTIONS...): runs `scripts/interop SCENARIO`. Its timeout is shorter
+# than ctest's, so that it can still print the logs.
+function(cluster_test name scenario)
+    interop_test(live "${name}" ${PROJECT_SOURCE_DIR}/scripts/interop ${scenario} --bin ${bin} --timeout 150 ${ARGN})
+endfunction()
+
+# The quick scenarios. `scripts/interop` runs more of them, and for longer.
+foreach(scenario encrypted go-joins cpp-joins labels labels-encrypted ipv6 large-meta rolling-restart
+        mass-restart leave crash name-conflict protocol-versions ghost udp-only partition-heal)
+    cluster_test("${scenario}" ${scenario})
+endforeach()
+# Under ThreadSanitizer, compressing 5 MB takes so long that nodes on a busy machine answer too
+# late.
+set(large_bytes 5000000)
+if(sanitized)
+    set(large_bytes 300000)
+endif()
+cluster_test("user-messages" user-messages --large-bytes ${large_bytes})
+cluster_test("basic, no node fails in 15 s" basic --seconds 15)
+cluster_test("basic, protocol 5, delegate versions, compression none" basic --seconds 1
+    --protocol 5 --delegate-versions 2,5,4 --compression none)
+cluster_test("hosts of their own" basic --hosts --nodes-go 2 --nodes-cpp 2 --seconds 1)
+cluster_test("hosts with packets late and out of order" delay --seconds 5)
+cluster_test("Go suspects C++, which refutes" go-suspects-cpp)
+cluster_test("C++ suspects Go, which refutes" cpp-suspects-go)
+cluster_test("paused nodes refute" refute --go 2 --cpp 3)
+cluster_test("metadata change both ways" meta-updates)
+cluster_test("basic, label and AES-256, compression none" basic --seconds 1
+    --label blue --key-bits 256 --compression none)
+cluster_test("Go and C++ refuse each other" merge-refused)
+cluster_test("256 user broadcasts both ways" broadcasts-256)
+cluster_test("C++ cluster, lz4, label and AES-256" full --go 0 --cpp 5 --compression lz4 --label blue --key-bits 256)
+# Nothing may run beside it, because no node may be suspected even for a moment.
+cluster_test("key-rotation" key-rotation)
+set_tests_properties("interop: key-rotation" PROPERTIES RUN_SERIAL TRUE)

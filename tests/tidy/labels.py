@@ -1,0 +1,31 @@
+#!/usr/bin/env python3
+"""labels.py BUILD
+
+Checks that every test of BUILD has exactly one of the labels of tests/README.md, and prints how
+many tests each label has.
+"""
+import collections
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+LABELS = ("unit", "sim", "loopback", "mixed", "live", "slow", "bench")
+
+# ctest writes its log into the folder that it is given, where a ctest may be running already.
+with tempfile.TemporaryDirectory() as folder:
+    pathlib.Path(folder, "CTestTestfile.cmake").write_text(f'subdirs("{pathlib.Path(sys.argv[1]).resolve()}")\n')
+    listing = subprocess.check_output(["ctest", "--test-dir", folder, "--show-only=json-v1"])
+
+counts = collections.Counter()
+faults = []
+for test in json.loads(listing)["tests"]:
+    labels = next((item["value"] for item in test.get("properties", []) if item["name"] == "LABELS"), [])
+    if len(labels) == 1 and labels[0] in LABELS:
+        counts[labels[0]] += 1
+    else:
+        faults.append(f"'{test['name']}' has the labels {labels}")
+print(", ".join(f"{counts[label]} {label}" for label in LABELS) + f"; {sum(counts.values())} in all")
+if faults or not counts:
+    sys.exit("\n".join(faults) or "there is no test")

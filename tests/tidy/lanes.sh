@@ -1,0 +1,57 @@
+#!/usr/bin/env bash
+# lanes.sh
+#
+# scripts/ci in a copy of the scripts, with stubs for all that it calls.
+set -euo pipefail
+
+work=$(mktemp -d "${TMPDIR:-/tmp}/lanes.XXXXXX")
+trap 'rm -r "$work"' EXIT
+cp -r "$(dirname "$0")/../../scripts" "$work/scripts"
+cd "$work"
+mkdir -p bin build/dev interop
+
+# stub FILE [CODE]: notes that it was called.
+stub() {
+    printf '#!/bin/sh\necho "%s $*" >>calls\n%s\n' "$(basename "$1")" "${2:-}" >"$1"
+    chmod +x "$1"
+}
+for script in bench bootstrap build checks/file-sizes checks/layering demo docs format interop lint package sim; do
+    stub "scripts/$script"
+done
+passed="echo '<testsuite><testcase name=\"a\" status=\"run\"/></testsuite>'"
+printf '#!/bin/sh\necho go1.26.0\n' >bin/go && chmod +x bin/go
+stub scripts/test "$passed >build/dev/results.xml"
+stub bin/ctest "while [ \"\$1\" != --output-junit ]; do shift; done; $passed >\"\$2\""
+
+ci() {
+    code=0
+    rm -f calls
+    PATH=$work/bin:$PATH scripts/ci "$@" >output 2>&1 || code=$?
+}
+# holds STATEMENT COMMAND...
+holds() {
+    "${@:2}" || { echo "FAILED  $1"; cat output; exit 1; }
+    echo "ok      $1"
+}
+
+ci
+holds "it passes if every lane does" test "$code" = 0
+holds "it calls scripts/test" grep -qx 'test ' calls
+holds "checks without a build come first" test "$(grep -m 1 -oE '^(lint|test|build)' calls)" = lint
+calls=$(cut -d " " -f 1 calls)
+
+stub scripts/format "exit 1"
+ci
+holds "it fails if a lane does" test "$code" = 1
+holds "the other lanes still run" test "$(cut -d " " -f 1 calls)" = "$calls"
+holds "the last line counts the failure" grep -qxE '[0-9]+ passed, 1 failed, 0 skipped' <(tail -n 1 output)
+
+stub scripts/format
+stub bin/ctest
+ci
+holds "tests that leave no results fail" test "$code" = 1
+
+ci --full papers
+holds "a part runs alone" test "$(grep -cE '^(test|lint|ctest) ' calls)" = 1
+ci nosuch
+holds "an unknown part is refused before anything runs" test "$code" = 1 -a ! -e calls
