@@ -3,7 +3,8 @@
 #
 # Runs clusters of Serf's agents and `memberlist-agent --serf` on loopback: the newest Serf, and
 # Debian's older one where it is installed. tests/interop/serf/scenarios.py describes the scenarios;
-# without a name, all run at the same time, in about a minute and a half.
+# without a name, all run at the same time, in about a minute. With MEMBERLIST_TEST_BOUNDS=1, the
+# bounds on time apply, too.
 #
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
 #   --bin DIR      build nothing; memberlist-agent and serf are in DIR

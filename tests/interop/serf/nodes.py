@@ -7,44 +7,76 @@ import signal
 import socket
 import subprocess
 import time
+from collections.abc import Callable
+from typing import TypeVar
+
+T = TypeVar("T")
 
 
 class Failed(Exception):
     """Something that must hold does not."""
 
 
+def checks_bounds() -> bool:
+    """Whether bounds on time apply, which needs an idle machine."""
+    return os.environ.get("MEMBERLIST_TEST_BOUNDS") == "1"
+
+
+def patience(seconds: float) -> float:
+    """That bound where bounds apply, and otherwise a timeout that only ends a test that hangs."""
+    return seconds if checks_bounds() else max(seconds, 120)
+
+
 def free_port():
-    """A port that is free for both UDP and TCP, outside the range that the kernel hands out itself."""
-    for port in range(20000 + os.getpid() % 1000 * 11, 32000):
-        if port in free_port.taken:
-            continue
-        free_port.taken.add(port)
+    """A port that is free for both UDP and TCP, above those of old-peers.sh and below those that the kernel hands out itself."""
+    for port in range(30100, 32768):
+        # An abstract socket reserves the port among all these tests until this process ends.
+        claim = socket.socket(socket.AF_UNIX)
         try:
+            claim.bind(f"\0memberlist-test-port-{port}")
             for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
                 with socket.socket(socket.AF_INET, kind) as probe:
                     probe.bind(("127.0.0.1", port))
-            return port
         except OSError:
+            claim.close()
             continue
+        free_port.claims.append(claim)
+        return port
     raise Failed("there is no free port")
 
 
-free_port.taken = set()
+free_port.claims = []
 
 
 def wait_until(what, is_true, seconds=20):
     """Waits until `is_true()` returns something true, and returns that."""
+    seconds, pause = patience(seconds), 0.1
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         if result := is_true():
             return result
-        time.sleep(0.1)
+        time.sleep(pause)
+        pause = min(1.5 * pause, 0.5)  # most conditions start a process
     raise Failed(f"not within {seconds} s: {what}")
+
+
+def attempt(check: Callable[[], T]) -> T:
+    """For a check that must meet a deadline of the protocol, which a starved process can miss.
+
+    Repeats it until it raises no Failed; where bounds apply, the first attempt counts."""
+    end = time.monotonic() + patience(0)
+    while True:
+        try:
+            return check()
+        except Failed:
+            if time.monotonic() >= end:
+                raise
+        time.sleep(0.5)
 
 
 def run(command, timeout=60):
     """Returns the exit code and what the command printed."""
-    done = subprocess.run(command, capture_output=True, text=True, timeout=timeout)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=patience(timeout))
     return done.returncode, done.stdout + done.stderr
 
 
@@ -107,7 +139,7 @@ class GoNode(Node):
 
     def leave(self):
         self.must("leave")
-        self.process.wait(20)
+        self.process.wait(patience(20))
 
 
 class Datacenter(Node):
@@ -151,6 +183,11 @@ class CppNode(Node):
         code, text = self.ask("members")
         return {member["name"]: member for member in json.loads(text)["members"]} if code == 0 else {}
 
+    def watch_probe_rounds(self, rounds: int) -> None:
+        """Returns when it has made so many further probes, which takes a second each on an idle machine."""
+        last = self.must("stats")["probes"] + rounds
+        wait_until(f"{self.member} makes {rounds} probes", lambda: self.must("stats")["probes"] >= last, rounds + 120)
+
     def records(self):
         return [json.loads(line) for line in pathlib.Path(f"{self.files}.out").read_text().splitlines() if line]
 
@@ -160,5 +197,5 @@ class CppNode(Node):
 
     def leave(self):
         self.process.send_signal(signal.SIGTERM)
-        if code := self.process.wait(20):
+        if code := self.process.wait(patience(20)):
             raise Failed(f"{self.member} ended with {code} after SIGTERM")

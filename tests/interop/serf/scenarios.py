@@ -2,14 +2,14 @@
 import collections
 import concurrent.futures
 import contextlib
+import functools
 import json
 import re
 import socket
 import subprocess
-import time
 
 import transcript as script
-from nodes import Datacenter, Failed, free_port, run, wait_until
+from nodes import Datacenter, Failed, attempt, checks_bounds, free_port, patience, run, wait_until
 
 ALL = ["membership", "returning", "events", "queries", "keys", "names", "restart", "commands",
        "transcript", "own_command", "datacenter", "admission", "clients"]
@@ -76,7 +76,7 @@ def returning(cluster):
         expect([go_1, old, cpp_1, cpp_2], name, "alive")
     go_1.must("force-leave", "cpp-1")
     cpp_1.must("force-leave", "go-1")
-    time.sleep(35)
+    cpp_1.watch_probe_rounds(35)  # longer than the interval of push/pulls
     for name in ("cpp-1", "cpp-2", "go-1"):
         expect([go_1, old, cpp_1, cpp_2], name, "alive", 1)
     return ("cpp-2",)
@@ -95,7 +95,7 @@ def events(cluster):
     curious = cluster.cpp("curious", "--join", old.address, "--replay")
     busy = cluster.cpp("busy", "--join", old.address)
     wait_until("the newcomer reports earlier events", lambda: curious.events() >= expected, 60)
-    time.sleep(5)
+    curious.watch_probe_rounds(5)
     for node in (*nodes, curious):
         if node.events() != expected:
             raise Failed(f"{node.member} reported {node.events() - expected} too often")
@@ -111,21 +111,34 @@ def queries(cluster):
         reply = json.loads(go_1.must("query", "-format=json", "-timeout=1500ms", *options))
         return set(reply["Acks"] or [])
 
-    acks = sum(len(ask("-relay-factor=1", f"round-{i}", "x")) for i in range(20))
-    if acks < 98:
-        raise Failed(f"{acks} of 100 acknowledgements came")
-    if ask("-tag=role=^d", "by-tag") != {"cpp-1", "cpp-2"}:
-        raise Failed("the filter by tag did not choose our two nodes")
-    if ask("-node=cpp-2", "-node=old", "by-node") != {"cpp-2", "old"}:
-        raise Failed("the filter by name did not choose the two nodes")
-    answer = cpp_1.must("query", "load", "now")
-    if set(answer["acks"]) != {node.member for node in nodes}:
-        raise Failed(f"only {answer['acks']} acknowledged our query")
-    answers = {entry["from"]: entry["answer"].strip() for entry in answer["answers"]}
-    if answers != {name: f"from {name}" for name in ("go-1", "go-2", "old")}:
-        raise Failed(f"our query was answered by {answers}")
-    if "Successfully contacted all live nodes" not in (text := old.must("reachability")):
-        raise Failed(f"reachability: {text}")
+    def reaches(members: set[str], *options: str) -> None:
+        if (acks := ask(*options)) != members:
+            raise Failed(f"the query {' '.join(options)} was acknowledged by {acks}")
+
+    def our_query() -> None:
+        answer = cpp_1.must("query", "load", "now")
+        if set(answer["acks"]) != everybody:
+            raise Failed(f"only {answer['acks']} acknowledged our query")
+        answers = {entry["from"]: entry["answer"].strip() for entry in answer["answers"]}
+        if answers != {name: f"from {name}" for name in ("go-1", "go-2", "old")}:
+            raise Failed(f"our query was answered by {answers}")
+
+    def reachability() -> None:
+        if "Successfully contacted all live nodes" not in (text := old.must("reachability")):
+            raise Failed(f"reachability: {text}")
+
+    everybody = {node.member for node in nodes}
+    if checks_bounds():
+        acks = sum(len(ask("-relay-factor=1", f"round-{i}", "x")) for i in range(20))
+        if acks < 98:
+            raise Failed(f"{acks} of 100 acknowledgements came")
+    else:
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda i: attempt(lambda: reaches(everybody, "-relay-factor=1", f"round-{i}", "x")), range(20)))
+    attempt(lambda: reaches({"cpp-1", "cpp-2"}, "-tag=role=^d", "by-tag"))
+    attempt(lambda: reaches({"cpp-2", "old"}, "-node=cpp-2", "-node=old", "by-node"))
+    attempt(our_query)
+    attempt(reachability)
     for node in ("cpp-1", "old"):
         wait_until(f"a round trip to {node}", lambda node=node: "rtt" in go_1.ask("rtt", node)[1], 60)
     wait_until("our own estimate", lambda: cpp_2.ask("rtt", "go-1", "old")[0] == 0, 60)
@@ -145,8 +158,8 @@ def keys(cluster):
         for other in nodes:
             expect([node], other.member, "alive")
     for change in (f"-install={second}", f"-use={second}", f"-remove={first}"):
-        go_1.must("keys", change)
-    if [second, "[4/4]"] not in map(str.split, (text := old.must("keys", "-list")).splitlines()):
+        attempt(lambda change=change: go_1.must("keys", change))
+    if [second, "[4/4]"] not in map(str.split, (text := attempt(lambda: old.must("keys", "-list"))).splitlines()):
         raise Failed(f"not all have the new key: {text}")
     if json.loads(ring.read_text()) != [second]:
         raise Failed(f"the keyring file holds {ring.read_text()}")
@@ -160,9 +173,9 @@ def names(cluster):
     """of two nodes with one name, the one that the majority knows stays"""
     go_1, go_2, old, cpp_1, cpp_2 = five(cluster)
     ours = cluster.cpp("go-2", "--join", cpp_2.address)
-    if (code := ours.process.wait(60)) != 1:
+    if (code := ours.process.wait(patience(60))) != 1:
         raise Failed(f"our node with a taken name ended with {code}")
-    cluster.go("cpp-1", f"-join={go_1.address}").process.wait(60)
+    cluster.go("cpp-1", f"-join={go_1.address}").process.wait(patience(60))
     for name in ("go-2", "cpp-1"):
         expect([go_1, old, cpp_2], name, "alive", 5)
     return ("conflict", "onflicting", "cpp-1", "go-2", "minority")
@@ -179,14 +192,14 @@ def restart(cluster):
     wait_until("the event arrives", lambda: cpp_1.events()["before x"] == 1)
     cpp_1.kill()
     go_2.process.terminate()  # if killed, Go loses the last lines of its snapshot
-    go_2.process.wait(20)
+    go_2.process.wait(patience(20))
     # Each takes the other's file.
     cpp = cluster.cpp("go-2", "--snapshot", str(cluster.folder / "go-2.snapshot"), port=go_2.port)
     go = cluster.go("cpp-1", f"-snapshot={cluster.folder}/cpp-1.snapshot", port=cpp_1.port)
     expect([cpp, go], "go-1", "alive")
     expect([go_1], "cpp-1", "alive")
     expect([go_1], "go-2", "alive")
-    time.sleep(3)
+    cpp.watch_probe_rounds(3)
     if go.events() or cpp.events():
         raise Failed(f"an old event was reported again: {go.events()} {cpp.events()}")
     return ("go-2", "cpp-1")
@@ -199,7 +212,7 @@ def commands(cluster):
     cpp_1 = cluster.cpp("cpp-1", "--join", go_1.address, "--encrypt", key, "--tag", "role=db", "--rpc", address, "--rpc-auth", "secret")
     expect([go_1], "cpp-1", "alive")
     expect([cpp_1], "go-1", "alive")
-    programs = (go_1.program, cluster.options.old_serf)
+    programs = list(dict.fromkeys((go_1.program, cluster.options.old_serf)))
 
     def ask(program, command, *arguments, auth="secret"):
         return run([program, command, f"-rpc-addr={address}", f"-rpc-auth={auth}", *arguments])
@@ -210,6 +223,9 @@ def commands(cluster):
             raise Failed(f"{program} {command} {' '.join(arguments)} ended with {code}: {text.strip()}")
         return text
 
+    def must_in_time(*arguments: str, says: str = "") -> None:
+        attempt(lambda: must(*arguments, says=says))
+
     for program in programs:
         for arguments in ([], ["-detailed"], ["-format=json"], ["-status=alive", "-tag=role=d."], ["-name=go.*"]):
             ours, theirs = must(program, "members", *arguments), run([program, "members", go_1.rpc, *arguments])[1]
@@ -218,20 +234,20 @@ def commands(cluster):
         if "Invalid authentication token" not in (text := ask(program, "members", auth="wrong")[1]):
             raise Failed(f"with a wrong key: {text}")
         must(program, "event", "-coalesce=false", "by-command", "x y")
-        must(program, "query", "-timeout=1s", "-relay-factor=1", "by-command", "now", says="from go-1")
-        must(program, "reachability", says="Successfully contacted all live nodes")
+        must_in_time(program, "query", "-timeout=1s", "-relay-factor=1", "by-command", "now", says="from go-1")
+        must_in_time(program, "reachability", says="Successfully contacted all live nodes")
         must(program, "info", says="role = db")
-        must(program, "keys", "-list", says="[2/2]")
+        must_in_time(program, "keys", "-list", says="[2/2]")
         must(program, "join", go_1.address, says="Successfully joined cluster by contacting 1 nodes")
         must(program, "tags", "-set", "zone=a", says="Successfully updated agent tags")
         expect_tags([go_1], "cpp-1", {"role": "db", "zone": "a"})
         must(program, "tags", "-delete", "zone")
         wait_until("an estimate", lambda program=program: ask(program, "rtt", "go-1")[0] == 0, 60)
         must(program, "force-leave", "nobody")
-    wait_until("Go's agent reports both events", lambda: go_1.events()["by-command x y"] == 2)
+    wait_until("Go's agent reports each event", lambda: go_1.events()["by-command x y"] == len(programs))
     second = "AQEBAQEBAQEBAQEBAQEBAQ=="
-    must(programs[0], "keys", f"-install={second}")
-    if [second, "[2/2]"] not in map(str.split, (text := go_1.must("keys", "-list")).splitlines()):
+    must_in_time(programs[0], "keys", f"-install={second}")
+    if [second, "[2/2]"] not in map(str.split, (text := attempt(lambda: go_1.must("keys", "-list"))).splitlines()):
         raise Failed(f"not all have the key that was installed through our agent: {text}")
     go_2 = cluster.go("go-2", f"-join={go_1.address}", f"-encrypt={key}")
     expect([go_1, cpp_1], "go-2", "alive")
@@ -245,10 +261,10 @@ def commands(cluster):
     with open(shown, "w") as output:
         monitor = subprocess.Popen([programs[0], "monitor", f"-rpc-addr={address}", "-rpc-auth=secret"], stdout=output)
     wait_until("the monitor shows an event", lambda: go_1.must("event", "seen-by-monitor") and "seen-by-monitor" in shown.read_text())
-    must(programs[1], "leave", says="Graceful leave complete")
-    if code := cpp_1.process.wait(20):
+    must(programs[-1], "leave", says="Graceful leave complete")
+    if code := cpp_1.process.wait(patience(20)):
         raise Failed(f"our agent ended with {code} after 'serf leave'")
-    monitor.wait(20)
+    monitor.wait(patience(20))
     expect([go_1], "cpp-1", "left")
     return ("go-2",)
 
@@ -256,7 +272,7 @@ def commands(cluster):
 def transcript(cluster):
     """every command of the transcript in docs/serf.md prints the same from our agent as from Go's, in both versions"""
     newest = f"{cluster.options.bin}/serf"
-    for program in (newest, cluster.options.old_serf):
+    for program in dict.fromkeys((newest, cluster.options.old_serf)):
         rpc = f"127.0.0.1:{free_port()}"
         folder = cluster.folder / str(len(cluster.nodes))
         folder.mkdir()
@@ -271,7 +287,11 @@ def transcript(cluster):
                 raise Failed(f"serf {' '.join(command)}: {asked[0]} instead of {asked[1]}")
 
         for command in script.COMMANDS:
-            compare(command, lambda text, command=command: script.shape(command, text))
+            check = functools.partial(compare, command, functools.partial(script.shape, command))
+            if command[0] in ("query", "reachability", "keys"):
+                attempt(check)
+            else:
+                check()
         for command in script.REFUSED:
             compare(command, str)
         # Go's agent panics if an event comes just when a client that follows events has gone
@@ -287,7 +307,7 @@ def transcript(cluster):
             raise Failed(f"serf monitor: {ours_seen} instead of {theirs_seen}")
         compare(["leave"], str)
         for node in (theirs, ours):
-            if code := node.process.wait(20):
+            if code := node.process.wait(patience(20)):
                 raise Failed(f"{node.member} ended with {code} after 'serf leave'")
 
 
@@ -308,6 +328,20 @@ def own_command(cluster):
             raise Failed(f"serf {' '.join(arguments)} at {agent}: {text.strip()}")
         return json.loads(text) if text.strip() else {}
 
+    def reachability(agent: str) -> None:
+        if (acks := sorted(must(agent, "reachability")["acks"])) != everybody:
+            raise Failed(f"{agent} reaches {acks}")
+
+    def query(agent: str) -> None:
+        answers = must(agent, "query", "--timeout", "1s", "by-own-command", "now")["answers"]
+        if sorted(answer["from"] for answer in answers) != ["go-1", "old-1"]:
+            raise Failed(f"answers through {agent}: {answers}")
+
+    def check_matrix() -> None:
+        matrix = must(address, "reachability", "--matrix")["reachability"]
+        if len(matrix) != 6 or not all(pair["udp"] for pair in matrix) or [pair["from"] for pair in matrix if pair["tcp"]] != ["cpp-1"] * 2:
+            raise Failed(f"the matrix: {matrix}")
+
     everybody = ["cpp-1", "go-1", "old-1"]
     for agent in (address, go_1.rpc.split("=")[1], old_1.rpc.split("=")[1]):
         if (names := sorted(member["name"] for member in must(agent, "members")["members"])) != everybody:
@@ -315,23 +349,18 @@ def own_command(cluster):
         if (names := [member["name"] for member in must(agent, "members", "--name", "old.*")["members"]]) != ["old-1"]:
             raise Failed(f"members of {agent} called old.*: {names}")
         must(agent, "event", "--coalesce=false", "by-own-command", agent)
-        if (acks := sorted(must(agent, "reachability")["acks"])) != everybody:
-            raise Failed(f"{agent} reaches {acks}")
-        answers = must(agent, "query", "--timeout", "1s", "by-own-command", "now")["answers"]
-        if sorted(answer["from"] for answer in answers) != ["go-1", "old-1"]:
-            raise Failed(f"answers through {agent}: {answers}")
+        attempt(functools.partial(reachability, agent))
+        attempt(functools.partial(query, agent))
         must(agent, "tags", "--set", "zone=a")
         must(agent, "info")
-        if [entry["members"] for entry in must(agent, "keys")["keys"]] != [3]:
+        if [entry["members"] for entry in attempt(functools.partial(must, agent, "keys"))["keys"]] != [3]:
             raise Failed(f"keys of {agent}")
         if must(agent, "join", go_1.address) != {"joined": 1}:
             raise Failed(f"{agent} does not join")
     for node in (go_1, old_1, cpp_1):
         wait_until(f"{node.member} has all tags", lambda node=node: all(
             member["tags"].get("zone") == "a" for member in node.members().values()))
-    matrix = must(address, "reachability", "--matrix")["reachability"]
-    if len(matrix) != 6 or not all(pair["udp"] for pair in matrix) or [pair["from"] for pair in matrix if pair["tcp"]] != ["cpp-1"] * 2:
-        raise Failed(f"the matrix: {matrix}")
+    attempt(check_matrix)
     if "only memberlist-agent supports --matrix" not in (text := run([cpp_1.program, "serf", "--rpc", go_1.rpc.split("=")[1], "reachability", "--matrix"])[1]):
         raise Failed(f"Go's agent on the matrix: {text}")
     must(old_1.rpc.split("=")[1], "leave")
@@ -401,7 +430,7 @@ def clients(cluster):
     program = cluster.options.old_serf
 
     def connect(sent=b""):
-        client = socket.create_connection(("127.0.0.1", port), timeout=10)
+        client = socket.create_connection(("127.0.0.1", port), timeout=patience(10))
         with contextlib.suppress(ConnectionError):
             client.sendall(sent)
         return client

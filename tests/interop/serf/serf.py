@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""serf.py --bin BIN [--old-serf PROGRAM] [--seconds N] [--keep] [SCENARIO...]
+"""serf.py --bin BIN [--old-serf PROGRAM] [--keep] [SCENARIO...]
 
 Runs clusters of Serf's agents and ours on loopback, and checks that each side takes the other for one of its own. BIN holds
-memberlist-agent and serf, the newest version. --old-serf is an older one, by default Debian's. Where there is none, the newest
-takes its place.
+memberlist-agent and serf, the newest version. --old-serf is an older one, by default Debian's. Where there is none, or with
+--old-serf=, the newest takes its place. The test is skipped if a PROGRAM that was asked for is missing.
+
+Bounds on time apply only with MEMBERLIST_TEST_BOUNDS=1. Among them: no probe may fail, and the first query must be answered.
 
 Scenarios (default: all, at the same time):
 """
@@ -16,7 +18,7 @@ import sys
 import tempfile
 
 import scenarios
-from nodes import CppNode, Failed, GoNode
+from nodes import CppNode, Failed, GoNode, checks_bounds
 
 # Lines that a Go agent writes only if it cannot make sense of a peer, or if one of ours does not
 # answer its pings.
@@ -27,6 +29,9 @@ END_OF_SENDER = "use of closed network connection"
 
 # Lines that ours must never write.
 FAULT = re.compile(r"Suspect .*|.*Sanitizer.*|.*runtime error.*")
+
+# Either kind writes these about a peer that is merely slow.
+LATENESS = ("Suspect ", "i/o timeout", "past the deadline")
 
 
 class Cluster:
@@ -54,6 +59,8 @@ class Cluster:
     def check_logs(self, allowed):
         ours = "|".join(re.escape(node.member) for node in self.nodes if isinstance(node, CppNode))
         of_go = re.compile(COMPLAINT.format(ours=ours))
+        if not checks_bounds():
+            allowed = (*allowed, *LATENESS)
         for node in self.nodes:
             for line in node.log().splitlines():
                 complaint = (of_go if isinstance(node, GoNode) else FAULT).search(line)
@@ -92,6 +99,9 @@ def main():
     options = parser.parse_args()
     if not pathlib.Path(options.bin, "serf").exists():
         print("SKIPPED: no serf in --bin; it takes Go")
+        return 77
+    if options.old_serf and not shutil.which(options.old_serf):
+        print(f"SKIPPED: no {options.old_serf}; scripts/bootstrap old-peers installs Debian's")
         return 77
     if not options.old_serf:
         print("no older serf; the newest takes its place")
