@@ -8,7 +8,8 @@
 # scenario with faults in the network puts each node into a network namespace of its own, which
 # takes root.
 #
-#   --preset P           the preset to build: dev (default), release, asan, tsan or clang
+#   --preset P           the preset to build: demo, dev, release, asan, tsan or clang. The default
+#                        is demo, which builds the least, or dev if the scenario uses further tools
 #   --bin DIR            build nothing; memberlist-agent and go-peer are in DIR
 #   --nodes-go N         how many Go nodes; also --go. The default depends on the scenario
 #   --nodes-cpp N        how many C++ nodes; also --cpp
@@ -20,7 +21,7 @@
 #   --encrypt KEY        a key in base64
 #   --key-bits N         a test key of 128, 192 or 256 bits, in place of --encrypt
 #   --compression C, --protocol V, --delegate-versions MIN,MAX,CUR
-#   --timeout SECONDS    for everything together. The default is 120 + --seconds in most scenarios
+#   --timeout SECONDS    for everything together. The default is 120 or 240, plus --seconds
 #
 # Only for some scenarios:
 #
@@ -40,7 +41,7 @@ unset RUNTIME_DIRECTORY XDG_RUNTIME_DIR
 
 parts=interop/clusters/lib
 scenarios=interop/clusters/scenarios
-scenario=${1:-} preset=dev bin="" go_count="" cpp_count="" profile="" seconds="" timeout="" stay=0
+scenario=${1:-} preset="" bin="" go_count="" cpp_count="" profile="" seconds="" timeout="" stay=0
 departing=cpp loss=10 large_bytes=5000000 delay_ms=200 jitter_ms=100
 use_hosts=0 key_bits="" label="" figures="" repetition=1 release=""
 shared_flags=()   # of every node
@@ -99,7 +100,7 @@ is_option() {
 }
 
 check_values() {
-    is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan or clang"
+    is_preset "${preset:-dev}" || fail "unknown preset '$preset': demo, dev, release, asan, tsan or clang"
     [[ "${go_count:-0}${cpp_count:-0}${timeout:-0}${seconds:-0}$repetition$large_bytes" =~ ^[0-9]+$ ]] ||
         fail "--nodes-go, --nodes-cpp, --seconds, --large-bytes and --timeout take whole numbers"
     { [[ "$loss" =~ ^[0-9]+$ ]] && ((loss <= 90)); } || fail "--loss takes a whole percentage of at most 90"
@@ -121,6 +122,9 @@ scenario_seconds=""            # the default of --seconds; empty: the time spent
 scenario_hosts=0               # 1: each node needs a network namespace
 scenario_takes=""              # the options for some scenarios only that it takes
 scenario_refuses=""            # the options for all scenarios that it refuses
+scenario_tools=()              # further programs that it uses; the preset demo does not build them
+scenario_packages=demo         # its group of scripts/bootstrap, with the preset demo on loopback
+scenario_counts_probes=0       # 1: it calls watch_probe_rounds
 check_counts() { :; }          # fails if the scenario cannot run with these numbers of nodes
 prepare_scenario() { :; }      # what takes long; runs before the time of the scenario begins
 
@@ -137,6 +141,8 @@ check_options() {
 apply_defaults() {
     go_count=${go_count:-$scenario_go} cpp_count=${cpp_count:-$scenario_cpp}
     profile=${profile:-$scenario_profile}
+    ((${#scenario_tools[@]} == 0)) || preset=${preset:-dev}
+    preset=${preset:-demo}
     [[ -n "$scenario_seconds" ]] || stay=${seconds:-0}
     seconds=${seconds:-${scenario_seconds:-0}} timeout=${timeout:-$((scenario_timeout + seconds))}
     ((use_hosts |= scenario_hosts)) || true
@@ -148,7 +154,11 @@ apply_defaults() {
 }
 
 find_programs() {
-    [[ -n "$bin" ]] || build_programs "$preset" "$go_count" memberlist-agent memberlist-debug-members
+    if [[ "$preset" == demo ]]; then
+        scenario_tools=()
+        ((use_hosts)) || packages=$scenario_packages
+    fi
+    [[ -n "$bin" ]] || build_programs "$preset" "$go_count" memberlist-agent "${scenario_tools[@]}"
     ((cpp_count == 0)) || need_program memberlist-agent
     ((go_count == 0)) || [[ -x "$bin/go-peer" ]] ||
         skip "no Go nodes, because there is no go-peer in '$bin'; it takes Go 1.26 or later"

@@ -24,8 +24,8 @@
 # because neither program supports them.
 #
 # The last line is `PASS`, `FAIL: why` or `SKIPPED: why`. Exit code 0 after PASS, 1 after FAIL or a
-# wrong option, 77 after SKIPPED: neither program is installed. scripts/bootstrap installs both
-# where it can.
+# wrong option, 77 after SKIPPED: neither program is installed. `scripts/bootstrap old-peers`
+# installs both where it can.
 source "$(dirname "$0")/../../scripts/common.sh"
 
 parts=interop/clusters/old-peers
@@ -73,7 +73,7 @@ parse_arguments() {
 }
 
 find_programs() {
-    local tools=(memberlist-agent memberlist-debug-codec memberlist-debug-ping) tool
+    local tools=(memberlist-agent memberlist-debug-codec memberlist-debug-ping) tool packages=old-peers
     [[ -n "$bin" ]] || build_programs "$preset" 0 "${tools[@]}"
     for tool in "${tools[@]}"; do need_program "$tool"; done
 }
@@ -129,7 +129,7 @@ for candidate in serf alertmanager; do
     if command -v "${program_of[$candidate]}" >/dev/null; then
         start_${candidate}_clusters
     else
-        loud "SKIPPED: no $candidate; scripts/bootstrap installs the package ${program_of[$candidate]}"
+        loud "SKIPPED: no $candidate; scripts/bootstrap old-peers installs the package ${program_of[$candidate]}"
     fi
 done
 ((${#cluster_pid[@]})) || { echo "SKIPPED: none of these old peers is installed"; exit 77; }

@@ -7,6 +7,7 @@
 source "$(dirname "$0")/shell_tests.sh"
 
 copy_scripts
+export TMPDIR=$dir
 # shellcheck disable=SC2016  # for the stub
 go_stub='case "$1" in env) echo go1.26.0 ;; esac'
 
@@ -34,7 +35,7 @@ write_stub go "$go_stub"
 write_stub cmake 'exit 1'
 four=(interop-basic.sh interop-encrypted.sh interop-udp-only.sh interop-go-joins.sh)
 for script in "${four[@]}"; do
-    ends_with 1 "FAIL: the build failed.* memberlist-agent .*go_peer" "$script"
+    ends_with 1 "FAIL: the build failed.* memberlist-agent go_peer" "$script"
 done
 ends_with 1 "FAIL: the build failed.* release .*" interop crash --preset release
 ends_with 1 "FAIL: the build failed.*" interop old-peers
@@ -45,6 +46,48 @@ printf '#!/bin/sh\nexit 1\n' >"$dir/project/scripts/bootstrap"
 ends_with 1 "FAIL: scripts/bootstrap failed.*" interop-basic.sh
 printf '#!/bin/sh\n' >"$dir/project/scripts/bootstrap"
 
+# ---- what is installed and built ----
+
+printf '#!/bin/sh\necho "installs <$*>"\n' >"$dir/project/scripts/bootstrap"
+# prepares PATTERN ARGUMENTS...: the output of scripts/interop, as one line, matches.
+prepares() {
+    PATH=$dir/bin:$PATH timeout 60 "$dir/project/scripts/interop" "${@:2}" >"$dir/out" 2>&1 || true
+    report "interop ${*:2}: $1" "$(tr '\n' ' ' <"$dir/out" | grep -Ev "$1" || true)"
+}
+prepares "installs <demo>.*build demo memberlist-agent go_peer" basic
+prepares "installs <demo>.*build demo memberlist-agent go_peer" full --preset demo
+prepares "installs <>.*build dev memberlist-agent memberlist-debug-members go_peer" full
+prepares "installs <>" udp-only
+prepares "installs <old-peers>" old-peers
+prepares "installs <old-peers>.*build dev .*-codec .*-ping go_peer go_serf datacenter"
+prepares "^FAIL: no memberlist-agent" basic --bin /nowhere
+
+# ---- several at a time ----
+
+# Neither `basic` nor `soak` ends before the other has begun, and `crash` fails.
+cp "$dir/project/interop/clusters/cluster.sh" "$dir/cluster.sh"
+cat >"$dir/project/interop/clusters/cluster.sh" <<END
+#!/bin/sh
+echo "\$1 begins"
+touch "$dir/\$1.began"
+[ "\$1" != crash ] || { echo "FAIL: as planned"; exit 1; }
+until [ -e "$dir/basic.began" ] && [ -e "$dir/soak.began" ] || [ ! -d "$dir" ]; do sleep 0.1; done
+echo PASS
+END
+write_stub cmake 'exit 0'
+ends_with 1 "2 passed, 1 failed, 0 skipped; .*" interop --jobs 2 basic crash soak
+order=$(sed -n 's/^starting //p' "$dir/out" | xargs)
+report "the longest starts first" "$([[ "$order" == "soak basic crash" ]] || echo "the order is: $order")"
+for name in basic soak; do
+    whole=$(grep -A 3 -x "==== $name ====" "$dir/out" | tail -n 2 | xargs)
+    report "the output of $name is in one piece" "$([[ "$whole" == "$name begins PASS" ]] || cat "$dir/out")"
+done
+cp "$dir/cluster.sh" "$dir/project/interop/clusters/cluster.sh"
+write_stub cmake 'exit 1'
+printf '#!/bin/sh\n' >"$dir/project/scripts/bootstrap"
+
+# ---- no Go, and mistakes ----
+
 write_stub go 'exit 1'   # and no other Go is of use in a copy without interop/go.mod
 for script in "${four[@]}"; do ends_with 77 "SKIPPED: no Go nodes.*" "$script"; done
 ends_with 1 "FAIL: the build failed.*" interop-basic.sh --nodes-go 0
@@ -53,6 +96,7 @@ complains "interop: there is no scenario 'nosuch'.*" interop nosuch
 complains "interop: there is no scenario 'nosuch'.*" interop basic nosuch
 complains "interop: there is no scenario 'nosuch'.*" interop --except nosuch
 complains "interop: unknown option '--loud'.*" interop --loud
+complains "interop: --jobs takes a whole number.*" interop --jobs 0
 complains "interop basic: unknown option '--loud'.*" interop-basic.sh --loud
 complains "interop basic: --seconds needs a value" interop basic --seconds
 complains "interop basic: .*--seconds.* whole numbers" interop basic --seconds soon

@@ -1,11 +1,14 @@
 # Sourced by the scripts that run nodes: builds the programs where --bin does not say where they
 # are.
 
+# The group of packages that scripts/bootstrap installs; empty: its default.
+packages=""
+
 # build_programs PRESET GO-NODES TARGET...: installs what is missing, builds the targets, and
 # go-peer if GO-NODES is not 0, and sets `bin`. Whatever goes wrong, the last line is a verdict.
 build_programs() {
     local preset=$1 go_nodes=$2 targets=("${@:3}")
-    scripts/bootstrap || end_with_failure "scripts/bootstrap failed, see above"
+    scripts/bootstrap ${packages:+"$packages"} || end_with_failure "scripts/bootstrap failed, see above"
     if ((go_nodes > 0)); then
         can_build_go || skip "no Go nodes, because there is no Go 1.26 or later or its modules are missing"
         targets+=(go_peer)
@@ -16,13 +19,6 @@ build_programs() {
     trap - HUP INT TERM
     bin=build/$preset/bin
     use_sanitizer_options
-}
-
-# use_sanitizer_options: those of the test presets in CMakePresets.json, unless the caller has set
-# others.
-use_sanitizer_options() {
-    export ASAN_OPTIONS=${ASAN_OPTIONS-detect_stack_use_after_return=1}
-    export UBSAN_OPTIONS=${UBSAN_OPTIONS-print_stacktrace=1}
 }
 
 # need_program NAME: fails unless $bin holds it.

@@ -139,7 +139,7 @@ check_progress() {
             give_up "$name exited with code $code while waiting until $1"
         fi
     done
-    (($(date +%s) < deadline)) || give_up "the timeout of $timeout s expired while waiting until $1"
+    ((EPOCHSECONDS < deadline)) || give_up "the timeout of $timeout s expired while waiting until $1"
 }
 
 # wait_until WHAT CHECK...: runs the check every $look_every seconds until it succeeds.
@@ -161,6 +161,28 @@ wait_until() {
 }
 
 # wait_for SECONDS: during which no node departs or exits.
-wait_for() { wait_until "$1 s passed" has_come "$(($(date +%s) + $1))"; }
-has_come() { (($(date +%s) >= $1)); }
+wait_for() { wait_until "$1 s passed" has_come "$((EPOCHSECONDS + $1))"; }
+has_come() { ((EPOCHSECONDS >= $1)); }
 
+# watch_probe_rounds SECONDS: like wait_for, until each C++ node has made as many probes as fit into
+# that time, however slow the machine is. Go nodes do not count their probes.
+watch_probe_rounds() {
+    local rounds=$1 name look_every=1
+    local -A probes_wanted=()
+    [[ "$profile" != wan ]] || rounds=$((($1 + 4) / 5))
+    for name in $(running); do
+        [[ $(kind_of "$name") == go ]] || probes_wanted[$name]=$(($(probes_of "$name") + rounds))
+    done
+    if ((${#probes_wanted[@]} == 0)); then wait_for "$1"; else wait_until "$rounds probe rounds passed" probes_were_made; fi
+}
+
+# probes_were_made: removes the nodes that have made theirs from `probes_wanted`.
+probes_were_made() {
+    local name
+    for name in "${!probes_wanted[@]}"; do
+        (($(probes_of "$name") >= ${probes_wanted[$name]})) || return 1
+        unset "probes_wanted[$name]"
+    done
+}
+
+probes_of() { "$bin/memberlist-agent" --control "$dir/$1.sock" stats | sed -n 's/^probes: //p'; }

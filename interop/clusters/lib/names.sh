@@ -11,6 +11,26 @@ matrix=(
     partition-heal-go packet-loss-10 packet-loss-25 packet-loss-40 delay-200 delay-262 delay-525
     upgrade old-peers serf twenty soak
 )
+# For --jobs: the scenarios that take longest, in that order, and those that need the machine for
+# themselves, because no node may be suspected even for a moment.
+longest=(
+    soak twenty old-peers delay-525 delay-262 packet-loss-40 packet-loss-10 packet-loss-25 serf
+    partition-heal-go udp-only partition-heal pause large-meta tcp-only upgrade delay-200
+)
+solitary=(key-rotation)
+
+# is_among NAME OTHER...
+is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
+
+# add_targets_of NAME: adds what it needs beyond the agent and go-peer to `targets`, `go_targets`
+# and `packages`.
+add_targets_of() {
+    case "$1" in
+        full) targets+=(memberlist-debug-members) ;;
+        old-peers) targets+=(memberlist-debug-codec memberlist-debug-ping) packages=old-peers ;;
+        serf) go_targets+=(go_serf datacenter) ;;
+    esac
+}
 
 # command_of NAME: sets `command` to the script and the arguments that run it. Most names are the
 # name of a file in scenarios/, the others add options to one.

@@ -46,6 +46,7 @@ start_process() {
     local process=$1 command=()
     shift
     command=("$(program_of "$process")" --profile "$profile" --events json --log-level debug "${shared_flags[@]}" "$@")
+    if ((scenario_counts_probes)) && [[ $(kind_of "$process") == cpp ]]; then command+=(--control "$dir/$process.sock"); fi
     printf '+ %s\n' "${command[*]}"
     [[ ! -f "$dir/$process.events" ]] || cat "$dir/$process".{events,log} >>"$dir/$process.before"
     : >"$dir/$process.events"
@@ -137,7 +138,7 @@ stop_gracefully() {
     for name in "$@"; do
         kill -TERM "${pid[$name]}" || give_up "$name exited before it was stopped"
         until has_exited "$name"; do
-            (($(date +%s) < deadline)) || give_up "$name did not stop after SIGTERM"
+            ((EPOCHSECONDS < deadline)) || give_up "$name did not stop after SIGTERM"
             sleep 0.05
         done
         exit_code "$name"

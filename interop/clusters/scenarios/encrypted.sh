@@ -4,7 +4,7 @@ source "$scenarios/basic.sh"
 scenario_go=2 scenario_cpp=2 scenario_seconds=1 scenario_refuses="encrypt"
 read -ra sizes <<<"${key_bits:-128 192 256}"
 key_bits=""   # the key is set below, not for all clusters at once
-scenario_timeout=$((120 + ${#sizes[@]} * ${seconds:-0}))
+scenario_timeout=$((240 + ${#sizes[@]} * ${seconds:-0}))
 
 run_scenario() {
     local bits others=("${shared_flags[@]}")

@@ -1,6 +1,6 @@
 # Nodes join each other and exchange messages, one leaves, another is killed.
 
-scenario_takes="departing"
+scenario_takes="departing" scenario_tools=(memberlist-debug-members) scenario_timeout=240
 check_counts() {
     local departing_count=${departing}_count
     ((${!departing_count} >= 3)) || fail "this scenario needs three nodes of the departing kind, $departing"

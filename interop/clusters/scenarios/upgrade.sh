@@ -1,8 +1,9 @@
 # A cluster of the last release is upgraded node by node, and then goes back. No node fails.
 
-scenario_go=1 scenario_cpp=3 scenario_timeout=240 scenario_takes="release"
+scenario_go=1 scenario_cpp=3 scenario_timeout=240 scenario_takes="release" scenario_packages=test
 check_counts() { ((cpp_count >= 2)) || fail "this scenario needs two C++ nodes"; }
-prepare_scenario() { build_release "$release" "$preset"; }
+# Not every release has the preset demo.
+prepare_scenario() { build_release "$release" "${preset/demo/dev}"; }
 
 declare -A is_upgraded=()
 program_of() {
