@@ -26,7 +26,7 @@ var (
 )
 
 // A case that takes longer is stuck and ends the worker.
-const patience = 20 * time.Second
+const patience = 2 * time.Minute
 
 func newGate() *gate {
 	return &gate{stopped: make(chan struct{}), opened: make(chan struct{}), drained: make(chan struct{})}

@@ -12,6 +12,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,6 +54,27 @@ func (l *Listener) add(message []byte) {
 		log.Fatalf("%s: %v", key, err)
 	}
 	l.vectors = append(l.vectors, Vector{What: kind, From: "serf 0.11.0", Hex: hex.EncodeToString(message), Is: readable(body)})
+}
+
+// count returns how many messages of this kind it has kept.
+func (l *Listener) count(kind string) (count int) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	for _, vector := range l.vectors {
+		if vector.What == kind {
+			count++
+		}
+	}
+	return count
+}
+
+// await polls until the condition holds.
+func await(what string, happened func() bool) {
+	for end := time.Now().Add(2 * time.Minute); !happened(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(end) {
+			log.Fatalf("%s never arrived", what)
+		}
+	}
 }
 
 // readable turns a decoded value into one that JSON can hold. Text that cannot be printed becomes
@@ -135,9 +157,12 @@ func main() {
 		_, err = first.Query("load", []byte("now"), options)
 		check(err)
 	}
-	time.Sleep(2 * time.Second)
+	await("both events and both queries", func() bool { return listener.count("user event") == 2 && listener.count("query") == 2 })
 	check(second.Leave())
-	time.Sleep(2 * time.Second)
+	await("the leave", func() bool {
+		hasLeft := func(member serf.Member) bool { return member.Status == serf.StatusLeft }
+		return listener.count("leave intent") > 0 && slices.ContainsFunc(first.Members(), hasLeft)
+	})
 	_, err = list.Join([]string{"127.82.0.1"}) // for a state with a member that left
 	check(err)
 	encoder := json.NewEncoder(os.Stdout)

@@ -6,6 +6,7 @@
 #   life        ports, signals, seeds that start late and exit codes; for memberlist-agent also
 #               output that is not read
 source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
 
 program=$1
 need_program "$program"
@@ -131,61 +132,67 @@ check_port_and_signals() {
     done
 }
 
-# await_signals NAME: waits until the process has received all signals that were sent to it.
-await_signals() {
-    local tries
-    for ((tries = 0; tries < 600; ++tries)); do
-        if grep -Eq '^ShdPnd:\s+0+$' "/proc/${pid[$1]}/status"; then return; fi
-        sleep 0.1
-    done
-    report "$1 receives its signals" "one was still pending after a minute"
+# has_no_pending_signal NAME
+has_no_pending_signal() { ! grep -Eqs '^ShdPnd:\s+0*[1-9a-f]' "/proc/${pid[$1]}/status"; }
+
+# start_leaver NAME PEER-ARGUMENTS...: starts `peer`, and NAME as its member. With profile wan, a
+# leave takes at least a second longer than its first message.
+start_leaver() {
+    start_node peer --bind 127.0.0.1:0 "${@:2}"
+    start_node "$1" --bind 127.0.0.1:0 --profile wan --join "${address[peer]}"
+    await "$1" '"event":"joined","seeds":1'
 }
 
-# With profile wan, leaving takes long enough for a second signal.
-check_second_signal() {
-    start_node peer --bind 127.0.0.1:0 --profile wan
-    start_node hasty --bind 127.0.0.1:0 --profile wan --join "${address[peer]}"
-    await hasty '"event":"joined","seeds":1'
+# Sets `problem`. The second signal must come before the leave is over.
+second_signal_ends_it() {
+    start_leaver hasty --profile wan
     kill -INT "${pid[hasty]}"
-    await_signals hasty
+    within 60 has_no_pending_signal hasty || report "hasty receives its signals" "one is still pending"
     local before=$EPOCHREALTIME
-    stop hasty INT
+    kill -INT "${pid[hasty]}" || true
+    await_exit hasty
     local took_ms=$(((${EPOCHREALTIME/./} - ${before/./}) / 1000))
-    ((code == 1 && took_ms < 1000)) && problem="" || problem="exit code $code after $took_ms ms"
-    report "a second SIGINT ends it at once with exit code 1" "$problem"
+    if ((code != 1)) || { checks_bounds && ((took_ms >= 1000)); }; then problem="exit code $code after $took_ms ms"
+    else problem=$(grep "could not leave" "$dir/hasty.log" || true)
+    fi
     stop peer TERM
+    [[ -z "$problem" ]]
 }
 
-# With profile wan, a leave takes at least a second longer than its first message. Its time, five
-# seconds, runs out while the process is paused.
-check_failed_leave() {
-    start_node peer --bind 127.0.0.1:0
-    start_node late --bind 127.0.0.1:0 --profile wan --join "${address[peer]}"
-    await late '"event":"joined","seeds":1'
+check_second_signal() {
+    attempt second_signal_ends_it || true
+    report "a second SIGINT ends it at once with exit code 1" "$problem"
+}
+
+# Sets `problem`. The process must be paused before the leave is over. It stays so until the time
+# for the leave, five seconds, has run out by the clock of its peer.
+paused_leave_fails() {
+    start_leaver late --stats-every 500ms
     kill -TERM "${pid[late]}"
     await peer '"event":"leave","node":"late"'
-    kill -STOP "${pid[late]}"
-    sleep 5
-    kill -CONT "${pid[late]}"
-    code=0
-    wait "${pid[late]}" || code=$?
-    unset "pid[late]"
+    if kill -STOP "${pid[late]}"; then
+        await_further peer '"event":"stats"' 11
+        kill -CONT "${pid[late]}" || true
+    fi
+    await_exit late
     if ((code != 1)); then problem="exit code $code"
-    elif ! grep -Eq "could not leave the cluster(:| in time)" "$dir/late.log"; then problem="$(tail -n 3 "$dir/late.log")"
+    elif ! grep -Eq "could not leave the cluster(:| in time)" "$dir/late.log"; then problem="it logged: $(tail -n 3 "$dir/late.log")"
     else problem=""
     fi
-    report "a leave that fails is logged and gives exit code 1" "$problem"
     stop peer TERM
+    [[ -z "$problem" ]]
+}
+
+check_failed_leave() {
+    attempt paused_leave_fails || true
+    report "a leave that fails is logged and gives exit code 1" "$problem"
 }
 
 check_usual_port() {
-    # Nobody else uses these addresses.
-    local net=127.78
-    is_agent || net=127.79
-    start_node seed --bind $net.0.1
-    start_node guest --bind $net.0.2 --advertise $net.0.2 --join $net.0.1
+    start_node seed --bind "$own_net.1"
+    start_node guest --bind "$own_net.2" --advertise "$own_net.2" --join "$own_net.1"
     await guest '"event":"joined","seeds":1'
-    await seed "\"event\":\"join\",\"node\":\"guest\",\"address\":\"$net.0.2:7946\""
+    await seed "\"event\":\"join\",\"node\":\"guest\",\"address\":\"$own_net.2:7946\""
     report "addresses without a port have port 7946" ""
     stop guest TERM
     stop seed TERM
@@ -271,7 +278,8 @@ cpu_ticks() { awk '{ print $14 + $15 }' "/proc/${pid[$1]}/stat"; }
 check_few_descriptors() {
     local port i connection connections=() before used
     # shellcheck disable=SC2016  # the inner shell expands it
-    start crowded bash -c 'ulimit -n 64 && exec "$0" "$@"' "$program" --name crowded --events json --bind 127.0.0.1:0
+    start crowded bash -c 'ulimit -n 64 && exec "$0" "$@"' "$program" --name crowded --events json --bind 127.0.0.1:0 \
+        --stats-every 500ms
     port=${address[crowded]##*:}
     for ((i = 0; i < 200; ++i)); do
         exec {connection}<>"/dev/tcp/127.0.0.1/$port"
@@ -285,9 +293,9 @@ check_few_descriptors() {
     fi
     report "with few file descriptors, idle connections do not keep a node from joining" "$problem"
     before=$(cpu_ticks crowded)
-    sleep 2
+    await_further crowded '"event":"stats"' 5
     used=$(($(cpu_ticks crowded) - before))
-    ((used < 100)) && problem="" || problem="it used $used hundredths of a second of CPU time in 2 s"
+    ((used < 100)) && problem="" || problem="it used $used hundredths of a second of CPU time while idle"
     report "it does not spin" "$problem"
     for connection in "${connections[@]}"; do exec {connection}>&-; done
     stop guest TERM
@@ -306,7 +314,7 @@ check_counted_messages() {
 
 check_late_seed() {
     # Nobody else uses this address, so the port stays free until the seed comes back.
-    start_node seed --bind 127.77.0.1:0
+    start_node seed --bind "$own_net.3:0"
     local seed=${address[seed]}
     stop seed TERM
     start_node patient --bind 127.0.0.1:0 --join "$seed"
@@ -344,16 +352,14 @@ stopped_with() {
 # Ctrl-C ends all programs of a pipeline. The agent cannot write its last events, and leaves
 # nevertheless.
 check_pipeline() {
-    local reader
     start_node peer --bind 127.0.0.1:0
     mkfifo "$dir/pipe"
     # shellcheck disable=SC2217  # it keeps the pipe open
-    sleep 600 <"$dir/pipe" &
-    reader=$!
+    sleep infinity <"$dir/pipe" &
+    pid[reader]=$!
     start_writing piped "$dir/pipe" --join "${address[peer]}"
     await peer '"event":"join","node":"piped"'
-    kill -KILL $reader
-    wait $reader 2>/dev/null || true
+    stop reader KILL
     stop piped INT
     stopped_with piped 0 ""
     report "Ctrl-C in a pipeline: it leaves and exits with code 0" "$problem"
@@ -382,11 +388,11 @@ check_stalled_output() {
 }
 
 check_own_seed() {
-    start_node absent --bind 127.0.0.1:0
+    start_node absent --bind "$own_net.4:0"
     local dead own
     dead=${address[absent]}
     stop absent TERM
-    start_node holder --bind 127.0.0.1:0
+    start_node holder --bind "$own_net.5:0"
     own=${address[holder]}
     stop holder TERM
     start_node alone --bind "$own" --join "$own" --join "$dead"

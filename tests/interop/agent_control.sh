@@ -3,6 +3,7 @@
 #
 # Asks running agents through their control sockets, as `memberlist-agent COMMAND` does.
 source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
 
 program=$1/memberlist-agent
 need_program "$program"
@@ -92,11 +93,11 @@ expect "a message to all" 0 "^queued: true$" "$program" broadcast news everybody
 await b '"payload":"everybody".*"broadcast":true'
 
 "$program" events --control "$socket" >"$dir/events.out" & events=$!
-for ((tries = 0; tries < 600; ++tries)); do   # until it reads
+reader_listens() {
     "$program" send a news first --control "$sockets/agent-${address[b]##*:}.sock" >"$dir/out"
-    ! grep -q '"payload":"first"' "$dir/events.out" || break
-    sleep 0.1
-done
+    grep -qs '"payload":"first"' "$dir/events.out"
+}
+within 60 reader_listens || give_up_on events first
 expect "a message to the reader of the events" 0 "^sent: true$" "$program" send a news "to a" \
     --control "$sockets/agent-${address[b]##*:}.sock"
 await events '^\{"time":.*"event":"topic","node":"b","topic":"news","payload":"to a"'
@@ -143,7 +144,7 @@ listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 listener.bind(sys.argv[1])
 print(listener.recv(100).decode(), flush=True)
 PYTHON
-for ((tries = 0; tries < 100; ++tries)); do [[ -S "$dir/notify.sock" ]] && break; sleep 0.1; done
+within 60 test -S "$dir/notify.sock"
 NOTIFY_SOCKET=$dir/notify.sock start_node notifier
 await notify '^READY=1$'
 report "systemd is told when the agent is ready" ""
@@ -166,11 +167,9 @@ other=("$program" --control "$sockets/agent-${address[other]##*:}.sock")
 start_node victim --join "${address[patient]}"
 await other '"event":"join","node":"victim"'
 await patient '"event":"join","node":"victim".*"members":3'
-for ((tries = 0; tries < 600; ++tries)); do   # only a member that has answered is missed
-    "${other[@]}" --json details >"$dir/details"
-    if grep -Eq '"name":"victim"[^}]*"round_trip_ms":[0-9]' "$dir/details"; then break; fi
-    sleep 0.1
-done
+# Only a member that has answered is missed.
+within 60 behaves 0 '"name":"victim"[^}]*"round_trip_ms":[0-9]' "${other[@]}" --json details ||
+    report "the victim answers" "$problem"
 stop victim KILL
 await other '"event":"failed","node":"victim"'
 expect "a failed member is missed" 0 "^lost: 1$" "${other[@]}" stats

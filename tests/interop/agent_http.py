@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""agent_http.py URL [--serf]
+"""agent_http.py URL [--serf] [--timeout SECONDS]
 
 Sends every request that docs/openapi.json describes to a running agent called "a", the command `leave` last, and
 checks that each answer has the status and the form described there. --serf: the agent runs with that option.
@@ -51,7 +51,7 @@ FAILURES = {
 SERF_FAILURES = {"/v1/broadcast": 400, "/v1/send": 400, "/v1/keys": 500, "/v1/reachability": 400}
 
 
-def send(url, path, method, arguments):
+def send(url, path, method, arguments, timeout):
     """Returns the status, the content type and the body; of a stream, only its first line."""
     body = None
     if method == "post":
@@ -61,7 +61,7 @@ def send(url, path, method, arguments):
     elif arguments and path != "/v1/events":
         path += "?" + urllib.parse.urlencode(arguments)
     try:
-        with urllib.request.urlopen(urllib.request.Request(url + path, data=body), timeout=20) as answer:
+        with urllib.request.urlopen(urllib.request.Request(url + path, data=body), timeout=timeout) as answer:
             kind = answer.headers.get_content_type()
             return answer.status, kind, answer.readline() if kind == "text/event-stream" else answer.read()
     except urllib.error.HTTPError as error:
@@ -89,6 +89,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("url")
     parser.add_argument("--serf", action="store_true")
+    parser.add_argument("--timeout", type=float, default=20)
     options = parser.parse_args()
     operations = [(path, method, operation)
                   for path, methods in DESCRIPTION["paths"].items() for method, operation in methods.items()]
@@ -96,7 +97,7 @@ def main():
     failing = {**FAILURES, **(SERF_FAILURES if options.serf else {})}
     failures = 0
     for path, method, operation in operations:
-        status, kind, body = send(options.url, path, method, ARGUMENTS.get(path, {}))
+        status, kind, body = send(options.url, path, method, ARGUMENTS.get(path, {}), options.timeout)
         needs_serf = operation["summary"].startswith("With --serf") and not options.serf
         expected = 400 if needs_serf else failing.get(path, 200)
         found = problem(operation["responses"], status, kind, body)

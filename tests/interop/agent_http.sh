@@ -3,6 +3,7 @@
 #
 # Asks running agents over HTTP on TCP, as `memberlist-agent --http` allows.
 source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
 
 program=$1/memberlist-agent
 need_program "$program"
@@ -54,22 +55,28 @@ answers "one that has not is not" 503 "${url[lonely]}/readyz"
 
 # ---- leaving ----
 
-# is_unready_while_leaving NAME OPTIONS...: its only peer is frozen and cannot confirm the leave,
-# which therefore takes seconds.
+# is_unready_while_leaving NAME OPTIONS...: sets `answer`, which must come before the leave is over.
+# Its only peer is frozen and cannot confirm the leave, and profile wan gossips slowly.
 is_unready_while_leaving() {
-    local name=$1 peer=$1-peer answer
-    start_http "$peer" "${@:2}"
-    start_http "$name" --join "${address[$peer]}" "${@:2}"
+    local name=$1 peer=$1-peer
+    start_http "$peer" --profile wan "${@:2}"
+    start_http "$name" --profile wan --join "${address[$peer]}" "${@:2}"
     await "$name" '"event":"joined"'
     answers "$name is ready before it leaves" 200 "${url[$name]}/readyz"
     kill -STOP "${pid[$peer]}"
     kill -TERM "${pid[$name]}"
-    while answer=$(curl -sS -m 60 -w ' %{http_code}' "${url[$name]}/readyz" 2>&1) && [[ "$answer" == *200 ]]; do sleep 0.1; done
-    report "$name is not ready while it leaves" "$([[ "$answer" == *"is leaving"*503 ]] || echo "$answer")"
+    within 60 is_not_ready "$name" || true
     stop "$peer" KILL
+    kill -KILL "${pid[$name]}" 2>/dev/null || true
+    await_exit "$name"
+    [[ "$answer" == *"is leaving"*503 ]]
 }
-is_unready_while_leaving plain-agent
-is_unready_while_leaving serf-agent --serf
+is_not_ready() { ! answer=$(curl -sS -m 60 -w ' %{http_code}' "${url[$1]}/readyz" 2>&1) || [[ "$answer" != *200 ]]; }
+
+attempt is_unready_while_leaving plain-agent && problem="" || problem=$answer
+report "plain-agent is not ready while it leaves" "$problem"
+attempt is_unready_while_leaving serf-agent --serf && problem="" || problem=$answer
+report "serf-agent is not ready while it leaves" "$problem"
 
 # ---- who may run commands ----
 
@@ -89,7 +96,7 @@ answers "a page of another site may not run commands" 403 "${message[@]}" -H 'Or
 
 # ---- the description ----
 
-described() { expect "$1" 0 ' 0 failed$' "$(dirname "$0")/agent_http.py" "${@:2}"; }
+described() { expect "$1" 0 ' 0 failed$' "$(dirname "$0")/agent_http.py" --timeout "$(patience 20)" "${@:2}"; }
 described "the OpenAPI file describes an agent" "${url[a]}"
 start serf "$program" --name a --bind 127.0.0.1:0 --events json --http 127.0.0.1:0 --serf
 find_url serf
@@ -100,8 +107,8 @@ done
 wait "${clients[@]}"
 report "tags that many clients set at once are all there" \
     "$(curl -sS "${url[serf]}/v1/tags" | jq '.tags | select(length != 20)')"
-described "and one with --serf" "${url[serf]}" --serf
 expect "Serf's metrics for Prometheus" 0 '^serf_member_join 1$' curl -sS "${url[serf]}/metrics"
+described "and one with --serf" "${url[serf]}" --serf
 
 # ---- options ----
 

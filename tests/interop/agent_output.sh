@@ -4,6 +4,7 @@
 # The log as JSON. Then agents whose standard output or standard error is closed, full, or not read
 # by anybody: they stay members, say what is wrong where they can, and leave like any other.
 source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
 
 program=$1
 need_program "$program"
@@ -23,12 +24,12 @@ start_with() {
 
 # stays WHAT NAME: it keeps sending, and `peer` never sees it go.
 stays() {
-    await peer "\"event\":\"user\",\"payload\":\"from $2 to peer #41 "
+    await peer "\"event\":\"user\",\"payload\":\"from $2 to peer #(4[1-9]|[5-9][0-9]|[0-9]{3,}) "
     grep -q "\"event\":\"leave\",\"node\":\"$2\"" "$dir/peer.out" && problem="it left" || problem=""
     report "$1: it stays a member" "$problem"
 }
 
-# leaves WHAT NAME: within seconds of a signal, with exit code 0.
+# leaves WHAT NAME: after a signal, with exit code 0.
 leaves() {
     stop "$2" TERM
     ((code == 0)) && problem="" || problem="exit code $code"
@@ -47,14 +48,13 @@ logs_once() {
 # make_noise PACKETS: each packet makes `unread-errors` log 200 long lines, because it holds as many
 # messages about a node without an address. The user message after them shows that it was read.
 make_noise() {
-    local sent before tries
+    local sent before
     for ((sent = 0; sent < $1; ++sent)); do
-        before=$(noises_heard)
+        before=$(count_of unread-errors '"payload":"noise"')
         cat "$dir/noise" >"/dev/udp/${address[unread-errors]/://}"   # cat writes it as one packet
-        for ((tries = 0; tries < 250 && $(noises_heard) == before; ++tries)); do sleep 0.02; done
+        within 60 has_said unread-errors '"payload":"noise"' $((before + 1)) || give_up_on unread-errors noise
     done
 }
-noises_heard() { grep -c '"payload":"noise"' "$dir/unread-errors.out" || true; }
 printf '%b' "\x04\x81\xa4Node\xda\x00\x80$(printf '\\x01%.0s' {1..128})" >"$dir/alive"   # 138 bytes
 {
     printf '%b' "\x07\xc9$(printf '\\x00\\x8a%.0s' {1..200})\x00\x06"

@@ -3,13 +3,15 @@
 #
 # memberlist-debug-members in BIN lists clusters of Go and C++ nodes, and leaves no trace in them.
 source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
 
 bin=$1
 program=$bin/memberlist-debug-members
 key=AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=   # the bytes 0, 1, 2, ...
 for needed in "$program" "$bin/memberlist-agent" "$bin/go-peer"; do need_program "$needed"; done
 
-start_node() { start "$1" "$bin/$2" --name "$1" --bind 127.0.0.1:0 --events json "${@:3}"; }
+# With profile wan, a slow answer to a probe leaves no trace either.
+start_node() { start "$1" "$bin/$2" --name "$1" --bind 127.0.0.1:0 --profile wan --events json "${@:3}"; }
 
 # traces: everything that the nodes have said, except for messages at debug level.
 traces() { cat "$dir"/*-node.out "$dir"/*-node.log; }
@@ -18,6 +20,7 @@ start_node go-node go-peer --meta "role=db"
 start_node cpp-node memberlist-agent --join "${address[go-node]}" --meta $'\x01\xff'
 await_members go-node cpp-node
 await cpp-node '"event":"joined"'
+await cpp-node 'joined 1 of the seeds' log
 before=$(traces)
 for seen_by in go-node cpp-node; do
     expect "$seen_by lists the Go node" 0 "^go-node +${address[go-node]} +alive +1 +2 \(1-5\) +\"role=db\"$" "$program" "${address[$seen_by]}"

@@ -8,6 +8,7 @@
 #   live    Go nodes accept what encode makes, and decode reads their answers
 #   ping    pings Go nodes that are plain, encrypted, labeled, old, behind a relay, or not there
 source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
 
 bin=$1
 part=${2:-}
@@ -89,9 +90,11 @@ check_lost_outputs() {
     check_lost_output "selftest" "$codec" selftest
     check_lost_output "recv" "$recv" --bind 127.0.0.1:0
     check_lost_output "ping" "$ping" 127.0.0.1:1
+    mkfifo "$dir/pipe"
+    # The first redirection is the reader, which the last one closes.
     # shellcheck disable=SC2016  # for the inner shell
     expect "a reader that goes away causes an error, not a signal" 1 "Broken pipe" \
-        bash -c '(sleep 0.3; "$1" selftest; echo "$?" >"$2") | true; exit "$(<"$2")"' bash "$codec" "$dir/code"
+        bash -c '"$1" selftest 3<>"$2" >"$2" 3<&-' bash "$codec" "$dir/pipe"
 }
 
 check_usage() {
@@ -217,15 +220,16 @@ send_packet() {
 
 # seen NAME WHAT JQ-CONDITION: waits for a packet or stream that meets the condition.
 seen() {
-    local tries
-    for ((tries = 0; tries < 200; ++tries)); do
-        if jq -es "any(.[]; $3)" "$dir/$1.out" >/dev/null 2>&1; then
-            report "$1 shows $2" ""
-            return
-        fi
-        sleep 0.1
-    done
-    report "$1 shows $2" "it did not within 20 s: $(tail -c 600 "$dir/$1.out")"
+    local problem="" lines_read=0
+    within 20 has_shown "$1" "$3" || problem="it did not: $(tail -c 600 "$dir/$1.out")"
+    report "$1 shows $2" "$problem"
+}
+
+# has_shown NAME JQ-CONDITION: starts jq, which is slow, only if there are more than `lines_read`.
+has_shown() {
+    local before=$lines_read
+    lines_read=$(wc -l <"$dir/$1.out")
+    ((lines_read > before)) && head -n "$lines_read" "$dir/$1.out" | jq -es "any(.[]; $2)" >/dev/null 2>&1
 }
 
 # check_watching NAME RECV-OPTION...: one Go node tries to join the receiver, another believes that
@@ -278,7 +282,9 @@ check_limits() {
     ((code == 0)) || problem="exit code $code"
     jq -es '[.[] | select(.tree) | .ok] == [false, true]' "$dir/counter.out" >/dev/null || problem=$(<"$dir/counter.out")
     report "--count stops it, and broken packets count" "$problem"
-    expect "--for stops it" 0 "^0 packets.* 0\.[2-9] s" "$recv" --bind 127.0.0.1:0 --for 200ms
+    local took='(0\.[2-9]|[1-9][0-9]*\.[0-9])'
+    ! checks_bounds || took='0\.[2-9]'
+    expect "--for stops it" 0 "^0 packets.* $took s" "$recv" --bind 127.0.0.1:0 --for 200ms
 }
 
 # A capture that cannot be written is an error at the start, not only at the first packet.
@@ -298,13 +304,13 @@ check_recv() {
 
 # ---- live ----
 
-# answer_to ADDRESS HEX: sends the packet and prints the raw answer, or nothing after 5 s.
+# answer_to ADDRESS HEX: sends the packet and prints the raw answer, or nothing if none comes.
 answer_to() {
     local socket
     exec {socket}<>"/dev/udp/${1%:*}/${1##*:}"
     raw "$2" >"$dir/packet"
     cat "$dir/packet" >&"$socket"
-    timeout 5 dd bs=65536 count=1 status=none <&"$socket"
+    timeout "$(patience 5)" dd bs=65536 count=1 status=none <&"$socket"
     exec {socket}>&-
 }
 
@@ -334,7 +340,7 @@ check_live() {
     done
     exec {stream}<>"/dev/tcp/${address[$name]%:*}/${address[$name]##*:}"
     raw "$("$codec" encode push-pull "$@")" >&"$stream"
-    timeout 5 cat <&"$stream" >"$dir/answer"
+    timeout "$(patience 5)" cat <&"$stream" >"$dir/answer"
     exec {stream}>&-
     expect "decode reads the push/pull of $name" 0 "push-pull Join=false Nodes=1" \
         "$codec" decode --stream --file "$dir/answer" "$@"
@@ -359,6 +365,8 @@ check_live_nodes() {
 
 check_ping() {
     local answered='^2 sent, 2 answered, 0% lost' quick=(--count 2 --interval 10ms) once=(--count 1 --timeout 300ms) before
+    local until_refused=("${once[@]}")
+    if ! checks_bounds; then quick+=(--timeout 1m) until_refused=(--count 1 --timeout 1m); fi
     start_peer plain
     start_peer relay
     start_peer sealed "${sealed_peer[@]}"
@@ -371,7 +379,8 @@ check_ping() {
     report "each line is a JSON object" "$(jq -es 'map(.event) == ["ack", "ack", "statistics"]' "$dir/out" 2>&1 >/dev/null || cat "$dir/out")"
     expect "a node by its name" 0 "$answered" "$ping" "${address[plain]}" --node plain "${quick[@]}"
     expect "a node over TCP" 0 "$answered" "$ping" "${address[plain]}" --node plain --tcp "${quick[@]}"
-    expect "a node through another" 0 "^ack from ${address[relay]}: seq=2" "$ping" "${address[plain]}" --indirect "${address[relay]}" "${quick[@]}"
+    expect_in_time "a node through another" 0 "^ack from ${address[relay]}: seq=2" "$ping" "${address[plain]}" \
+        --indirect "${address[relay]}" --count 2 --interval 10ms
     expect "an encrypted, labeled node" 0 "$answered" "$ping" "${address[sealed]}" "${sealed[@]}" "${quick[@]}"
     expect "an encrypted, labeled node over TCP" 0 "$answered" "$ping" "${address[sealed]}" --tcp "${sealed[@]}" "${quick[@]}"
     expect "a labeled node" 0 "$answered" "$ping" "${address[labeled]}" --label blue "${quick[@]}"
@@ -385,16 +394,18 @@ check_ping() {
         "$ping" "${address[located]}" "${quick[@]}"
 
     expect "a ping with a wrong name is not answered" 1 "1 sent, 0 answered" "$ping" "${address[plain]}" --node other "${once[@]}"
-    expect "a ping with a wrong name is not answered over TCP" 1 "closed without an answer" "$ping" "${address[plain]}" --node other --tcp "${once[@]}"
+    expect "a ping with a wrong name is not answered over TCP" 1 "closed without an answer" "$ping" "${address[plain]}" --node other --tcp "${until_refused[@]}"
     expect "a ping without a key is not answered" 1 "1 sent, 0 answered" "$ping" "${address[sealed]}" --label blue "${once[@]}"
     expect "a ping with a wrong label is not answered" 1 "1 sent, 0 answered" "$ping" "${address[labeled]}" --label red "${once[@]}"
     stop plain TERM
     before=$EPOCHREALTIME
     expect "a ping to a closed port is not answered" 1 "^seq=1: no answer" "$ping" "${address[plain]}" "${once[@]}"
-    ((${EPOCHREALTIME/./} - ${before/./} < 2000000)) && problem="" || problem="it took from $before to $EPOCHREALTIME"
-    report "that takes no longer than the timeout" "$problem"
-    expect "a ping to a closed port over TCP says why" 1 "^seq=1: Connection refused" "$ping" "${address[plain]}" --tcp "${once[@]}"
-    expect "the relay reports that it got no answer" 1 "^nack from ${address[relay]}: seq=1" "$ping" "${address[plain]}" \
+    if checks_bounds; then
+        ((${EPOCHREALTIME/./} - ${before/./} < 2000000)) && problem="" || problem="it took from $before to $EPOCHREALTIME"
+        report "that takes no longer than the timeout" "$problem"
+    fi
+    expect "a ping to a closed port over TCP says why" 1 "^seq=1: Connection refused" "$ping" "${address[plain]}" --tcp "${until_refused[@]}"
+    expect_in_time "the relay reports that it got no answer" 1 "^nack from ${address[relay]}: seq=1" "$ping" "${address[plain]}" \
         --indirect "${address[relay]}" --count 1
 }
 

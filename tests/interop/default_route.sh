@@ -6,14 +6,8 @@ source "$(dirname "$0")/shell_tests.sh"
 
 program=$1/memberlist-agent
 need_program "$program"
-if [[ -z "${inside:-}" ]]; then
-    unshare --net true 2>/dev/null || { printf '\n*** SKIPPED: no namespaces; this needs root ***\n\n'; exit 77; }
-    clean_up   # the inner script has a folder of its own
-    trap - EXIT
-    inside=1 exec unshare --net "$0" "$@"
-fi
+isolate --net "$@" || skip "no namespaces; this needs root and iproute2"
 
-ip link set lo up
 for host in 1 2 3; do
     ip link add "net$host" type veth peer name "peer$host"
     ip address add "10.$host.0.1/24" dev "net$host"

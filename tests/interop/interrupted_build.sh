@@ -11,18 +11,18 @@ write_stub go 'case "$1" in env) echo go1.26.0 ;; esac'
 cat >"$dir/bin/cmake" <<END
 #!/usr/bin/env bash
 [[ "\$1" == --build ]] || exit 0
-sleep 60 &
+sleep 3600 &
 echo "builds, process \$!"
 wait
 END
 chmod +x "$dir/bin/cmake"
 
-# is_running PROCESS: and not merely a zombie.
-is_running() { [[ "$(ps -o stat= -p "$1" || true)" == [^Z]* ]]; }
+# has_ended PROCESS: it is gone, or a zombie.
+has_ended() { ! grep -Eqs '^State:\s+[^Z[:space:]]' "/proc/$1/status"; }
 
 # interrupt SIGNAL EXIT-CODE SCRIPT ARGUMENTS...
 interrupt() {
-    local signal=$1 expected=$2 builder problem="" tries
+    local signal=$1 expected=$2 builder problem=""
     shift 2
     : >"$dir/script.out"   # now, or else await could read the output of the script before it
     env --default-signal=INT PATH="$dir/bin:$PATH" "$dir/project/scripts/$1" "${@:2}" \
@@ -32,11 +32,7 @@ interrupt() {
     builder=$(sed -n 's/^builds, process //p' "$dir/script.out")
     stop script "$signal"
     [[ "$code" == "$expected" ]] || problem="exit code $code, expected $expected; "
-    for ((tries = 0; tries < 100; ++tries)); do
-        is_running "$builder" || break
-        sleep 0.1
-    done
-    ! is_running "$builder" || { problem+="the build goes on"; kill -KILL "$builder"; }
+    within 10 has_ended "$builder" || { problem+="the build goes on"; kill -KILL "$builder"; }
     report "$*, SIG$signal" "$problem"
 }
 

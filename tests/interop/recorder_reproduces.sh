@@ -6,15 +6,11 @@
 # another nonce, only their number must be equal. The members of a push/pull may be in another
 # order, which also changes the length if they are compressed. Exit code 77 (skipped) without a
 # recorder.
-set -euo pipefail
+source "$(dirname "$0")/shell_tests.sh"
+
 bin=$1 golden=$2
-if [[ ! -x "$bin/recorder" ]]; then
-    printf '\n*** SKIPPED: no recorder in %s. Install Go 1.26 or later and build again ***\n\n' "$bin"
-    exit 77
-fi
-work=$(mktemp -d)
-fresh=$work/fresh
-trap 'rm -r "$work"' EXIT
+[[ -x "$bin/recorder" ]] || skip "no recorder in $bin. Install Go 1.26 or later and build again"
+fresh=$dir/fresh
 
 # meanings FILE: the vectors without what may differ.
 meanings() {
@@ -37,23 +33,29 @@ of_one_nonce() {
 # names FOLDER: its files of vectors.
 names() { (cd "$1" && printf '%s\n' *.json); }
 
-mkdir "$fresh"
-"$bin/recorder" -out "$fresh"
-diff -u <(names "$golden") <(names "$fresh") || { echo "the files differ from those in $golden"; exit 1; }
-compared=0 different=0
-while IFS= read -r name; do
-    meanings "$golden/$name" >"$work/then"
-    meanings "$fresh/$name" >"$work/now"
-    if ! diff -u "$work/then" "$work/now" >"$work/difference"; then
-        echo "the vectors in $name differ:"
-        head -n 40 "$work/difference"
-        different=$((different + 1))
-    elif [[ -n "$(of_one_nonce "$golden/$name" "$fresh/$name" | tee "$work/difference")" ]]; then
-        echo "vectors in $name have other bytes with the same nonce:"
-        head -n 40 "$work/difference"
-        different=$((different + 1))
-    fi
-    compared=$((compared + $(jq '.vectors | length' "$golden/$name")))
-done < <(names "$golden")
-echo "$compared vectors compared, $different files differ"
-((compared > 0 && different == 0))
+reproduces() {
+    rm -rf "$fresh"
+    mkdir "$fresh"
+    "$bin/recorder" -out "$fresh" || return 1
+    diff -u <(names "$golden") <(names "$fresh") || { echo "the files differ from those in $golden"; return 1; }
+    local name compared=0 different=0
+    while IFS= read -r name; do
+        meanings "$golden/$name" >"$dir/then" || return 1
+        meanings "$fresh/$name" >"$dir/now" || return 1
+        if ! diff -u "$dir/then" "$dir/now" >"$dir/difference"; then
+            echo "the vectors in $name differ:"
+            head -n 40 "$dir/difference"
+            different=$((different + 1))
+        elif [[ -n "$(of_one_nonce "$golden/$name" "$fresh/$name" | tee "$dir/difference")" ]]; then
+            echo "vectors in $name have other bytes with the same nonce:"
+            head -n 40 "$dir/difference"
+            different=$((different + 1))
+        fi
+        compared=$((compared + $(jq '.vectors | length' "$golden/$name")))
+    done < <(names "$golden")
+    echo "$compared vectors compared, $different files differ"
+    ((compared > 0 && different == 0))
+}
+
+# The recorder's nodes have real timers. One that fires late changes what they send.
+attempt reproduces

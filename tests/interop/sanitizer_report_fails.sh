@@ -18,7 +18,7 @@ verdict_with_report() {
         "$dir/armed" "$1" "$dir/armed" "$bin/memberlist-agent" >"$dir/bin/memberlist-agent"
     chmod +x "$dir/bin/memberlist-agent"
     touch "$dir/armed"
-    "$project/scripts/interop" "$2" --bin "$dir/bin" --nodes-go 1 --nodes-cpp 2 --seconds 1 | tail -n 1
+    TMPDIR=$dir "$project/scripts/interop" "$2" --bin "$dir/bin" --nodes-go 1 --nodes-cpp 2 --seconds 1 | tail -n 1
 }
 
 # expect SCENARIO LOG-LINE HEADLINE

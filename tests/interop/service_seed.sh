@@ -6,22 +6,17 @@ source "$(dirname "$0")/shell_tests.sh"
 
 program=$1/memberlist-agent
 need_program "$program"
-if [[ -z "${inside:-}" ]]; then
-    unshare --mount --net true 2>/dev/null || { printf '\n*** SKIPPED: no namespaces; this needs root ***\n\n'; exit 77; }
-    clean_up   # the inner script has a folder of its own
-    trap - EXIT
-    inside=1 exec unshare --mount --net "$0" "$@"
-fi
+isolate "--mount --net" "$@" || skip "no namespaces; this needs root and iproute2"
 
-ip link set lo up
 printf 'nameserver 127.0.0.1\n' >"$dir/resolv.conf"
 mount --bind "$dir/resolv.conf" /etc/resolv.conf
 # Answers every question for SRV records with port 7001 of "seed.cluster.test", every other one with
 # the address 127.0.0.1.
-python3 - <<'PYTHON' & pid[server]=$!
+python3 - >"$dir/server.out" 2>"$dir/server.log" <<'PYTHON' & pid[server]=$!
 import socket, struct
 server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 server.bind(("127.0.0.1", 53))
+print("ready", flush=True)
 while True:
     question, client = server.recvfrom(512)
     end = question.index(b"\0", 12) + 5
@@ -31,6 +26,7 @@ while True:
     answer = struct.pack(">HHHIH", 0xc00c, kind, 1, 60, len(data)) + data if data else b""
     server.sendto(question[:2] + struct.pack(">HHHHH", 0x8180, 1, bool(data), 0, 0) + question[12:end] + answer, client)
 PYTHON
+await server ready
 
 start a "$program" --name a --bind 127.0.0.1:7001 --events json
 start b "$program" --name b --bind 127.0.0.1:7002 --events json --join _gossip._tcp.cluster.test

@@ -6,6 +6,7 @@
 # number from the future is ignored, and the numbers of a node that left and came back are
 # forgotten.
 source "$(dirname "${BASH_SOURCE[0]}")/shell_tests.sh"
+prefer_own_network "$@"
 
 bin=$1
 need_program "$bin/memberlist-agent"
@@ -31,14 +32,10 @@ count() { grep -c "\"event\":\"$2\",\"node\":\"quiet\"" "$dir/$1.out" || true; }
 
 # await_more EVENT COUNT...: waits until each receiver has reported more such events about `quiet`.
 await_more() {
-    local i tries
+    local i
     for i in "${!receivers[@]}"; do
-        for ((tries = 0; tries < 200; ++tries)); do
-            if (($(count "${receivers[$i]}" "$1") > ${@:$((i + 2)):1})); then continue 2; fi
-            sleep 0.1
-        done
-        report "${receivers[$i]} reports a $1" "it did not within 20 s"
-        exit 1
+        within 20 has_said "${receivers[$i]}" "\"event\":\"$1\",\"node\":\"quiet\"" $((${@:$((i + 2)):1} + 1)) ||
+            give_up_on "${receivers[$i]}" "another $1 of quiet"
     done
 }
 
@@ -46,7 +43,7 @@ await_more() {
 start_quiet() {
     local before=("$(count cpp-1 join)" "$(count go-1 join)")
     start quiet "$bin/memberlist-agent" --name quiet --incarnation clock --bind 127.0.0.1:0 --join "${address[go-1]}" \
-        --profile local --events json
+        --events json
     await_more join "${before[@]}"
 }
 stop_quiet() {
@@ -55,18 +52,15 @@ stop_quiet() {
     await_more leave "${before[@]}"
 }
 
-# hears RECEIVER TEXT: the receiver has heard it, or does within 5 s.
+# hears RECEIVER TEXT: the receiver hears it before 25 further messages of cpp-2.
 hears() {
-    local tries
-    for ((tries = 0; tries < 50; ++tries)); do
-        if grep -q "\"node\":\"quiet\",.*\"payload\":\"$2\"" "$dir/$1.out"; then return; fi
-        sleep 0.1
-    done
-    return 1
+    local text="\"node\":\"quiet\",.*\"payload\":\"$2\"" other='"payload":"topic from cpp-2 '
+    within 60 has_heard_either "$1" "$text" "$other" $(($(count_of "$1" "$other") + 25)) && has_said "$1" "$text" 1
 }
+has_heard_either() { has_said "$1" "$2" 1 || has_said "$1" "$3" "$4"; }
 receivers=(cpp-1 go-1)
 
-common=(--bind 127.0.0.1:0 --profile local --events json --topics-every 200ms)
+common=(--bind 127.0.0.1:0 --events json --topics-every 200ms)
 start cpp-1 "$bin/memberlist-agent" --name cpp-1 "${common[@]}"
 start go-1 "$bin/go-peer" --name go-1 "${common[@]}" --join "${address[cpp-1]}"
 start cpp-2 "$bin/memberlist-agent" --name cpp-2 "${common[@]}" --join "${address[go-1]}"
