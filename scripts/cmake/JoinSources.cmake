@@ -1,4 +1,5 @@
-set(MEMBERLIST_JOINED_FILES 12 CACHE STRING "Source files to compile at a time, at most")
+# Each batch instantiates the templates of nlohmann-json, CLI11 and Asio again.
+set(MEMBERLIST_JOINED_FILES 40 CACHE STRING "Source files to compile at a time, at most")
 
 # memberlist_join_sources(FOLDER): lets every target of this folder and its subfolders compile
 # several source files at a time.

@@ -13,16 +13,20 @@ function(interop_test label name)
     endif()
 endfunction()
 
+# bounded_test(LABEL NAME COMMAND...): for a script that has bounds on time; registers it twice.
+function(bounded_test label name)
+    interop_test(${label} "${name}" ${ARGN})
+    interop_test(slow "${name}, within its bounds" ${ARGN})
+endfunction()
+
 foreach(folder clusters guide hostile old_peers programs)
     add_subdirectory(${folder})
 endforeach()
 
-# Our nodes as members of Serf clusters, with the newest Serf, and Debian's where it is installed.
-interop_test(mixed "serf" ${here}/serf/serf.py --bin ${bin})
+# Our nodes as members of clusters of the newest Serf.
+interop_test(mixed "serf" ${here}/serf/serf.py --bin ${bin} --old-serf=)
+set_tests_properties("interop: serf" PROPERTIES COST 1000)
 interop_test(mixed "what Serf sends today is read and written as by Serf" ${here}/serf/recorded_today.sh ${bin})
-
-# Messages on topics between Go and C++ nodes.
-interop_test(mixed "topics" ${here}/topics.sh ${bin})
 
 # Random cases through this library and through memberlist. With sanitizers, 20,000 take ten
 # minutes.
@@ -34,11 +38,3 @@ if(tests_one_thread)
     endif()
     interop_test(mixed "differential ${cases}" ${here}/differential/run.sh ${bin} --cases ${cases})
 endif()
-interop_test(mixed "recorder reproduces the golden vectors"
-    ${here}/recorder_reproduces.sh ${bin} ${PROJECT_SOURCE_DIR}/tests/golden)
-
-# The scripts themselves.
-interop_test(mixed "a sanitizer's report fails a scenario" ${here}/sanitizer_report_fails.sh ${bin})
-interop_test(unit "an interrupted build stops" ${here}/interrupted_build.sh)
-interop_test(unit "every script ends with a verdict" ${here}/script_verdicts.sh)
-interop_test(unit "tests that lack a program are skipped" ${here}/skipped_tests.sh)

@@ -1,8 +1,9 @@
 # Clusters of Go and C++ nodes; the scenarios are in interop/clusters.
 
-foreach(script interop-basic.sh interop-encrypted.sh interop-go-joins.sh interop-udp-only.sh)
+foreach(script interop-basic.sh interop-encrypted.sh interop-go-joins.sh)
     interop_test(mixed "scripts/${script}" ${PROJECT_SOURCE_DIR}/scripts/${script} --bin ${bin})
 endforeach()
+interop_test(mixed "scripts/interop-udp-only.sh" ${PROJECT_SOURCE_DIR}/scripts/interop-udp-only.sh --bin ${bin} --seconds 5)
 
 # cluster_test(NAME SCENARIO OPTIONS...): runs `scripts/interop SCENARIO`. Its timeout is shorter
 # than ctest's, so that it can still print the logs.

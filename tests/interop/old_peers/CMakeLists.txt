@@ -8,4 +8,4 @@ foreach(peer serf alertmanager)
     interop_test(slow "old peer ${peer}"
         ${PROJECT_SOURCE_DIR}/scripts/interop old-peers --bin ${bin} --peer ${peer} --seconds ${seconds})
 endforeach()
-interop_test(slow "serf, with Debian's older one" ${here}/serf/serf.py --bin ${bin})
+interop_test(slow "serf, with Debian's older one" ${here}/serf/serf.py --bin ${bin} --old-serf serf)

@@ -1,21 +1,22 @@
-# The agent and the debug tools, used as from a shell. The scripts are in the folder above.
+# Our programs and scripts, used as from a shell. The tests are in the folder above.
 
 # The command lines of both programs, as interop/README.md describes them.
-foreach(part bad-input life)
-    interop_test(loopback "memberlist-agent, ${part}" ${here}/agent_cli.sh ${bin}/memberlist-agent ${part})
-    interop_test(mixed "go-peer, ${part}" ${here}/agent_cli.sh ${bin}/go-peer ${part})
-endforeach()
+interop_test(loopback "memberlist-agent, bad-input" ${here}/agent_cli.sh ${bin}/memberlist-agent bad-input)
+bounded_test(loopback "memberlist-agent, life" ${here}/agent_cli.sh ${bin}/memberlist-agent life)
+interop_test(mixed "go-peer, bad-input" ${here}/agent_cli.sh ${bin}/go-peer bad-input)
+bounded_test(mixed "go-peer, life" ${here}/agent_cli.sh ${bin}/go-peer life)
 
-interop_test(loopback "memberlist-agent, output that cannot be written" ${here}/agent_output.sh ${bin}/memberlist-agent)
-interop_test(loopback "memberlist-agent, commands for a running agent" ${here}/agent_control.sh ${bin})
-interop_test(loopback "memberlist-agent, HTTP on TCP" ${here}/agent_http.sh ${bin})
-interop_test(loopback "memberlist-agent --serf, commands, keys and the RPC" ${here}/agent_serf.sh ${bin})
+bounded_test(loopback "memberlist-agent, output that cannot be written" ${here}/agent_output.sh ${bin}/memberlist-agent)
+bounded_test(loopback "memberlist-agent, commands for a running agent" ${here}/agent_control.sh ${bin})
+bounded_test(loopback "memberlist-agent, HTTP on TCP" ${here}/agent_http.sh ${bin})
+bounded_test(loopback "memberlist-agent --serf, commands, keys and the RPC" ${here}/agent_serf.sh ${bin})
 interop_test(loopback "hosts of a service as seeds" ${here}/service_seed.sh ${bin})
 interop_test(loopback "the address on the default route is advertised" ${here}/default_route.sh ${bin})
 
 # The debug tools with live Go nodes. Unit tests are in tests/unit/tools.
-foreach(part codec recv live ping)
-    interop_test(mixed "debug tools, ${part}" ${here}/debug_tools.sh ${bin} ${part})
+interop_test(mixed "debug tools, codec" ${here}/debug_tools.sh ${bin} codec)
+foreach(part recv live ping)
+    bounded_test(mixed "debug tools, ${part}" ${here}/debug_tools.sh ${bin} ${part})
 endforeach()
 interop_test(mixed "debug tools, members" ${here}/debug_members.sh ${bin})
 
@@ -25,3 +26,15 @@ endforeach()
 
 # Only nodes of this library understand LZ4. A node that uses it must not harm Go nodes.
 interop_test(live "lz4 beside Go" ${here}/lz4_beside_go.sh ${bin})
+
+# Messages on topics between Go and C++ nodes.
+bounded_test(mixed "topics" ${here}/topics.sh ${bin})
+
+bounded_test(mixed "recorder reproduces the golden vectors"
+    ${here}/recorder_reproduces.sh ${bin} ${PROJECT_SOURCE_DIR}/tests/golden)
+
+# The scripts themselves.
+interop_test(mixed "a sanitizer's report fails a scenario" ${here}/sanitizer_report_fails.sh ${bin})
+bounded_test(unit "an interrupted build stops" ${here}/interrupted_build.sh)
+interop_test(unit "every script ends with a verdict" ${here}/script_verdicts.sh)
+interop_test(unit "tests that lack a program are skipped" ${here}/skipped_tests.sh)
