@@ -296,6 +296,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::opti
     member.incarnation = claim.message.incarnation;
     member.has_answered = has_answered_at(claim, id);
     if (fresh) context_.members.describe(id, *std::move(fresh));
+    if (member.is_gone() && !member.has_answered && id != context_.self) verification_.on_new_member(id);
     if (member.state != NodeState::alive) context_.members.set_state(id, NodeState::alive, now);
     context_.lost.remove(member.name());
     context_.count(context_.counters.alive, "memberlist.msg.alive");
@@ -311,15 +312,6 @@ void Membership::report_change(TimePoint now, const Member& member, const Claim&
     if (member.is_gone()) return out.push(Announce{NodeJoined{std::move(changed)}});
     if (member.state == NodeState::suspect) out.push(Announce{NodeRefuted{changed}});
     if (meta_changed) out.push(Announce{NodeUpdated{std::move(changed), to_bytes(member.meta())}});
-}
-
-bool Membership::note_answer(const wire::PushNodeState& node) {
-    const auto& peer = context_.peer_log.sender();
-    if (!peer || IpAddress::from_bytes(node.address.bytes) != peer->ip) return false;
-    const auto id = context_.members.find(node.name);
-    if (!id || context_.members[*id].address() != *peer) return false;
-    context_.members.note_answer(*id, *peer);
-    return true;
 }
 
 // The member table forgets the dead, but a member that comes back to its address is still the one

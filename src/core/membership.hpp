@@ -14,6 +14,7 @@
 #include "core/name_conflicts.hpp"
 #include "core/node_context.hpp"
 #include "core/refutation.hpp"
+#include "core/verification.hpp"
 
 namespace memberlist::core {
 
@@ -26,12 +27,13 @@ enum class AliveOrigin : std::uint8_t {
 class Membership {
 public:
     Membership(NodeContext& context, Broadcaster& broadcaster, Refutation& refutation,
-               FailureRules& failure_rules, Corrections& corrections)
+               FailureRules& failure_rules, Corrections& corrections, Verification& verification)
         : context_(context),
           broadcaster_(broadcaster),
           refutation_(refutation),
           failure_rules_(failure_rules),
-          corrections_(corrections) {}
+          corrections_(corrections),
+          verification_(verification) {}
 
     void on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
                   std::optional<OpId> waiter = std::nullopt);
@@ -40,10 +42,6 @@ public:
     void on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t name_hash,
                   std::optional<MemberId> known, AliveOrigin origin, Effects& out,
                   std::optional<OpId> waiter = std::nullopt);
-
-    // Call this for a node that a push/pull lists as alive. If the push/pull came from its address,
-    // notes that the node itself has answered us, and returns true.
-    bool note_answer(const wire::PushNodeState& node);
 
     // Announces ourselves with a new incarnation and fresh metadata.
     void announce_self(TimePoint now, Effects& out, std::optional<OpId> waiter = std::nullopt);
@@ -94,6 +92,7 @@ private:
     Refutation& refutation_;
     FailureRules& failure_rules_;
     Corrections& corrections_;
+    Verification& verification_;
     NameConflicts conflicts_;
     std::optional<ProtocolVersions> last_compatible_;  // mostly, all members have the same
 };

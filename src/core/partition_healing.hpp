@@ -11,8 +11,9 @@
 // Only a member that has answered us is tried, at the address from which it did: it acked a ping by
 // packet or stream, or its push/pull lists it at the address with which we exchanged
 // (MemberTable::note_answer). Otherwise, anybody who can forge an alive and a dead message could
-// make us dial any address. Members that left are never tried. A lost member whose address now
-// belongs to another live member is skipped, and forgotten if the other one has answered us.
+// make us dial any address. Verification asks new members for that answer promptly. Members that
+// left are never tried. A lost member whose address now belongs to another live member is skipped,
+// and forgotten if the other one has answered us.
 //
 // Bounds: one attempt per heal_interval, so 4 a minute by default, and one at a time. Between two
 // attempts to find the same member lie heal_interval and a twentieth of the time since its loss, at

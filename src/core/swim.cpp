@@ -36,9 +36,7 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
         Overloaded{
             [&](const wire::Ping& ping) { pings_.on_ping(now, from, ping, out); },
             [&](const wire::IndirectPing& request) { pings_.on_indirect_ping(now, from, request, out); },
-            [&](const wire::Ack& ack) {
-                if (!prober_.on_ack(now, from, ack, out)) pings_.on_ack(now, ack, out);
-            },
+            [&](const wire::Ack& ack) { on_ack(now, from, ack, out); },
             [&](const wire::Nack& nack) { prober_.on_nack(nack); },
             [&](const wire::Suspect& suspect) { failure_rules_.on_suspect(now, suspect, out); },
             [&](const wire::Alive& alive) {
@@ -54,11 +52,19 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
     waits_.finish_broadcasts(out);
 }
 
+void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
+    if (prober_.on_ack(now, from, ack, out) || verification_.on_ack(now, from, ack)) return;
+    pings_.on_ack(now, ack, out);
+}
+
 Result<bool> Swim::merge(TimePoint now, const SocketAddress& from, const wire::PushPull& remote,
                          TableMerge& merge, Effects& out) {
     const PeerLog::Handling handling(context_.peer_log, from);
     auto merged = merger_.advance(now, remote, merge, out);
-    if (merged && *merged && !merge.had_news()) push_pull_.on_nothing_new(remote.nodes.size());
+    if (merged && *merged) {
+        if (!merge.had_news()) push_pull_.on_nothing_new(remote.nodes.size());
+        if (const auto partner = merge.join_partner()) verification_.ping_join_partner(now, *partner, out);
+    }
     waits_.finish_broadcasts(out);
     return merged;
 }
@@ -81,10 +87,12 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
         case TimerKind::probe_tick:
             tick_again(due, now, timer.kind, context_.config.probe_interval);
             context_.peer_log.renew();
-            return prober_.on_tick(now, out);
+            prober_.on_tick(now, out);
+            return send_extra_pings(now, out);
         case TimerKind::gossip_tick:
             tick_again(due, now, timer.kind, context_.config.gossip_interval);
             gossip_.on_tick(now, out);
+            send_extra_pings(now, out);
             return push_pull_.catch_up(now, out);
         case TimerKind::push_pull_tick:
             repeat(now, timer.kind, push_pull_.interval());
@@ -104,6 +112,11 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
             repeat(now, timer.kind, context_.config.queue_check_interval);
             return check_queue(now);
     }
+}
+
+// These have no timer, so that they wake no node. Both ticks call this, as either may be off.
+void Swim::send_extra_pings(TimePoint now, Effects& out) {
+    verification_.ping_sample(now, out);
 }
 
 // Go: memberlist.go checkBroadcastQueueDepth.

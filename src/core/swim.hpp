@@ -19,6 +19,7 @@
 #include "core/prober.hpp"
 #include "core/push_pull.hpp"
 #include "core/table_merge.hpp"
+#include "core/verification.hpp"
 
 namespace memberlist::core {
 
@@ -101,6 +102,8 @@ public:
     const PingService& pings() const { return pings_; }
 
 private:
+    void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
+    void send_extra_pings(TimePoint now, Effects& out);
     void fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out);
     void tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval);
     void repeat(TimePoint now, TimerKind kind, Duration interval);
@@ -112,7 +115,8 @@ private:
     Refutation refutation_{context_, broadcaster_};
     Corrections corrections_{context_};
     FailureRules failure_rules_{context_, broadcaster_, refutation_, corrections_};
-    Membership membership_{context_, broadcaster_, refutation_, failure_rules_, corrections_};
+    Verification verification_{context_};
+    Membership membership_{context_, broadcaster_, refutation_, failure_rules_, corrections_, verification_};
     Gossip gossip_{context_};
     Prober prober_{context_, failure_rules_, gossip_};
     PingService pings_{context_, gossip_, corrections_};

@@ -70,6 +70,8 @@ struct SwimConfig {
     Duration heal_interval = 15s;
     /// How long we remember lost members.
     Duration heal_retention = 24h;
+    /// Pings new members before their first probe, so that healing knows that they exist.
+    bool verifies_new_members = true;
     /// Against false deaths when packets are lost.
     Resilience resilience;
 
@@ -141,6 +143,7 @@ inline void drop_extensions(SwimConfig& config) {
     config.catches_up = false;
     config.leave_streams = 0;
     config.heal_interval = Duration(0);
+    config.verifies_new_members = false;
     config.resilience = {.pings_per_probe = 1, .answers_accusers = false};
 }
 

@@ -192,9 +192,20 @@ void TableMerger::mark_changed(MemberId id, TableMerge& merge) {
 // A peer that we dialed has answered at that address. That proves one member, however many the peer
 // lists there. A peer that dialed us proves nothing: it may have chosen any port of its own.
 void TableMerger::note_answer(const wire::PushNodeState& node, TableMerge& merge) const {
-    if (merge.role_ != StreamRole::dialed || merge.has_noted_answer_ || state_of(node) != NodeState::alive)
-        return;
-    merge.has_noted_answer_ = membership_.note_answer(node);
+    const auto& peer = context_.peer_log.sender();
+    if (merge.partner_ || !peer || state_of(node) != NodeState::alive) return;
+    const bool has_dialed = merge.role_ == StreamRole::dialed;
+    if ((!has_dialed && !merge.join_) || IpAddress::from_bytes(node.address.bytes) != peer->ip) return;
+    const auto id = context_.members.find(node.name);
+    if (!id) return;
+    const Member& member = context_.members[*id];
+    if (has_dialed && member.address() == *peer) {
+        context_.members.note_answer(*id, *peer);
+        merge.partner_ = id;
+    } else if (!has_dialed && *id != context_.self && member.address().ip == peer->ip &&
+               !member.has_answered) {
+        merge.partner_ = id;
+    }
 }
 
 // Most entries of a push/pull repeat what we know. They would change nothing.

@@ -33,6 +33,9 @@ public:
     bool lists_others() const { return lists_others_; }
     // Whether any entry changed a member or had an effect. Complete when the merge is.
     bool had_news() const { return !marks_.empty(); }
+    // In a join, the member at the other end of the stream. If it dialed us, this is a guess: the
+    // first member at its IP address that has not answered us. Complete when the merge is.
+    std::optional<MemberId> join_partner() const { return join_ ? partner_ : std::nullopt; }
 
 private:
     friend class TableMerger;
@@ -41,7 +44,7 @@ private:
 
     bool join_;
     StreamRole role_;
-    bool has_noted_answer_ = false;
+    std::optional<MemberId> partner_;
     Stage stage_ = Stage::check;
     std::size_t next_ = 0;  // the entry, or in the last stage the member, to look at next
     std::optional<OwnRecord> own_record_;

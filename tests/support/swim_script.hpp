@@ -59,11 +59,24 @@ inline Bytes local_state(core::Swim& swim, bool join) {
     return std::move(state.message);
 }
 
+inline core::SwimConfig without_verification(core::SwimConfig config) {
+    config.verifies_new_members = false;
+    return config;
+}
+
 class SwimScript {
 public:
+    // Without the pings that verify new members, so that every ping is a probe or was asked for.
     explicit SwimScript(const core::SwimConfig& config = {}, core::Questions questions = {},
                         std::uint64_t seed = 1, Telemetry telemetry = Logger{},
                         const frame::FrameConfig& layers = {})
+        : SwimScript(Verifying{}, without_verification(config), questions, seed, std::move(telemetry),
+                     layers) {}
+
+    // With `config` as it is.
+    struct Verifying {};
+    SwimScript(Verifying, const core::SwimConfig& config, core::Questions questions = {},
+               std::uint64_t seed = 1, Telemetry telemetry = Logger{}, const frame::FrameConfig& layers = {})
         : budget(layers),
           swim(config,
                {.name = "self", .address = at("10.0.0.1:7946"), .versions = {}, .first_incarnation = 1},

@@ -60,7 +60,7 @@ private:
 TEST_CASE("fifty forged members that are alive and then dead cause no connection at all") {
     core::SwimConfig config;
     config.gossip_interval = 0s;
-    Script s(config);
+    SwimScript s(SwimScript::Verifying{}, config);
     for (int i = 0; i < 50; ++i) {
         const std::string name = "forged" + std::to_string(i);
         s.alive(name, 1, "10.6.6.6:" + std::to_string(1000 + i));

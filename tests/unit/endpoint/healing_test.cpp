@@ -90,3 +90,82 @@ TEST_CASE("a member that was restarted while it was lost is found again, althoug
     cluster.restart("n2");
     CHECK(cluster.run_until([&] { return cluster.everybody_sees(3); }, 1min));
 }
+
+// --- partitions right after a join ---------------------------------------------------------------
+
+namespace {
+
+void like_go(endpoint::EndpointConfig& config, core::Questions&) { core::drop_extensions(config.swim); }
+
+void join_and_wait(Cluster& cluster, const std::string& name, const std::string& seed) {
+    const OpId join = cluster.join(name, {seed});
+    REQUIRE(cluster.run_until([&] { return cluster.result(name, join) != nullptr; }, 1s));
+}
+
+bool heals_after_partition(Cluster& cluster, const std::vector<std::string>& side) {
+    const std::size_t nodes = cluster.running().size();
+    cluster.partition(side);
+    cluster.run_for(5min);
+    REQUIRE(cluster.live_count(side.front()) == side.size());
+    cluster.heal();
+    return cluster.run_until([&] { return cluster.everybody_sees(nodes); }, 5min);
+}
+
+}  // namespace
+
+TEST_CASE("a partition heals that begins as soon as a Go node has joined us") {
+    Cluster cluster;
+    cluster.start("cpp");
+    cluster.start("go", like_go);
+    join_and_wait(cluster, "go", "cpp");
+    CHECK(heals_after_partition(cluster, {"go"}));
+}
+
+TEST_CASE("a partition heals that begins right after the joins and separates no C++ node from its seed") {
+    Cluster cluster(GENERATE(1U, 2U, 3U));
+    cluster.start("go-1", like_go);
+    cluster.start("go-2", like_go);
+    cluster.start("cpp-1");
+    cluster.start("cpp-2");
+    join_and_wait(cluster, "cpp-1", "go-1");
+    join_and_wait(cluster, "go-2", "go-1");
+    join_and_wait(cluster, "cpp-2", "go-2");
+    cluster.run_for(900ms);  // no node has probed yet
+    CHECK(heals_after_partition(cluster, {"go-2", "cpp-2"}));
+}
+
+TEST_CASE("about eight members verify a Go node that joins a Go node, however many C++ nodes there are") {
+    const std::size_t nodes = GENERATE(20U, 80U);
+    Cluster cluster;
+    cluster.start_many(nodes);
+    cluster.join_all();
+    cluster.start("seed", like_go);
+    cluster.join("seed", {"n0"});
+    cluster.run_for(1min);
+    cluster.start("go", like_go);
+    join_and_wait(cluster, "go", "seed");
+    cluster.run_for(1500ms);
+    std::size_t verifiers = 0;
+    for (const std::string& name : cluster.running()) {
+        const core::MemberTable& members = cluster.state(name).members;
+        if (const auto id = members.find("go")) verifiers += members[*id].has_answered ? 1U : 0U;
+    }
+    CHECK(verifiers >= 4);
+    CHECK(verifiers <= 16);
+}
+
+// In a few runs, gossip misses a node even without these pings.
+TEST_CASE("the pings that verify new members do not use up the gossip about a burst of joins") {
+    int incomplete = 0;
+    for (std::uint64_t seed = 1; seed <= 150; ++seed) {
+        Cluster cluster(seed);
+        cluster.start_many(8);
+        cluster.run_for(1s);
+        for (int i = 1; i < 8; ++i) {
+            cluster.join("n" + std::to_string(i), {"n0"});
+            cluster.run_for(5ms);
+        }
+        if (!cluster.run_until([&] { return cluster.everybody_sees(8); }, 4s)) ++incomplete;
+    }
+    CHECK(incomplete <= 20);
+}

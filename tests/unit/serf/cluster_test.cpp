@@ -89,6 +89,20 @@ TEST_CASE("the halves of a cluster find each other again, long after memberlist 
     }
 }
 
+TEST_CASE("two nodes find each other again after a partition that began right after the join") {
+    Network network;
+    const TestNode seed = create(network, named("seed"));
+    TestNode joiner = create(network, named("joiner"));
+    REQUIRE(joiner.serf.join({"seed"}));
+    network.partition({"joiner"});
+    network.run_for(10min);
+    REQUIRE(status_of(seed, "joiner") == MemberStatus::failed);
+    network.heal();
+    network.run_for(5min);
+    CHECK(status_of(seed, "joiner") == MemberStatus::alive);
+    CHECK(status_of(joiner, "seed") == MemberStatus::alive);
+}
+
 TEST_CASE("a node that gets the address of a failed member is not drawn into its cluster") {
     Network network;
     auto nodes = cluster(network, 2);
