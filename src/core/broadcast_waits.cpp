@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "core/answer_address.hpp"
+#include "core/versions.hpp"
+#include "wire/compound.hpp"
+
 namespace memberlist::core {
 
 void BroadcastWaits::start(OpId operation, std::size_t leave_streams) {
@@ -22,6 +26,43 @@ void BroadcastWaits::on_leave_stream(OpId operation, bool arrived, Effects& out)
     finish_what_is_over(out);
 }
 
+void BroadcastWaits::repeat_leave(Effects& out) {
+    constexpr std::size_t receivers_max = 3;
+    if (waits_.empty() || !context_.is_leaving) return;
+    finish_broadcasts(out);  // the gossip may have ended in this very tick
+    const auto wait =
+        std::find_if(waits_.begin(), waits_.end(), [](const Wait& any) { return any.is_gossiped; });
+    if (wait == waits_.end()) return;
+    if (!wait->seq_no) wait->seq_no = context_.next_seq_no();
+    std::vector<MemberId> receivers;
+    pick_random(
+        context_.members, context_.members.live(), std::min(wait->open_leave_streams, receivers_max),
+        context_.rng, [&](const Member& member) { return context_.is_alive_peer(member); }, receivers);
+    for (const MemberId id : receivers) send_leave(context_.members[id], *wait->seq_no, out);
+}
+
+// The leave comes first, so its receiver has read it when it answers the ping.
+void BroadcastWaits::send_leave(const Member& receiver, std::uint32_t seq_no, Effects& out) {
+    constexpr std::size_t ping_fixed_bytes_max = 80;  // keys, numbers and the source address
+    const Member& self = context_.self_member();
+    ++context_.counters.leave_repeats;
+    out.begin_packet(receiver.address(), understands_crc(receiver.versions()));
+    out.add_message(wire::Dead{.incarnation = self.incarnation, .node = self.name(), .from = self.name()});
+    const std::size_t ping_bytes = ping_fixed_bytes_max + receiver.name().size() + self.name().size();
+    if (out.last_message_bytes() + ping_bytes + 2 * wire::compound_part_overhead >
+        context_.budget.packet_bytes())
+        out.begin_another_packet();  // with names of hundreds of bytes
+    out.add_message(wire::Ping{.seq_no = seq_no, .node = receiver.name(), .source = source_of(context_)});
+}
+
+bool BroadcastWaits::on_ack(const wire::Ack& ack) {
+    const auto wait =
+        std::find_if(waits_.begin(), waits_.end(), [&](const Wait& any) { return any.seq_no == ack.seq_no; });
+    if (wait == waits_.end()) return false;
+    wait->is_delivered = true;
+    return true;
+}
+
 void BroadcastWaits::finish_broadcasts(Effects& out) {
     if (waits_.empty() && !context_.broadcasts.has_finished()) return;  // mostly
     context_.broadcasts.take_finished(gossiped_);
@@ -40,6 +81,12 @@ void BroadcastWaits::finish_what_is_over(Effects& out) {
          wait = std::find_if(waits_.begin(), waits_.end(), is_over)) {
         finish(wait->operation, {}, out);
     }
+}
+
+void BroadcastWaits::cancel(OpId operation, std::error_code error, Effects& out) {
+    const auto wait = find(operation);
+    const bool has_succeeded = wait != waits_.end() && wait->is_gossiped && error == Errc::timed_out;
+    finish(operation, has_succeeded ? std::error_code() : error, out);
 }
 
 void BroadcastWaits::finish(OpId operation, std::error_code error, Effects& out) {

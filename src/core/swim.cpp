@@ -53,7 +53,8 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
 }
 
 void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
-    if (prober_.on_ack(now, from, ack, out) || verification_.on_ack(now, from, ack)) return;
+    if (prober_.on_ack(now, from, ack, out) || verification_.on_ack(now, from, ack) || waits_.on_ack(ack))
+        return;
     pings_.on_ack(now, ack, out);
 }
 
@@ -117,6 +118,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
 // These have no timer, so that they wake no node. Both ticks call this, as either may be off.
 void Swim::send_extra_pings(TimePoint now, Effects& out) {
     verification_.ping_sample(now, out);
+    waits_.repeat_leave(out);
 }
 
 // Go: memberlist.go checkBroadcastQueueDepth.
@@ -208,7 +210,7 @@ void Swim::send_user_message(const Node& to, BytesView payload, Effects& out) {
 }
 
 void Swim::cancel(OpId operation, std::error_code error, Effects& out) {
-    waits_.finish(operation, error, out);
+    waits_.cancel(operation, error, out);
     pings_.cancel(operation, error, out);
 }
 

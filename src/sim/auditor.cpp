@@ -100,9 +100,9 @@ bool Auditor::sees_as_dead(HostId host, const SocketAddress& to) const {
 void Auditor::check_messages(HostId host, const SocketAddress& to) {
     const std::string& name = world_.host(host).name;
     const std::uint32_t limit = core::retransmit_limit(at(host).config.swim.retransmit_mult, names());
-    // Three kinds of messages about members are not gossip: the suspect message that accompanies a
-    // ping to the suspect, a correction, and a direct answer to an accuser. The last two are alone
-    // in their packets.
+    // Four kinds of messages about members are not gossip: the suspect message that accompanies a
+    // ping to the suspect, a leave that a ping follows, a correction, and a direct answer to an
+    // accuser. The last two are alone in their packets.
     const bool is_ping_of_suspect = messages_.size() == 2 && messages_.front().front() == 0;
     bool is_gossip = false;
     for (const Bytes& bytes : messages_) {
@@ -118,6 +118,10 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
         if (subject.empty()) continue;
         const auto* suspect = std::get_if<wire::Suspect>(&*message);
         if (is_ping_of_suspect && suspect != nullptr && suspect->from == name) continue;
+        if (is_leave_repeat(host, *message)) {
+            ++at(host).leave_repeats;
+            continue;
+        }
         if (is_correction(host, *message, to)) {
             ++at(host).corrections;
             const Host& sender = world_.host(host);
@@ -145,6 +149,14 @@ bool Auditor::is_correction(HostId host, const wire::PacketMessage& message, con
     // The other kinds go only to the member that they are about.
     const auto id = state.members.find(subject_of(message));
     return id && state.members[*id].address() == to;
+}
+
+// The node's counter says that it repeated its leave, and only a ping follows the message.
+bool Auditor::is_leave_repeat(HostId host, const wire::PacketMessage& message) {
+    const auto* dead = std::get_if<wire::Dead>(&message);
+    const bool has_ping = messages_.size() == 2 && messages_.back().front() == 0;
+    return dead != nullptr && has_ping && dead->node == world_.host(host).name &&
+           at(host).leave_repeats < world_.process(host).state().counters.leave_repeats;
 }
 
 // The node's counter says that it answered an accuser, and the message is about the node itself.

@@ -87,6 +87,7 @@ private:
         core::SwimCounters last;
         std::uint64_t corrections = 0;  // packets recognized as one
         CorrectionChecker::History corrections_sent;
+        std::uint64_t leave_repeats = 0;   // packets recognized as one
         std::uint64_t direct_answers = 0;  // packets recognized as one
         DirectAnswerChecker::History answers_sent;
     };
@@ -97,6 +98,7 @@ private:
     void check_packet(HostId host, BytesView datagram, const SocketAddress& to);
     void check_messages(HostId host, const SocketAddress& to);
     bool is_correction(HostId host, const wire::PacketMessage& message, const SocketAddress& to);
+    bool is_leave_repeat(HostId host, const wire::PacketMessage& message);
     bool is_direct_answer(HostId host, const wire::PacketMessage& message);
     bool sees_as_dead(HostId host, const SocketAddress& to) const;
     void count(const Event& event);

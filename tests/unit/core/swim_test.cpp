@@ -164,6 +164,29 @@ TEST_CASE("a leave ends when it was gossiped and one leave stream arrived or all
     CHECK(leaving(1, 2) == 1);
 }
 
+TEST_CASE("a leave whose streams hang is repeated with a ping, and the ack ends it") {
+    core::SwimConfig config;
+    config.probe_interval = 0s;
+    SwimScript s(config);
+    for (int i = 2; i <= 9; ++i) s.alive("n" + std::to_string(i));
+    s.swim.leave(s.now, OpId{1}, s.effects);
+    s.run_for(3s);
+    s.sent.clear();
+    s.run_for(config.gossip_interval);
+    REQUIRE(s.sent.size() == 2 * 3);
+    CHECK(s.sent[0].as<wire::Dead>().from == "self");
+    CHECK(s.sent[0].packet == s.sent[1].packet);
+    const std::uint32_t seq_no = s.sent[1].as<wire::Ping>().seq_no;
+    s.message(wire::Ack{.seq_no = seq_no + 1, .payload = {}});
+    CHECK(s.finished.empty());
+    s.message(wire::Ack{.seq_no = seq_no, .payload = {}});
+    REQUIRE(s.finished.size() == 1);
+    CHECK_FALSE(s.finished[0].error);
+    s.sent.clear();
+    s.run_for(3s);
+    CHECK(s.sent.empty());
+}
+
 TEST_CASE("a leave stream tells of ourselves alone, as left") {
     SwimScript s;
     s.alive("n2");

@@ -126,3 +126,72 @@ TEST_CASE("a second leave does not fail because the first has run out of time") 
     REQUIRE(cluster.result("n0", second) != nullptr);
     CHECK_FALSE(cluster.result("n0", second)->error.code);
 }
+
+// --- where a firewall drops TCP ------------------------------------------------------------------
+
+namespace {
+
+void start_then_drop_streams(Cluster& cluster, std::size_t nodes) {
+    cluster.start_many(nodes);
+    cluster.join_all();
+    REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(nodes); }, 3s));
+    cluster.run_for(5s);
+    cluster.network().profile().dial_hangs_ppm = 1'000'000;
+}
+
+// Runs `operation` on n0 and returns how long it took to succeed.
+Duration time_to_succeed(Cluster& cluster, endpoint::Operation operation) {
+    const TimePoint start = cluster.now();
+    const OpId id = cluster.begin("n0", std::move(operation));
+    REQUIRE(cluster.run_until([&] { return cluster.result("n0", id) != nullptr; }, 1min));
+    CHECK_FALSE(cluster.result("n0", id)->error.code);
+    return cluster.now() - start;
+}
+
+}  // namespace
+
+TEST_CASE("a leave takes no longer than its gossip where dials hang") {
+    Cluster cluster;
+    start_then_drop_streams(cluster, GENERATE(2U, 6U, 40U));
+    CHECK(time_to_succeed(cluster, endpoint::Leave{5s}) < 1s);
+    cluster.shutdown("n0");
+    CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n0", NodeState::left); }, 2s));
+}
+
+TEST_CASE("an update and a ping wait for no stream") {
+    Cluster cluster;
+    start_then_drop_streams(cluster, 6);
+    CHECK(time_to_succeed(cluster, endpoint::UpdateMetadata{5s}) < 1s);
+    endpoint::Ping ping;
+    ping.to = cluster.node("n1");
+    CHECK(time_to_succeed(cluster, ping) == 2 * Cluster::latency);
+}
+
+TEST_CASE("a leave whose gossip was lost goes on until a member has it") {
+    Cluster cluster;
+    start_then_drop_streams(cluster, 4);
+    cluster.lose_packets_of("n0", true);
+    cluster.at(cluster.now() + 2s, [&] { cluster.lose_packets_of("n0", false); });
+    const Duration taken = time_to_succeed(cluster, endpoint::Leave{5s});
+    CHECK(taken > 2s);
+    CHECK(taken < 2500ms);
+    cluster.kill("n0");
+    CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n0", NodeState::left); }, 1s));
+}
+
+TEST_CASE("a leave waits for a slow stream if its packets are lost") {
+    Cluster cluster;
+    start_then_drop_streams(cluster, 4);
+    cluster.network().profile() = {.delay = 700ms};
+    cluster.lose_packets_of("n0", true);
+    CHECK(time_to_succeed(cluster, endpoint::Leave{5s}) > 2s);
+    cluster.kill("n0");
+    CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n0", NodeState::left); }, 2s));
+}
+
+TEST_CASE("a leave that was gossiped succeeds at its timeout even if nobody has confirmed it") {
+    Cluster cluster;
+    start_then_drop_streams(cluster, 4);
+    cluster.block_inbound("n0", true);
+    CHECK(time_to_succeed(cluster, endpoint::Leave{3s}) == 3s);
+}
