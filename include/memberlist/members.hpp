@@ -25,27 +25,28 @@ class MemberView;
 // The members at one moment.
 class MEMBERLIST_API Members {
 public:
-    // A forward iterator. Members are sorted by name, compared byte by byte. An iterator is valid
-    // as long as its list, or a copy of that list, exists. The list stores members in a compact
-    // form, so each access creates a new Node. Keep the Node, not a reference to one of its fields.
+    // A forward iterator. Members are sorted by name, compared byte by byte. Iterators, and the
+    // references and pointers that they return, are valid as long as their list, or a copy of that
+    // list, exists. The list stores members in a compact form, so it creates a Node when a member
+    // is first accessed, and keeps it. To go through a large list once, use copies().
     class MEMBERLIST_API Iterator {
     public:
-        // A temporary copy of a member, valid until the end of the expression.
+        // A temporary copy of a member, valid until the end of the expression; see CopyingIterator.
         struct Pointer {
             Node node;                                        ///< The member.
             const Node* operator->() const { return &node; }  ///< A pointer to it.
         };
-        using iterator_concept = std::forward_iterator_tag;  ///< For the standard library.
-        using iterator_category = std::input_iterator_tag;   ///< For algorithms before C++20.
-        using value_type = Node;                             ///< A member.
-        using difference_type = std::ptrdiff_t;              ///< Between two iterators.
-        using pointer = Pointer;                             ///< What operator-> returns.
-        using reference = Node;                              ///< What operator* returns.
+        using iterator_concept = std::forward_iterator_tag;   ///< For the standard library.
+        using iterator_category = std::forward_iterator_tag;  ///< For algorithms before C++20.
+        using value_type = Node;                              ///< A member.
+        using difference_type = std::ptrdiff_t;               ///< Between two iterators.
+        using pointer = const Node*;                          ///< What operator-> returns.
+        using reference = const Node&;                        ///< What operator* returns.
 
         Iterator() = default;  ///< Singular: may only be assigned to.
         // Returns the member. Not allowed at the end.
         reference operator*() const;
-        pointer operator->() const { return {**this}; }  ///< As operator*.
+        pointer operator->() const { return &**this; }  ///< As operator*.
         // Advances to the next member. Not allowed at the end.
         Iterator& operator++();
         // Advances and returns the previous position.
@@ -65,13 +66,36 @@ public:
         std::size_t index_ = 0;  // within its chunk
     };
 
+    // An Iterator that returns a new Node on each access, so the list keeps nothing. Keep the Node,
+    // not a reference to one of its fields.
+    class MEMBERLIST_API CopyingIterator : public Iterator {
+    public:
+        using iterator_category = std::input_iterator_tag;  ///< For algorithms before C++20.
+        using pointer = Pointer;                            ///< What operator-> returns.
+        using reference = Node;                             ///< What operator* returns.
+
+        CopyingIterator() = default;                           ///< Singular.
+        CopyingIterator(const Iterator& at) : Iterator(at) {}  ///< At the same position.
+        // Returns a copy of the member. Not allowed at the end.
+        reference operator*() const;
+        pointer operator->() const { return {**this}; }  ///< As operator*.
+        // Advances to the next member. Not allowed at the end.
+        CopyingIterator& operator++() {
+            Iterator::operator++();
+            return *this;
+        }
+        // Advances and returns the previous position.
+        CopyingIterator operator++(int) { return Iterator::operator++(0); }
+    };
+    class Copies;
+
     // Creates an empty list.
     Members();
     // Copies in constant time. A move copies, too, so a moved-from list stays valid.
-    Members(const Members&) = default;
+    Members(const Members& other) noexcept;
     // Copies in constant time.
-    Members& operator=(const Members&) = default;
-    ~Members() = default;
+    Members& operator=(const Members& other) noexcept;
+    ~Members();
 
     // Number of members, alive or suspect, including ourselves unless we left. Go: NumMembers.
     std::size_t size() const;
@@ -83,8 +107,16 @@ public:
     // left.
     std::optional<Node> find(std::string_view name) const;
 
-    Iterator begin() const;  ///< The first member by name.
-    Iterator end() const;    ///< Past the last member.
+    Iterator begin() const&;  ///< The first member by name.
+    Iterator end() const&;    ///< Past the last member.
+    // The first member of a temporary list, which a reference into the list would outlive.
+    CopyingIterator begin() const&& { return begin(); }
+    // Past the last member of a temporary list.
+    CopyingIterator end() const&& { return end(); }
+
+    // Returns the same members for a loop that needs memory for only one Node at a time:
+    // `for (const Node& member : node.snapshot().copies())`.
+    Copies copies() const;
 
     // Number of the last event (EventRecord) that this list reflects. Events with higher numbers
     // happened after it.
@@ -97,5 +129,19 @@ private:
     std::shared_ptr<const api::MemberTree> tree_;
     std::uint64_t sequence_ = 0;
 };
+
+// The range that Members::copies() returns. It holds a copy of the list.
+class Members::Copies {
+public:
+    explicit Copies(const Members& members) : members_(members) {}  ///< As Members::copies().
+
+    CopyingIterator begin() const { return members_.begin(); }  ///< The first member by name.
+    CopyingIterator end() const { return members_.end(); }      ///< Past the last member.
+
+private:
+    Members members_;
+};
+
+inline Members::Copies Members::copies() const { return Copies(*this); }
 
 }  // namespace memberlist

@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/kept_nodes.hpp"
 #include "core/compact_node.hpp"
 
 namespace memberlist::api {
@@ -44,6 +45,9 @@ public:
     std::size_t chunk_size(std::size_t chunk) const { return chunks_[chunk]->entries.size(); }
     const Entry& at(std::size_t chunk, std::size_t index) const { return chunks_[chunk]->entries[index]; }
 
+    // For the Members that share this tree.
+    KeptNodes& kept_nodes() const { return kept_nodes_; }
+
 private:
     struct Chunk {
         std::uint64_t edition;
@@ -61,6 +65,7 @@ private:
     std::size_t size_ = 0;
     std::size_t suspects_ = 0;
     std::size_t unreachable_ = 0;
+    mutable KeptNodes kept_nodes_;
 };
 
 }  // namespace memberlist::api

@@ -249,7 +249,7 @@ std::vector<Node> Memberlist::members() const {
     const Members all = snapshot();
     std::vector<Node> members;
     members.reserve(all.size());
-    for (Node member : all) members.push_back(std::move(member));
+    for (Node member : all.copies()) members.push_back(std::move(member));
     return members;
 }
 

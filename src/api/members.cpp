@@ -4,9 +4,21 @@
 
 namespace memberlist {
 
-Members::Members() : tree_(std::make_shared<api::MemberTree>()) {}
+Members::Members() : Members(std::make_shared<api::MemberTree>(), 0) {}
+Members::Members(const Members& other) noexcept : Members(other.tree_, other.sequence_) {}
 Members::Members(std::shared_ptr<const api::MemberTree> tree, std::uint64_t sequence)
-    : tree_(std::move(tree)), sequence_(sequence) {}
+    : tree_(std::move(tree)), sequence_(sequence) {
+    tree_->kept_nodes().add_holder();
+}
+
+Members& Members::operator=(const Members& other) noexcept {
+    Members copy(other);
+    tree_.swap(copy.tree_);
+    sequence_ = copy.sequence_;
+    return *this;
+}
+
+Members::~Members() { tree_->kept_nodes().remove_holder(); }
 
 std::size_t Members::size() const { return tree_->size(); }
 std::size_t Members::suspects() const { return tree_->suspects(); }
@@ -16,10 +28,14 @@ std::optional<Node> Members::find(std::string_view name) const {
     return entry == nullptr ? std::nullopt : std::optional(entry->to_node());
 }
 
-Members::Iterator Members::begin() const { return {tree_.get(), 0}; }
-Members::Iterator Members::end() const { return {tree_.get(), tree_->chunks()}; }
+Members::Iterator Members::begin() const& { return {tree_.get(), 0}; }
+Members::Iterator Members::end() const& { return {tree_.get(), tree_->chunks()}; }
 
-Node Members::Iterator::operator*() const { return tree_->at(chunk_, index_).to_node(); }
+const Node& Members::Iterator::operator*() const {
+    return tree_->kept_nodes().node_of(tree_->at(chunk_, index_));
+}
+
+Node Members::CopyingIterator::operator*() const { return tree_->at(chunk_, index_).to_node(); }
 
 Members::Iterator& Members::Iterator::operator++() {
     if (++index_ == tree_->chunk_size(chunk_)) {

@@ -89,7 +89,7 @@ Json to_json(const Stats& stats) {
 
 std::string status_json(const Memberlist& list) {
     status::Json members = status::Json::array();
-    for (const Node& member : list.snapshot()) members.push_back(status::to_json(member));
+    for (const Node& member : list.snapshot().copies()) members.push_back(status::to_json(member));
     const status::Json all{{"node", status::to_json(list.local_node())["name"]},
                            {"members", std::move(members)},
                            {"stats", status::to_json(list.stats())}};

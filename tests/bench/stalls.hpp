@@ -55,7 +55,8 @@ inline double milliseconds_to_copy(const Members& members) {
     double shortest = 1e9;
     for (int i = 0; i < 5; ++i) {
         const double start = processor_seconds();
-        const std::vector<Node> copied(members.begin(), members.end());
+        const Members::Copies copies = members.copies();
+        const std::vector<Node> copied(copies.begin(), copies.end());
         shortest = std::min(shortest, processor_seconds() - start);
         if (copied.size() != members.size()) return 0;
     }

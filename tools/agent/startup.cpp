@@ -35,7 +35,7 @@ void report_no_control(const Config& config) {
 }
 
 void print_report(const Memberlist& list, AgentProcess& process) {
-    for (const Node& member : list.snapshot()) process.events.print_member(member);
+    for (const Node& member : list.snapshot().copies()) process.events.print_member(member);
     process.events.print_stats(list.stats(), *process.metrics);
 }
 

@@ -33,7 +33,7 @@ Result<Json> members(Controlled& node, const Json& arguments) {
     const auto selection = MemberSelection::parse(arguments, {"alive", "suspect", "unreachable"});
     if (!selection) return selection.error();
     Json list = Json::array();
-    for (const Node& member : node.list.snapshot()) {
+    for (const Node& member : node.list.snapshot().copies()) {
         const std::string_view state = member.is_unreachable ? "unreachable" : node_state_name(member.state);
         if (selection->wants(member.name, state)) list.push_back(status::to_json(member));
     }

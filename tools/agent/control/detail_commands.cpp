@@ -51,7 +51,7 @@ Json plain_details(const Controlled& node) {
         fields["meta"] = render_text(as_text(member.meta), member.meta.size(), TextForm::utf8);
         members.push_back(std::move(fields));
     };
-    for (const Node& member : node.list.snapshot())
+    for (const Node& member : node.list.snapshot().copies())
         add(member, node.peers->round_trip(member.name), wall_time(node.list, member.state_changed));
     for (const auto& [member, time] : node.peers->departures()) add(member, {}, tools::iso_time(time));
     return members;
@@ -100,7 +100,7 @@ Result<Json> list_coordinates(Controlled& node, const Json&) {
     const auto serf = serf_of(node);
     if (!serf) return serf.error();
     Json coordinates = Json::array();
-    for (const Node& member : node.list.snapshot()) {
+    for (const Node& member : node.list.snapshot().copies()) {
         const auto coordinate = (*serf)->coordinate(member.name);
         if (!coordinate) continue;
         Json position = Json::array();
@@ -128,7 +128,7 @@ Result<Json> compare_lists(Controlled& node, const Json& arguments) {
     const auto theirs = node.peer_list->ask(member->address);
     if (!theirs) return theirs.error();
     std::set<std::string> ours;
-    for (const Node& listed : node.list.snapshot()) ours.insert(listed.name);
+    for (const Node& listed : node.list.snapshot().copies()) ours.insert(listed.name);
     return Json{{"members", theirs->size()},
                 {"missing", names_without(ours, *theirs)},
                 {"unknown_here", names_without(*theirs, ours)}};
