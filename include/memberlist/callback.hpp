@@ -12,6 +12,7 @@
 #include <concepts>
 #include <functional>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 
 namespace memberlist {
@@ -31,22 +32,65 @@ public:
     template <class Function>
     requires std::invocable<Function&, const T&> NodeCallback(Function function) {
         if (is_null(function)) return;
-        call_ = [function = std::move(function)](Handle&, const T& value) mutable { function(value); };
+        // A NodeCallback of another type accepts both forms, and its function may need the handle.
+        if constexpr (requires { function.with_handle_(std::declval<Handle&>(), std::declval<const T&>()); })
+            with_handle_ = function.with_handle_;
+        plain_ = std::move(function);
     }
     // Holds a function that gets a handle.
     template <class Function>
     requires(!std::invocable<Function&, const T&> && std::invocable<Function&, Handle&, const T&>)
         NodeCallback(Function function) {
-        if (!is_null(function)) call_ = std::move(function);
+        if (is_null(function)) return;
+        with_handle_ = std::move(function);
+        plain_ = [](const T&) { throw std::bad_function_call(); };
     }
 
     // Whether it holds a function.
-    explicit operator bool() const { return call_ != nullptr; }
+    explicit operator bool() const { return plain_ != nullptr; }
 
     // Calls the function. Must not be called if there is none.
-    void operator()(Handle& node, const T& value) const { call_(node, value); }
+    void operator()(Handle& node, const T& value) const {
+        with_handle_ ? with_handle_(node, value) : plain_(value);
+    }
+
+    // --- the operations of a std::function, for functions that need no handle ---
+    using Plain = std::function<void(const T&)>;  ///< The function that these operations use.
+    using result_type = void;                     ///< As in std::function.
+    // Calls the function. Throws std::bad_function_call if it needs a handle. Does nothing if there
+    // is none, because a std::function that is assigned an empty NodeCallback is not empty itself.
+    void operator()(const T& value) const {
+        if (plain_) plain_(value);
+    }
+    operator Plain&() & { return plain_; }               ///< The function; empty if there is none.
+    operator const Plain&() const& { return plain_; }    ///< The same.
+    operator Plain&&() && { return std::move(plain_); }  ///< The same.
+    // Whether it holds no function.
+    friend bool operator==(const NodeCallback& callback, std::nullptr_t) { return !callback; }
+    // Exchanges the functions.
+    void swap(NodeCallback& other) noexcept { std::swap(*this, other); }
+    // The same with a std::function.
+    void swap(Plain& other) noexcept {
+        plain_.swap(other);
+        with_handle_ = nullptr;
+    }
+    // As in std::function.
+    const std::type_info& target_type() const noexcept { return plain_.target_type(); }
+    // As in std::function.
+    template <class Function>
+    Function* target() noexcept {
+        return plain_.template target<Function>();
+    }
+    // As in std::function.
+    template <class Function>
+    const Function* target() const noexcept {
+        return plain_.template target<Function>();
+    }
 
 private:
+    template <class, class>
+    friend class NodeCallback;
+
     // For function pointers and std::function.
     template <class Function>
     static bool is_null(const Function& function) {
@@ -57,7 +101,8 @@ private:
         }
     }
 
-    std::function<void(Handle&, const T&)> call_;
+    Plain plain_;  // empty only if there is no function
+    std::function<void(Handle&, const T&)> with_handle_;
 };
 
 }  // namespace memberlist
