@@ -166,8 +166,8 @@ private:
     std::atomic<bool> is_canceled_{false};
 };
 
-// Calls `start`, one of Memberlist's start_ functions, with these arguments. Reserves the id and
-// arms cancellation before that.
+// Calls `start` with the node, these arguments, a completion and an id. Reserves the id and arms
+// cancellation before that.
 template <class... Results, class Token, class Start, class... Args>
 auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) {
     return asio::async_initiate<Token, void(std::error_code, Results...)>(
@@ -175,65 +175,70 @@ auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) 
             const OpId id = node.reserve();
             on_cancellation(handler, [node, id]() mutable { node.cancel(id); });
             Handover<decltype(handler), Results...> done(node, std::move(handler));
-            (node.*start)(std::move(given)..., std::move(done), id);
+            start(node, std::move(given)..., std::move(done), id);
         },
         token, list, std::move(args)...);
 }
 
 }  // namespace detail
+
+// A `start` for initiate(). A pointer to a member cannot name a function that has overloads.
+#define MEMBERLIST_START(function) \
+    [](Memberlist& node, auto&&... given) { node.function(std::forward<decltype(given)>(given)...); }
 #endif
 
 // Completes with void(std::error_code, JoinSummary). See Memberlist::join().
 template <class Token>
 auto async_join(const Memberlist& list, std::vector<std::string> seeds, Duration timeout, Token&& token) {
-    return detail::initiate<JoinSummary>(list, std::forward<Token>(token), &Memberlist::start_join,
+    return detail::initiate<JoinSummary>(list, std::forward<Token>(token), MEMBERLIST_START(start_join),
                                          std::move(seeds), timeout);
 }
 
 // Completes with void(std::error_code, JoinSummary). See Memberlist::rejoin().
 template <class Token>
 auto async_rejoin(const Memberlist& list, Duration timeout, Token&& token) {
-    return detail::initiate<JoinSummary>(list, std::forward<Token>(token), &Memberlist::start_rejoin,
+    return detail::initiate<JoinSummary>(list, std::forward<Token>(token), MEMBERLIST_START(start_rejoin),
                                          timeout);
 }
 
 // Completes with void(std::error_code). See Memberlist::leave().
 template <class Token>
 auto async_leave(const Memberlist& list, Duration timeout, Token&& token) {
-    return detail::initiate<>(list, std::forward<Token>(token), &Memberlist::start_leave, timeout);
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_leave), timeout);
 }
 
 // Completes with void(std::error_code, Duration), the round-trip time. See Memberlist::ping().
 template <class Token>
 auto async_ping(const Memberlist& list, Node target, Duration timeout, PingPath path, Token&& token) {
-    return detail::initiate<Duration>(list, std::forward<Token>(token), &Memberlist::start_ping,
+    return detail::initiate<Duration>(list, std::forward<Token>(token), MEMBERLIST_START(start_ping),
                                       std::move(target), timeout, std::move(path));
 }
 
 // Completes with void(std::error_code). See Memberlist::set_metadata().
 template <class Token>
 auto async_set_metadata(const Memberlist& list, Bytes metadata, Duration timeout, Token&& token) {
-    return detail::initiate<>(list, std::forward<Token>(token), &Memberlist::start_set_metadata,
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_set_metadata),
                               std::move(metadata), timeout);
 }
 
 // Completes with void(std::error_code). See Memberlist::update_metadata().
 template <class Token>
 auto async_update_metadata(const Memberlist& list, Duration timeout, Token&& token) {
-    return detail::initiate<>(list, std::forward<Token>(token), &Memberlist::start_update_metadata, timeout);
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_update_metadata),
+                              timeout);
 }
 
 // Completes with void(std::error_code). See Memberlist::remove_failed_node().
 template <class Token>
 auto async_remove_failed_node(const Memberlist& list, std::string name, Token&& token) {
-    return detail::initiate<>(list, std::forward<Token>(token), &Memberlist::start_remove_failed_node,
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_remove_failed_node),
                               std::move(name));
 }
 
 // Completes with void(std::error_code). See Memberlist::send_reliable().
 template <class Token>
 auto async_send_reliable(const Memberlist& list, Node to, Bytes payload, Duration timeout, Token&& token) {
-    return detail::initiate<>(list, std::forward<Token>(token), &Memberlist::start_send_reliable,
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_send_reliable),
                               std::move(to), std::move(payload), timeout);
 }
 
@@ -241,8 +246,8 @@ auto async_send_reliable(const Memberlist& list, Node to, Bytes payload, Duratio
 template <class Token>
 auto async_send(const Memberlist& list, std::string node_name, std::string topic, Bytes payload,
                 SendMode mode, Duration timeout, Token&& token) {
-    return detail::initiate<>(list, std::forward<Token>(token), &Memberlist::start_send, std::move(node_name),
-                              std::move(topic), std::move(payload), mode, timeout);
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_send),
+                              std::move(node_name), std::move(topic), std::move(payload), mode, timeout);
 }
 
 // Completes with void(std::error_code, EventRecord). See EventStream::start_next(). Keeps the
@@ -258,5 +263,45 @@ auto async_next(const EventStream& stream, Token&& token) {
         },
         token, stream);
 }
+
+#ifndef DOXYGEN
+#undef MEMBERLIST_START
+
+// --- deprecated: the forms that leave out a parameter ---
+
+template <class Token>
+[[deprecated("pass no_timeout")]] auto async_join(const Memberlist& list, std::vector<std::string> seeds,
+                                                  Token&& token) {
+    return async_join(list, std::move(seeds), no_timeout, std::forward<Token>(token));
+}
+
+template <class Token>
+[[deprecated("pass PingPath{}")]] auto async_ping(const Memberlist& list, Node target, Duration timeout,
+                                                  Token&& token) {
+    return async_ping(list, std::move(target), timeout, PingPath{}, std::forward<Token>(token));
+}
+
+template <class Token>
+[[deprecated("pass no_timeout and PingPath{}")]] auto async_ping(const Memberlist& list, Node target,
+                                                                 Token&& token) {
+    return async_ping(list, std::move(target), no_timeout, PingPath{}, std::forward<Token>(token));
+}
+
+template <class Token>
+[[deprecated("pass no_timeout")]] auto async_send_reliable(const Memberlist& list, Node to, Bytes payload,
+                                                           Token&& token) {
+    return async_send_reliable(list, std::move(to), std::move(payload), no_timeout,
+                               std::forward<Token>(token));
+}
+
+template <class Token>
+[[deprecated("pass SendMode::automatic and no_timeout")]] auto async_send(const Memberlist& list,
+                                                                          std::string node_name,
+                                                                          std::string topic, Bytes payload,
+                                                                          Token&& token) {
+    return async_send(list, std::move(node_name), std::move(topic), std::move(payload), SendMode::automatic,
+                      no_timeout, std::forward<Token>(token));
+}
+#endif
 
 }  // namespace memberlist

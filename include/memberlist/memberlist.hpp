@@ -350,6 +350,21 @@ public:
     Stats stats() const;                         ///< Current counters and gauges.
     TimePoint now() const;                       ///< The time on the node's clock.
 
+#ifndef DOXYGEN
+    // --- deprecated: the start_ functions that take the id first; pass it last, or leave it out ---
+    [[deprecated]] void start_join(OpId, std::vector<std::string>, Duration, Completion<JoinSummary>);
+    [[deprecated]] void start_join(OpId, std::vector<std::string>, Completion<JoinSummary>);
+    [[deprecated]] void start_rejoin(OpId, Duration, Completion<JoinSummary>);
+    [[deprecated]] void start_leave(OpId, Duration, Completion<>);
+    [[deprecated]] void start_ping(OpId, Node, Duration, Completion<Duration>);
+    [[deprecated]] void start_ping(OpId, Node, Completion<Duration>);
+    [[deprecated]] void start_update_metadata(OpId, Duration, Completion<>);
+    [[deprecated]] void start_send_reliable(OpId, Node, Bytes, Duration, Completion<>);
+    [[deprecated]] void start_send_reliable(OpId, Node, Bytes, Completion<>);
+    [[deprecated]] void start_send(OpId, std::string_view, std::string_view, BytesView, SendMode, Duration,
+                                   Completion<>);
+#endif
+
 private:
     explicit Memberlist(std::shared_ptr<api::SharedNode> impl);
     friend class api::RunningNode;

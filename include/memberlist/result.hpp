@@ -9,6 +9,7 @@
 //   the program with a message, in release builds too; std::expected has undefined behavior there.
 #pragma once
 
+#include <cassert>  // for programs that rely on it
 #include <optional>
 #include <system_error>
 #include <type_traits>
