@@ -164,8 +164,9 @@ struct MEMBERLIST_API Config {
     // --- failure detection ---
     /// Time between probes; each probe checks one member. 1 ms to 1 h.
     Duration probe_interval = std::chrono::seconds(1);
-    /// Time to wait for a direct answer; 1 ms to `probe_interval`. Set it above the usual round
-    /// trip.
+    /// Time to wait for a direct answer; 1 ms to 1 h. Set it above the usual round trip, and below
+    /// `probe_interval`: as in Go, a probe ends after that time, even if no other member has been
+    /// asked to help.
     Duration probe_timeout = std::chrono::milliseconds(500);
     /// Maximum pings per probe while no packets are being lost; 1 to 10. After losses, a probe may
     /// send up to ten. With 1, it never repeats a ping, as in Go. See docs/packet-loss.md.

@@ -216,7 +216,7 @@ Result<void> Config::validate() const {
         check_range<std::uint64_t>("protocol_version", protocol, 1, 5),
         check_delegate_versions(*this),
         check_range<Duration>("probe_interval", probe_interval, 1ms, interval_max),
-        check_range<Duration>("probe_timeout", probe_timeout, 1ms, probe_interval),
+        check_range<Duration>("probe_timeout", probe_timeout, 1ms, interval_max),
         check_range<std::uint64_t>("pings_per_probe", pings_per_probe, 1, core::PingRepeats::pings_max),
         check_range<std::uint64_t>("indirect_checks", indirect_checks, 0, 255),
         check_range<std::uint64_t>("suspicion_mult", suspicion_mult, 1, multiplier_max),

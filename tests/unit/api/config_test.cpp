@@ -117,7 +117,7 @@ TEST_CASE("values just outside each field's range are refused with a complete er
         number("protocol_version", &Config::protocol_version, 1, 5),
         number("first_incarnation", &Config::first_incarnation, 1, 2'147'483'647),
         duration("probe_interval", &Config::probe_interval, 1ms, 1h),
-        duration("probe_timeout", &Config::probe_timeout, 1ms, 1s),
+        duration("probe_timeout", &Config::probe_timeout, 1ms, 1h),
         number("pings_per_probe", &Config::pings_per_probe, 1, 10),
         number("indirect_checks", &Config::indirect_checks, 0, 255),
         number("suspicion_mult", &Config::suspicion_mult, 1, 100),
