@@ -1,12 +1,13 @@
-// The library's version, following semver.org. Before 1.0, a new minor version may break programs
-// that use the old one.
+// The library's version. A program written for an earlier version works with this one: names are
+// added and deprecated, but never removed, renamed or renumbered. Rebuild it for a new minor
+// version, because the binary interface may differ.
 //
 // This is the only place that defines it; CMake, the package files and the programs read it from
 // here.
 #pragma once
 
-#define MEMBERLIST_VERSION_MAJOR 0  ///< From 1.0 on, changes with every breaking API change.
-#define MEMBERLIST_VERSION_MINOR 2  ///< Additions; before 1.0, also breaking changes.
+#define MEMBERLIST_VERSION_MAJOR 0  ///< Milestones.
+#define MEMBERLIST_VERSION_MINOR 2  ///< Additions and deprecations.
 #define MEMBERLIST_VERSION_PATCH 0  ///< Fixes only.
 
 // Turns a number into a string literal.

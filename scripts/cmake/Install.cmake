@@ -35,12 +35,12 @@ if(TARGET memberlist_serf)
     set(serf_module memberlist-serf)
 endif()
 
-# Before 1.0, a new minor version may be incompatible.
+# A program that asks for an earlier version works with this one.
 install(EXPORT memberlist-targets NAMESPACE memberlist:: DESTINATION ${config_folder} COMPONENT library)
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/package/memberlist-config.cmake.in
     ${PROJECT_BINARY_DIR}/package/memberlist-config.cmake INSTALL_DESTINATION ${config_folder})
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/memberlist-config-version.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY AnyNewerVersion)
 install(FILES
     ${PROJECT_BINARY_DIR}/package/memberlist-config.cmake
     ${PROJECT_BINARY_DIR}/package/memberlist-config-version.cmake
