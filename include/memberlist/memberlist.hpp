@@ -351,7 +351,7 @@ public:
     TimePoint now() const;                       ///< The time on the node's clock.
 
 #ifndef DOXYGEN
-    // --- deprecated: the start_ functions that take the id first; pass it last, or leave it out ---
+    // --- deprecated: the start_ functions that take the id first; pass it last instead ---
     [[deprecated]] void start_join(OpId, std::vector<std::string>, Duration, Completion<JoinSummary>);
     [[deprecated]] void start_join(OpId, std::vector<std::string>, Completion<JoinSummary>);
     [[deprecated]] void start_rejoin(OpId, Duration, Completion<JoinSummary>);
