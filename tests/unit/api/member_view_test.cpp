@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "support/catch.hpp"
+#include "support/failing_allocations.hpp"
 #include "support/swim_script.hpp"
 
 using namespace memberlist;
@@ -105,6 +106,30 @@ TEST_CASE("a member is found by its name, as it is now") {
     CHECK_FALSE(before.find("b"));
     const Members nobody;
     CHECK_FALSE(nobody.find("a"));
+}
+
+TEST_CASE("a list needs memory only for references, and only until its last copy is gone") {
+    api::MemberView view;
+    apply(view, NodeJoined{node("a")});  // so short that a Node needs no memory of its own
+    apply(view, NodeJoined{node("b")});
+    const auto allocates = [](const auto& action) { return !test::Allocations(1).suffice_for(action); };
+    std::string seen;
+    CHECK_FALSE(allocates([&] {
+        const Members members = view.members();
+        for (const Node& member : members.copies()) seen += member.name;
+        seen += members.find("a")->name + view.members().begin()->name;
+    }));
+    CHECK(seen == "abaa");
+
+    Members members = view.members();
+    const auto look = [&] { seen = members.begin()->name; };
+    CHECK(allocates(look));
+    look();
+    members = view.members();
+    CHECK_FALSE(allocates(look));
+    members = Members();
+    members = view.members();
+    CHECK(allocates(look));
 }
 
 TEST_CASE("the list shares what members say about themselves with the node's own table") {

@@ -1,0 +1,31 @@
+# Checks two promises: a program written against commit ebb2364 or de70a766 works with every later
+# release, and so do the files that de70a766 stored. Add to these tests, lists and files when a
+# release adds something. If one of them fails, change the product, not the test.
+#
+# The *_api.cpp files use every released name. They only have to compile and link.
+memberlist_test_program(released_tests
+    asio_api.cpp node_api.cpp serf_api.cpp value_api.cpp
+    defaults_test.cpp ebb2364_test.cpp metrics_test.cpp numbers_test.cpp snapshot_test.cpp)
+target_link_libraries(released_tests PRIVATE memberlist::serf_testing memberlist::status Asio::Asio)
+target_compile_definitions(released_tests PRIVATE RELEASED_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}")
+target_compile_options(released_tests PRIVATE -Wno-deprecated-declarations)
+
+function(released_test label name)
+    add_test(NAME "released: ${name}" COMMAND ${ARGN})
+    set_tests_properties("released: ${name}" PROPERTIES LABELS ${label} TIMEOUT 600)
+endfunction()
+
+foreach(tag defaults ebb2364 metrics numbers snapshot)
+    released_test(unit ${tag} released_tests --warn NoTests [${tag}])
+endforeach()
+released_test(loopback "references into Members, from several threads" released_tests --warn NoTests [threads])
+
+foreach(part flags agent serf tools stored)
+    released_test(loopback "programs, ${part}" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})
+endforeach()
+
+if(MEMBERLIST_INSTALL)
+    released_test(unit "find_package accepts earlier versions" ${CMAKE_COMMAND}
+        -DVERSION_FILE=${PROJECT_BINARY_DIR}/package/memberlist-config-version.cmake
+        -P ${CMAKE_CURRENT_SOURCE_DIR}/package_versions.cmake)
+endif()

@@ -1,0 +1,59 @@
+// The names, kinds and labels that a MetricsSink receives. programs.py checks those for Prometheus.
+#include <fstream>
+#include <set>
+
+#include "memberlist/testing.hpp"
+#include "released/types.hpp"
+#include "support/catch.hpp"
+
+namespace memberlist::released {
+
+namespace {
+
+struct SeenMetrics final : MetricsSink {
+    void counter(std::string_view name, std::uint64_t, MetricLabels labels) override {
+        note("counter", name, labels);
+    }
+    void gauge(std::string_view name, double, MetricLabels labels) override { note("gauge", name, labels); }
+    void sample(std::string_view name, double, MetricLabels labels) override { note("sample", name, labels); }
+    void note(const std::string& kind, std::string_view name, MetricLabels labels) {
+        const std::string line = kind + " " + std::string(name);
+        lines.insert(line);
+        for (const MetricLabelView& label : labels) lines.insert(line + " " + std::string(label.name));
+    }
+
+    std::set<std::string> lines;
+};
+
+}  // namespace
+
+TEST_CASE("a cluster in trouble reports the released metrics", "[metrics]") {
+    const auto seen = std::make_shared<SeenMetrics>();
+    testing::Network network;
+    Config config;
+    config.log = nullptr;
+    config.metrics = seen;
+    config.secret_key = Bytes(16, 1);
+    config.limits.broadcasts = 2;
+    std::vector<Memberlist> nodes;
+    for (const char* name : {"a", "b", "c", "d", "e"}) {
+        config.name = name;
+        nodes.push_back(network.create(config).value());
+        if (nodes.size() > 1) REQUIRE(nodes.back().join(nodes.front().local_node().address.to_string()));
+    }
+    for (int i = 0; i < 5; ++i) REQUIRE(nodes.front().broadcast("without a handler", "text"));
+    network.run_for(1min);
+    network.partition({"a"});
+    network.run_for(2min);
+    network.heal();
+    network.run_for(2min);
+
+    std::ifstream list(RELEASED_FOLDER "/lists/sink-metrics.txt");
+    REQUIRE(list.peek() != EOF);
+    for (std::string line; std::getline(list, line);) {
+        INFO(line);
+        CHECK(seen->lines.contains(line));
+    }
+}
+
+}  // namespace memberlist::released

@@ -1,0 +1,276 @@
+#!/usr/bin/env -S python3 -B
+"""programs.py BIN flags|agent|serf|tools|stored [--extend]
+
+Checks the programs in BIN against the lists of what has been released, in lists/. A program may offer more.
+
+  flags    commands and flags of all programs
+  agent    routes, JSON fields, events and metrics of the agent
+  serf     the same for an agent with --serf
+  tools    JSON fields that the debug tools and commands print
+  stored   the files in stored/ open whole
+
+--extend adds what the programs offer now to the lists. Before you commit them, delete the lines that depend on timing.
+"""
+import base64
+import hashlib
+import json
+import pathlib
+import re
+import shutil
+import signal
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from agents import PATIENCE_SECONDS, Agent, Cluster, output_of, wait_until
+
+HERE = pathlib.Path(__file__).resolve().parent
+EXTENDS = sys.argv[3:] == ["--extend"]
+KEYS = ["AAECAwQFBgcICQoLDA0ODw==", "EBESExQVFhcYGRobHB0eHyAhIiMkJSYn"]
+FINGERPRINTS = [hashlib.sha256(base64.b64decode(key)).hexdigest()[:16] for key in KEYS]
+
+
+class Released:
+    """One list. Its lines are `SUBJECT: FACT`, and every subject must be checked."""
+
+    def __init__(self, name: str) -> None:
+        self.path = HERE / "lists" / f"{name}.txt"
+        self.lines = set(self.path.read_text().splitlines())
+        self.unseen = set(self.lines)
+
+    def see(self, subject: str, facts: set[str]) -> set[str]:
+        """Returns the lines about `subject` that have not been seen yet."""
+        lines = {f"{subject}: {fact}" for fact in facts}
+        self.unseen -= lines
+        if EXTENDS:
+            self.lines |= lines
+        return {line for line in self.unseen if line.startswith(f"{subject}: ")}
+
+    def wait_for(self, subject: str, observe: Callable[[], set[str]]) -> None:
+        wait_until(lambda: self.see(subject, observe()))
+
+    def finish(self) -> None:
+        if EXTENDS:
+            self.path.write_text("".join(f"{line}\n" for line in sorted(self.lines)))
+        if self.unseen or not self.lines:
+            raise SystemExit("FAIL: missing:\n  " + "\n  ".join(sorted(self.unseen)))
+        print(f"ok: {len(self.lines)} lines of {self.path.name}")
+
+
+def flags_in(help_text: str) -> set[str]:
+    """Returns the flags that a help text describes. Those that take a value end with `=`."""
+    flags = set()
+    for names, value in re.findall(r"^  (-[^ \n]+)( (?!Needs:|Excludes:)[^ \n])?", help_text, re.MULTILINE):
+        flags |= {name + ("=" if value else "") for name in re.findall(r"-[-\w]+", names)}
+    return flags
+
+
+def check_flags(cluster: Cluster) -> None:
+    released = Released("flags")
+    for command in sorted({line.split(": ")[0] for line in released.lines}):
+        program, *words = command.split()
+        text = output_of(cluster.programs / program, *words, "--help")
+        if "--help-all" in text:
+            text = output_of(cluster.programs / program, *words, "--help-all")
+        # For a command that it does not know, a program prints the help of the command above.
+        usage = re.search(rf"^(Usage: |SYNOPSIS\n  )(\S*/)?{re.escape(command)}\b", text, re.MULTILINE)
+        released.see(command, flags_in(text) if usage else set())
+    released.finish()
+
+
+def fields_of(value: Any, path: str = "") -> Iterator[str]:
+    """Yields the path and the type of every value in a JSON document."""
+    if isinstance(value, dict):
+        yield f"{path or '.'} object"
+        for name, field in value.items():
+            yield from fields_of(field, f"{path}.{name}")
+    elif isinstance(value, list):
+        yield f"{path or '.'} array"
+        for element in value:
+            yield from fields_of(element, f"{path}[]")
+    elif value is not None:
+        yield f"{path} " + {str: "string", bool: "boolean"}.get(type(value), "number")
+
+
+def metrics_in(text: str) -> set[str]:
+    """Returns the type of every metric for Prometheus, and the names of its labels."""
+    facts = set(re.findall(r"^# TYPE (.*)", text, re.MULTILINE))
+    for name, labels in re.findall(r"^(\w+)\{(.*)\}", text, re.MULTILINE):
+        facts |= {f"{name} label {label}" for label in re.findall(r'(\w+)="', labels)}
+    return facts
+
+
+def check_route(released: Released, agent: Agent, route: str, **arguments: Any) -> None:
+    def observe() -> set[str]:
+        method, path = route.split()
+        status, kind, body = agent.request(method, path, json.dumps(arguments) if method == "POST" else "")
+        fields = set(fields_of(json.loads(body))) if kind == "application/json" else set()
+        return {f"status {status} {kind}"} | fields | (metrics_in(body) if path == "/metrics" else set())
+
+    released.wait_for(route, observe)
+
+
+def check_events(released: Released, *agents: Agent) -> None:
+    released.wait_for("event", lambda: {
+        f"{line['event']} {field}" for agent in agents for line in agent.events() for field in fields_of(line)})
+
+
+def check_tools(cluster: Cluster) -> None:
+    released = Released("tools")
+
+    def check(subject: str, *arguments: str) -> None:
+        program = cluster.programs / subject.split()[0]
+        released.wait_for(subject, lambda: {
+            field for line in output_of(program, *arguments, "--json").splitlines() for field in fields_of(json.loads(line))})
+
+    agent = cluster.start("a", "--meta", "text")
+    check("memberlist-debug-ping", agent.address, "--count", "1")
+    check("memberlist-debug-members", agent.address)
+    check("memberlist-debug-recv", "--bind", "127.0.0.1:0", "--for", "1ms")
+    check("memberlist-agent members", "members", "--control", str(agent.control))
+    check("memberlist-agent doctor", "doctor", agent.address, "--watch", "1s")
+    for message in ["ping --seq-no 1 --crc", "alive --node a --addr 10.0.0.1 --port 1 --compress",
+                    "push-pull --join --member Name=a,Addr=10.0.0.1,Port=1", "ack", "suspect", "indirect-ping"]:
+        text = output_of(cluster.programs / "memberlist-debug-codec", "encode", *message.split()).strip()
+        stream = ["--stream"] if message.startswith("push-pull") else []
+        check(f"memberlist-debug-codec {message.split()[0]}", "decode", text, *stream)
+    released.finish()
+
+
+def check_key_routes(released: Released, agent: Agent) -> None:
+    """Replaces the first of KEYS with the second."""
+    check_route(released, agent, "POST /v1/keys/install", key=KEYS[1], partial=True)
+    check_route(released, agent, "GET /v1/keys")
+    check_route(released, agent, "POST /v1/keys/use", key=FINGERPRINTS[1], partial=True)
+    check_route(released, agent, "POST /v1/keys/remove", key=FINGERPRINTS[0], partial=True)
+
+
+def check_agent(cluster: Cluster) -> None:
+    released = Released("agent")
+    (cluster.folder / "keys").write_text(KEYS[0])
+    (cluster.folder / "meta").write_text("before")
+    alone = cluster.start("alone", "--keys-file", "keys")
+    alone.process.send_signal(signal.SIGHUP)
+    alone.wait_for("keys")
+    check_key_routes(released, alone)
+    refused = cluster.start("refused", "--join", alone.address)
+
+    # With --unreachable-first, a member is never declared dead because the machine is busy.
+    a = cluster.start("a", "--unreachable-first", "--meta", "text")
+    b = cluster.start("b", "--unreachable-first", "--meta-file", "meta", "--send-every", "200ms",
+                      "--topics-every", "200ms", "--join", a.address, "--join", alone.address)
+    a.wait_for("join", node="b")
+    check_route(released, a, "POST /v1/join", seed=[b.address, alone.address])
+    check_route(released, a, "POST /v1/send", node="b", topic="topic", text="x" * 300)
+    check_route(released, a, "POST /v1/broadcast", topic="topic", text="text", replaces="key")
+    for path in ["/", "/healthz", "/readyz", "/v1/members", "/v1/members/b", "/v1/members/nobody", "/v1/stats",
+                 "/v1/members?name=b&state=alive&glob=*", "/v1/compare?name=b", "/v1/events?after=0"]:
+        check_route(released, a, f"GET {path}")
+    (cluster.folder / "meta").write_text("after")
+    b.process.send_signal(signal.SIGHUP)
+    a.wait_for("update", node="b")
+    a.process.send_signal(signal.SIGUSR1)
+    twin = cluster.start("twin", "--name", "b", "--unreachable-first", "--join", a.address, named=False)
+    a.wait_for("conflict", node="b")
+    twin.process.kill()
+
+    watcher = cluster.start("watcher")
+    victim = cluster.start("victim", "--join", watcher.address)
+    watcher.wait_for("join", node="victim")
+    victim.process.kill()
+    sleeper = cluster.start("sleeper", "--unreachable-first", "--join", a.address)
+    a.wait_for("join", node="sleeper")
+    sleeper.process.send_signal(signal.SIGSTOP)
+    a.wait_for("unreachable", node="sleeper")
+    sleeper.process.send_signal(signal.SIGCONT)
+    a.wait_for("refute", node="sleeper")
+    check_route(released, sleeper, "POST /v1/leave")
+    a.wait_for("leave", node="sleeper")
+    watcher.wait_for("failed", node="victim")
+    check_route(released, watcher, "POST /v1/force-leave", name="victim")
+    check_route(released, a, "GET /v1/details")
+    check_route(released, a, "GET /metrics")
+    check_events(released, a, b, alone, refused, watcher)
+    released.finish()
+
+
+def check_serf(cluster: Cluster) -> None:
+    released = Released("serf")
+    check_key_routes(released, cluster.start("alone", "--serf", "--encrypt", KEYS[0]))
+    member = ["--serf", "--encrypt", KEYS[0]]
+    a = cluster.start("a", *member, "--tag", "role=web", "--snapshot", "snapshot")
+    b = cluster.start("b", *member, "--tag", "role=db", "--event-handler", "query:ask=echo answer")
+    check_route(released, a, "POST /v1/join", seed=[b.address], replay=True)
+    check_route(released, b, "POST /v1/tags/set", tag=["rack=1"])
+    a.wait_for("update", node="b")
+    check_route(released, b, "POST /v1/tags/delete", name=["rack"])
+    for path in ["/v1/event", "/v1/events"]:
+        check_route(released, a, f"POST {path}", name="deploy", payload="text", coalesce=False)
+    for path in ["/v1/query", "/v1/queries"]:
+        check_route(released, a, f"POST {path}", name="ask", payload="text", node=["b"], tag=["role=db"],
+                    relays="0", timeout="1s", acks=True)
+    asker = cluster.run(cluster.programs / "memberlist-agent", "query", "by-hand", "--timeout", "50s",
+                        "--control", a.control)
+    check_route(released, a, "POST /v1/respond", id=a.wait_for("query", name="by-hand")["id"], answer="text")
+    asker.kill()
+    check_route(released, a, "POST /v1/reachability", node=["a", "b"])
+    for path in ["/v1/members", "/v1/members?matching=b&status=alive&tag=role=db", "/v1/tags", "/v1/info",
+                 "/v1/coordinate?name=b", "/v1/coordinates", "/v1/rtt?from=a&to=b", "/v1/details", "/v1/stats",
+                 "/v1/events?kinds=user", "/v1/monitor?level=info"]:
+        check_route(released, a, f"GET {path}")
+    c = cluster.start("c", *member, "--join", a.address)
+    a.wait_for("join", node="c")
+    c.process.terminate()
+    a.wait_for("leave", node="c")
+    b.process.kill()
+    a.wait_for("failed", node="b")
+    check_route(released, a, "POST /v1/force-leave", name="b", prune=True)
+    a.wait_for("reap", node="b")
+    check_route(released, a, "GET /metrics")
+    check_events(released, a, b)
+    released.finish()
+
+
+def expect(what: str, found: Any, wanted: Any) -> None:
+    if found != wanted:
+        raise SystemExit(f"FAIL: {what}: {found!r}, not {wanted!r}")
+    print(f"ok: {what}")
+
+
+def check_stored(cluster: Cluster) -> None:
+    shutil.copytree(HERE / "stored", cluster.folder, dirs_exist_ok=True)
+    plain = cluster.start("plain", "--config", "agent.toml", named=False)
+    member = plain.get("/v1/members")["members"][0]
+    expect("the configuration: a string", member["name"], 'stored # "name"')
+    expect("the configuration: a number", member["incarnation"], 7)
+    expect("the metadata", member["meta"], "two lines\nof metadata")
+    expect("the keys", plain.get("/v1/keys")["keys"], FINGERPRINTS)
+    answer = plain.request("POST", "/v1/join", json.dumps({"seed": [plain.address]}))[2]
+    expect("the configuration: a flag", "node names are required" in answer, True)
+
+    consul = cluster.start("consul", "--consul", "--build", "1.20.0", "--node-id-file", "node-id")
+    expect("the node id", consul.get("/v1/tags")["tags"]["id"], "5f0c2b1e-7d43-4a96-8b2f-0e6d9c31a7b4")
+    serf = cluster.start("serf", "--serf", "--tags-file", "tags.json", "--keyring-file", "keyring.json")
+    expect("the tags", serf.get("/v1/tags")["tags"], {"empty": "", "place": "Zürich \"West\"", "role": "web"})
+    wait_until(lambda: set(FINGERPRINTS) - {entry["key"] for entry in serf.get("/v1/keys").get("keys", [])})
+    # The agent encrypts its answer with the first key of the keyring.
+    members = output_of(cluster.programs / "memberlist-debug-members", serf.address, "--key", KEYS[1],
+                        "--timeout", f"{PATIENCE_SECONDS}s", "--json")
+    expect("the keyring", [json.loads(line)["name"] for line in members.splitlines()], ["serf"])
+    listed = cluster.start("listed", "--config", "serf.toml")
+    expect("the configuration: a list", listed.get("/v1/tags")["tags"], {"rack": "1", "role": "db"})
+
+
+def main() -> None:
+    checks = {"flags": check_flags, "agent": check_agent, "serf": check_serf, "tools": check_tools,
+              "stored": check_stored}
+    if len(sys.argv) != 3 + EXTENDS or sys.argv[2] not in checks:
+        raise SystemExit(__doc__)
+    programs = pathlib.Path(sys.argv[1]).resolve()
+    with tempfile.TemporaryDirectory() as folder, Cluster(programs, pathlib.Path(folder)) as cluster:
+        checks[sys.argv[2]](cluster)
+
+
+if __name__ == "__main__":
+    main()

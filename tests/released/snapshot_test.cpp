@@ -1,0 +1,54 @@
+// Serf's snapshot, format version 1. The other stored files are the agent's; see programs.py.
+#include "serf/core/snapshot.hpp"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "released/types.hpp"
+#include "serf/testing.hpp"
+#include "support/catch.hpp"
+
+namespace memberlist::released {
+
+constexpr const char* stored_snapshot = RELEASED_FOLDER "/stored/serf.snapshot";
+
+TEST_CASE("every line of a stored snapshot is understood", "[snapshot]") {
+    std::ostringstream text;
+    text << std::ifstream(stored_snapshot).rdbuf();
+    const serf::Snapshot snapshot = serf::parse_snapshot(text.str(), false);
+    CHECK(snapshot.unknown_lines == 0);
+    CHECK(snapshot.nodes ==
+          decltype(snapshot.nodes){{"bert", "10.0.0.2:7946"}, {"cleo the third", "[fd00::3]:7947"}});
+    CHECK(snapshot.answered == decltype(snapshot.answered){"bert"});
+    CHECK(snapshot.clocks.clock == 41);
+    CHECK(snapshot.clocks.event_clock == 17);
+    CHECK(snapshot.clocks.query_clock == 5);
+}
+
+TEST_CASE("a node with a stored snapshot continues its clocks and joins its members", "[snapshot]") {
+    testing::Network network;
+    serf::Config config;
+    config.node.log = nullptr;
+    config.node.name = "bert";
+    config.node.bind_host = "10.0.0.2";
+    const serf::Serf bert = serf::create_in(network, config).value();
+
+    config.node.name = "anna";
+    config.node.bind_host = "10.0.0.1";
+    config.snapshot =
+        std::filesystem::temp_directory_path() / ("released-snapshot-" + std::to_string(::getpid()));
+    std::filesystem::copy_file(stored_snapshot, config.snapshot,
+                               std::filesystem::copy_options::overwrite_existing);
+    serf::Serf anna = serf::create_in(network, config).value();
+    CHECK(anna.stats().member_time > 41);
+    CHECK(anna.stats().event_time == 18);
+    CHECK(anna.stats().query_time == 6);
+    CHECK(network.run_until([&] { return bert.find_member("anna").has_value(); }, 1min));
+    anna.shutdown();
+    std::filesystem::remove(config.snapshot);
+}
+
+}  // namespace memberlist::released
