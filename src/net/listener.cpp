@@ -12,8 +12,6 @@ namespace memberlist::net {
 
 namespace {
 
-// Pause after a failed accept (Go: net_transport.go tcpListen). Without it, running out of file
-// descriptors would turn the accept loop into a busy loop.
 constexpr std::chrono::milliseconds pause_min{5};
 constexpr std::chrono::milliseconds pause_max{1000};
 
@@ -21,6 +19,11 @@ constexpr std::chrono::milliseconds pause_max{1000};
 constexpr int refused_per_turn = 256;
 
 }  // namespace
+
+std::chrono::milliseconds AcceptBackoff::next() {
+    pause_ = std::clamp(pause_ * 2, pause_min, pause_max);
+    return pause_;
+}
 
 Listener::Listener(asio::ip::tcp::acceptor bound, Observer& observer, Logger log)
     : acceptor_(std::move(bound)),
@@ -33,7 +36,7 @@ void Listener::accept() {
                                                        asio::ip::tcp::socket socket) {
         if (!self->acceptor_.is_open()) return;
         if (error) return self->on_error(error);
-        self->pause_ = {};
+        self->backoff_ = {};
         close_on_exec(socket.native_handle());
         const SocketAddress from = from_tcp_endpoint(self->peer_);
         self->accept();  // first, because a lack of memory may interrupt the report
@@ -43,8 +46,7 @@ void Listener::accept() {
 }
 
 void Listener::on_error(const std::error_code& error) {
-    pause_ = std::clamp(pause_ * 2, pause_min, pause_max);
-    pause_timer_.expires_after(pause_);
+    pause_timer_.expires_after(backoff_.next());
     // First, because a lack of memory may interrupt the rest.
     pause_timer_.async_wait(pausing_.completed_by([self = shared_from_this()](const std::error_code&) {
         if (self->acceptor_.is_open()) self->accept();

@@ -6,6 +6,7 @@
 
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
+#include <chrono>
 #include <memory>
 
 #include "base/logger.hpp"
@@ -13,6 +14,17 @@
 #include "net/standing_operation.hpp"
 
 namespace memberlist::net {
+
+// The pauses after failed accepts (Go: net_transport.go tcpListen). Without them, running out of
+// file descriptors would turn the accept loop into a busy loop.
+class AcceptBackoff {
+public:
+    // Returns the pause after one more failure: 5 ms at first, then twice as long, up to a second.
+    std::chrono::milliseconds next();
+
+private:
+    std::chrono::milliseconds pause_{0};
+};
 
 class Listener : public std::enable_shared_from_this<Listener> {
 public:
@@ -37,7 +49,7 @@ private:
     asio::steady_timer pause_timer_;
     Observer& observer_;
     Logger log_;
-    std::chrono::milliseconds pause_{0};  // after the last error
+    AcceptBackoff backoff_;
     asio::ip::tcp::endpoint peer_;
     StandingOperation accepting_;
     StandingOperation pausing_;
