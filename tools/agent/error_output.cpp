@@ -14,8 +14,6 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::chrono::milliseconds finish_limit{500};
-
 // At debug level, peers can cause any number of lines. This bounds how fast they fill a disk.
 constexpr std::size_t log_bytes_per_second = 1024 * 1024;
 constexpr std::size_t log_burst_bytes = 64 * log_bytes_per_second;
@@ -79,6 +77,6 @@ LogSink error_log(OutputFormat format, const std::string& node) {
 
 void complain(const std::string& message, LogLevel level) { lines().push(complaint_line()(message, level)); }
 
-void finish_errors() { lines().finish(finish_limit); }
+void finish_errors(std::chrono::milliseconds limit) { lines().finish(limit); }
 
 }  // namespace memberlist::agent

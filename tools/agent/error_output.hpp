@@ -5,6 +5,7 @@
 // (common/line_queue.hpp).
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "agent/flag_values.hpp"
@@ -23,7 +24,7 @@ std::string record_line(OutputFormat format, const LogRecord& record);
 // "memberlist-agent: " and the message.
 void complain(const std::string& message, LogLevel level = LogLevel::warn);
 
-// Waits up to half a second for all lines to be written. Call it before the process ends.
-void finish_errors();
+// Waits up to `limit` for all lines to be written. Call it before the process ends.
+void finish_errors(std::chrono::milliseconds limit = std::chrono::milliseconds(500));
 
 }  // namespace memberlist::agent

@@ -11,8 +11,6 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::chrono::seconds answer_timeout{5};
-
 frame::FrameConfig frame_config(const Config& config) {
     frame::FrameConfig frame;
     frame.label = config.label;
@@ -35,7 +33,8 @@ std::set<std::string> members_in(const wire::PushPull& state) {
 
 }  // namespace
 
-PeerList::PeerList(const Config& config) : frame_(frame_config(config)) {}
+PeerList::PeerList(const Config& config, Duration timeout)
+    : frame_(frame_config(config)), timeout_(timeout) {}
 
 Result<std::set<std::string>> PeerList::ask(const SocketAddress& address) {
     const std::unique_lock lock(asking_, std::try_to_lock);
@@ -54,8 +53,7 @@ Result<std::set<std::string>> PeerList::ask(const SocketAddress& address) {
     };
     handlers.on_failure = [](const auto&) {};
     asio::io_context io;
-    std::make_shared<tools::StreamExchange>(io, frame_, std::move(handlers))
-        ->start({address}, answer_timeout);
+    std::make_shared<tools::StreamExchange>(io, frame_, std::move(handlers))->start({address}, timeout_);
     io.run();
     if (names) return std::move(*names);
     return Error{Errc::timed_out, address.to_string() + " did not answer with its list over TCP"};

@@ -14,10 +14,10 @@ namespace memberlist::agent {
 class PeerList {
 public:
     // `config` is that of this node, whose label and keys are used.
-    explicit PeerList(const Config& config);
+    explicit PeerList(const Config& config, Duration timeout = std::chrono::seconds(5));
 
     // Returns the names of the members that the node at `address` considers alive or suspect. Sends
-    // it a push/pull without members, which changes nothing there. Blocks for at most five seconds.
+    // it a push/pull without members, which changes nothing there. Blocks for at most `timeout`.
     // Errors:
     // - `limit_exceeded`: another thread is asking. The answer is large, so only one may ask.
     // - `timed_out`: there is no usable answer.
@@ -25,6 +25,7 @@ public:
 
 private:
     const frame::FrameConfig frame_;
+    const Duration timeout_;
     std::mutex asking_;
 };
 

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 // The largest head and body, and some more, because chunks are longer than what they hold.
 constexpr std::size_t request_bytes_max = std::size_t{1120} * 1024;
-constexpr auto end_limit = 1s;  // for the rest of the answer, and for what still arrives after it
+constexpr auto end_limit = 1s;  // for the rest of the answer
 constexpr auto usual_wait = 250ms;
 constexpr auto check_interval = 250ms;  // of `stop`, and of whether others wait
 
@@ -94,7 +94,7 @@ HttpConnection::Sending HttpConnection::send(std::string_view& text) {
 void HttpConnection::finish() {
     client_.end_answer();
     if (!has_body_) return;
-    deadline_ = client_.now() + end_limit;
+    deadline_ = client_.now() + patience_.linger;
     std::array<char, 4096> ignored;
     // wait_for() also succeeds later, if there is always something to read.
     while (client_.now() < deadline_ && wait_for(Event::readable, deadline_) &&

@@ -22,6 +22,7 @@ struct HttpPatience {
     std::chrono::milliseconds head{3'000};      ///< Until the request has arrived up to its body.
     std::chrono::milliseconds request{10'000};  ///< Until all of it has arrived.
     std::chrono::milliseconds pause{1'000};     ///< Until the client reads more of the answer.
+    std::chrono::milliseconds linger{1'000};    ///< For what still arrives after the answer.
 };
 
 class HttpConnection {

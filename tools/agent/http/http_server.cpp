@@ -32,16 +32,19 @@ std::optional<Refusal> check(const AccessRules& rules, const HttpRequest& reques
 
 }  // namespace
 
-Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options, Controlled node) {
+Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options, Controlled node,
+                                                     HttpPatience patience) {
     asio::io_context io;
     const auto resolved = tools::resolve(io, options.address);
     if (!resolved) return resolved.error();
     auto socket = listen_on(resolved->front());
     if (!socket) return socket.error();
-    return std::unique_ptr<HttpServer>(new HttpServer(std::move(*socket), options, std::move(node)));
+    return std::unique_ptr<HttpServer>(
+        new HttpServer(std::move(*socket), options, std::move(node), patience));
 }
 
-HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Controlled node)
+HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Controlled node,
+                       HttpPatience patience)
     : address_(bound_address(socket)),
       rules_{.hosts = options.hosts, .token = options.token, .is_loopback = address_.ip.is_loopback()},
       routes_(std::make_unique<Routes>(
@@ -49,7 +52,7 @@ HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Con
           Routes::Options{.followers_max = followers_max,
                           .listers_max = listers_max,
                           .check = [this](const HttpRequest& request) { return check(rules_, request); }})),
-      listener_(std::move(socket), threads, *routes_) {}
+      listener_(std::move(socket), threads, *routes_, patience) {}
 
 HttpServer::~HttpServer() = default;
 

@@ -20,7 +20,8 @@ public:
     // Errors:
     // - `invalid_argument`, `resolve_failed`: the address is malformed or unknown.
     // - `bind_failed`: the address is not ours, or its port is in use.
-    static Result<std::unique_ptr<HttpServer>> open(const HttpOptions& options, Controlled node);
+    static Result<std::unique_ptr<HttpServer>> open(const HttpOptions& options, Controlled node,
+                                                    HttpPatience patience = {});
     // Ends all streams, and completes the answers that are under way.
     ~HttpServer();
     HttpServer(const HttpServer&) = delete;
@@ -29,7 +30,7 @@ public:
     const SocketAddress& address() const { return address_; }
 
 private:
-    HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Controlled node);
+    HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Controlled node, HttpPatience patience);
 
     const SocketAddress address_;
     const AccessRules rules_;
