@@ -46,7 +46,7 @@ asio::awaitable<void> live_and_leave(LoopbackNode& a, LoopbackNode& b) {
     const std::thread::id home = std::this_thread::get_id();
     EventStream events = a->events();
     const std::vector<std::string> seeds{a.address()};
-    const JoinSummary joined = co_await async_join(b.list(), seeds, 10s, asio::use_awaitable);
+    const JoinSummary joined = co_await async_join(b.list(), seeds, patience, asio::use_awaitable);
     CHECK(joined.joined == 1);
     CHECK(std::this_thread::get_id() == home);
     EventRecord record = co_await async_next(events, asio::use_awaitable);
@@ -55,7 +55,7 @@ asio::awaitable<void> live_and_leave(LoopbackNode& a, LoopbackNode& b) {
     const Duration round_trip =
         co_await async_ping(a.list(), b->local_node(), no_timeout, {}, asio::use_awaitable);
     CHECK(round_trip > Duration::zero());
-    co_await async_send_reliable(b.list(), a->local_node(), to_bytes("hello"), 10s, asio::use_awaitable);
+    co_await async_send_reliable(b.list(), a->local_node(), to_bytes("hello"), patience, asio::use_awaitable);
     const auto is_hello = [](const Event& event) {
         const auto* message = std::get_if<UserMessage>(&event);
         return message != nullptr && as_text(message->payload) == "hello";
@@ -69,12 +69,12 @@ asio::awaitable<void> live_and_leave(LoopbackNode& a, LoopbackNode& b) {
     std::future<std::string> sender = heard->get_future();
     REQUIRE(sender.wait_for(patience) == std::future_status::ready);
     CHECK(sender.get() == "b");
-    co_await async_update_metadata(b.list(), 10s, asio::use_awaitable);
-    co_await async_leave(b.list(), 10s, asio::use_awaitable);
+    co_await async_update_metadata(b.list(), patience, asio::use_awaitable);
+    co_await async_leave(b.list(), patience, asio::use_awaitable);
     while (!std::holds_alternative<NodeLeft>(record.event))
         record = co_await async_next(events, asio::use_awaitable);
     CHECK(std::get<NodeLeft>(record.event).graceful);
-    const JoinSummary back = co_await async_rejoin(b.list(), 10s, asio::use_awaitable);
+    const JoinSummary back = co_await async_rejoin(b.list(), patience, asio::use_awaitable);
     CHECK(back.joined == 1);
     CHECK(std::this_thread::get_id() == home);
 }
@@ -127,7 +127,7 @@ TEST_CASE("a future tells the result, or throws the error", "[net]") {
     LoopbackNode b("b");
     CHECK(async_join(b.list(), {a.address()}, no_timeout, asio::use_future).get().joined == 1);
     CHECK_THROWS_AS(async_join(b.list(), {"[::1"}, no_timeout, asio::use_future).get(), std::system_error);
-    async_leave(b.list(), 10s, asio::use_future).get();
+    async_leave(b.list(), patience, asio::use_future).get();
 }
 
 // Destroyed by the node's own thread, nobody could wait for that thread, which may then still run

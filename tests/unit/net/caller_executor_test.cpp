@@ -10,7 +10,6 @@
 
 using namespace memberlist;
 using namespace memberlist::test;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -42,10 +41,10 @@ TEST_CASE("two nodes and a coroutine share one thread, which is free again when 
     bool is_over = false;
     const auto scenario = [&]() -> asio::awaitable<void> {
         const std::vector<std::string> seeds{a->bound_address().to_string()};
-        const JoinSummary joined = co_await async_join(b, seeds, 10s, asio::use_awaitable);
+        const JoinSummary joined = co_await async_join(b, seeds, patience, asio::use_awaitable);
         CHECK(joined.joined == 1);
         CHECK(a->member_count() == 2);
-        co_await async_leave(b, 10s, asio::use_awaitable);
+        co_await async_leave(b, patience, asio::use_awaitable);
         b.shutdown();
         a->shutdown();
         is_over = true;
@@ -79,7 +78,7 @@ TEST_CASE("an executor may have several threads, and other threads may block on 
         Memberlist b = create(quick_config("b"), context);
         CHECK(b.join({a.bound_address().to_string()}));
         CHECK(a.ping(b.local_node()));
-        CHECK(b.leave(10s));
+        CHECK(b.leave(patience));
         a.shutdown();
         EventStream events = a.events();
         while (events.next()) {

@@ -60,18 +60,10 @@ private:
 
 constexpr int rounds = 100;
 
-// Long timeouts, so that nothing times out on a slow machine.
-Config patient(const std::string& name) {
-    Config config = quick_config(name);
-    config.probe_interval = 60s;
-    config.probe_timeout = config.tcp_timeout = patience;
-    return config;
-}
-
 }  // namespace
 
 TEST_CASE("a join that is canceled just as it ends completes once", "[net]") {
-    LoopbackNode a(patient("a")), b(patient("b"));
+    LoopbackNode a("a"), b("b");
     Race race;
     for (int i = 0; i < rounds; ++i) {
         race.run(b.list(), [&](OpId id, const auto& handler) {
@@ -86,7 +78,7 @@ TEST_CASE("a join that is canceled just as it ends completes once", "[net]") {
 }
 
 TEST_CASE("a leave that is canceled just as it ends completes once", "[net]") {
-    LoopbackNode a(patient("a")), b(patient("b"));
+    LoopbackNode a("a"), b("b");
     Race race;
     for (int i = 0; i < rounds / 4; ++i) {
         REQUIRE(b->join({a.address()}));
@@ -101,7 +93,7 @@ TEST_CASE("a leave that is canceled just as it ends completes once", "[net]") {
 }
 
 TEST_CASE("messages, pings and updates that are canceled just as they end complete once", "[net]") {
-    LoopbackNode a(patient("a")), b(patient("b"));
+    LoopbackNode a("a"), b("b");
     REQUIRE(b->join({a.address()}));
     const Node to = a->local_node();
     Race race;

@@ -37,7 +37,7 @@ TEST_CASE("seeds are looked up with the resolver that was handed in", "[net]") {
     LoopbackNode a("a");
     Config config = quick_config("b");
     config.resolver = [](const std::string& host) -> Result<std::vector<IpAddress>> {
-        if (host == "seeds.test") return std::vector{*IpAddress::parse("127.0.0.1")};
+        if (host == "seeds.test") return std::vector{*IpAddress::parse(own_host())};
         if (host == "empty.test") return std::vector<IpAddress>{};
         return Error{Errc::resolve_failed, "never heard of " + host};
     };

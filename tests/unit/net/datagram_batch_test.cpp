@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 using namespace memberlist;
 using namespace memberlist::net;
@@ -29,7 +30,7 @@ public:
     const SocketAddress& address() const { return address_; }
     void wait_for_data() const {
         pollfd waited{descriptor_, POLLIN, 0};
-        REQUIRE(::poll(&waited, 1, 5'000) == 1);
+        REQUIRE(::poll(&waited, 1, std::chrono::milliseconds(test::patience).count()) == 1);
     }
 
 private:

@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "net/engine.hpp"
+#include "unit/net/hand_clock.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;
@@ -41,8 +42,9 @@ class BareNode final : public net::EngineListener {
 public:
     explicit BareNode(net::Resolver::Lookup lookup) {
         net::EngineConfig config;
-        config.bind = *SocketAddress::parse("127.0.0.1:0");
+        config.bind = *SocketAddress::parse(own_host() + ":0");
         config.endpoint.local.name = "bare";
+        config.clock = clock_;
         config.lookup = std::move(lookup);
         engine_ = std::move(*net::Engine::create(std::move(config), *this));
         REQUIRE(engine_->start(nullptr));
@@ -77,9 +79,13 @@ public:
         return finished_.contains(id);
     }
     EventLog& events() { return events_; }
+    HandClock& clock() { return *clock_; }
+    std::uint64_t states_merged() const { return states_merged_; }
 
 private:
-    void on_step(const core::NodeContext&, const net::NetCounters&) override {}
+    void on_step(const core::NodeContext& state, const net::NetCounters&) override {
+        states_merged_ = state.counters.pushes_merged;
+    }
     void on_event(Event event, const core::MemberTable&) override { events_.add(event); }
     void on_finish(endpoint::Finish finish) override {
         const std::lock_guard lock(mutex_);
@@ -93,6 +99,8 @@ private:
     std::condition_variable changed_;
     std::map<OpId, endpoint::Finish> finished_;
     EventLog events_;
+    std::atomic<std::uint64_t> states_merged_{0};
+    std::shared_ptr<HandClock> clock_ = std::make_shared<HandClock>();
     std::unique_ptr<net::Engine> engine_;
 };
 
@@ -116,7 +124,9 @@ TEST_CASE("IP addresses are joined while a slow name lookup runs into the deadli
     BareNode node(server.lookup());
     node.join(OpId{1}, {"slow.test", a.address()}, 1s);
     REQUIRE(node.events().wait_for_join("a"));
+    REQUIRE(eventually([&] { return node.states_merged() == 2; }));  // the join, and its check
     CHECK_FALSE(node.has_finished(OpId{1}));
+    REQUIRE(node.clock().advance_until([&] { return node.has_finished(OpId{1}); }, 1s));
     const auto end = node.wait_for(OpId{1});
     CHECK_FALSE(end.error.code);
     CHECK(end.join.joined == 1);

@@ -11,11 +11,9 @@
 #include <vector>
 
 #include "memberlist/event.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::test {
-
-// Longer than any test needs. A test that waits this long fails.
-inline constexpr std::chrono::seconds patience{20};
 
 class EventLog {
 public:

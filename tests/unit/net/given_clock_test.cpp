@@ -84,16 +84,21 @@ TEST_CASE("a clock at its maximum time is not asked for alarms that it can never
 TEST_CASE("a clock that rings too early does not keep the node busy, and deadlines follow its time",
           "[net]") {
     const auto clock = std::make_shared<HastyClock>(1h);
+    // The node asks once for each deadline, and again for each second that really passes.
+    const auto was_asked = [&, begun = std::chrono::steady_clock::now()](std::size_t deadlines) {
+        const auto seconds = static_cast<std::size_t>((std::chrono::steady_clock::now() - begun) / 1s);
+        return clock->asked >= deadlines && clock->asked <= deadlines + seconds;
+    };
     Polled polled(clock);
     CHECK(polled.poll() < 100);
-    CHECK(clock->asked == 1);
+    CHECK(was_asked(1));
     std::error_code end;
     polled.node.start_ping(nobody(), 1s, {}, [&](std::error_code error, Duration) { end = error; });
     CHECK(polled.poll() < 100);
-    CHECK(clock->asked == 2);
+    CHECK(was_asked(2));
     CHECK_FALSE(end);
     clock->time += 1s;
-    while (!end && polled.context.run_one_for(10s) > 0) {
+    while (!end && polled.context.run_one_for(patience) > 0) {
     }
     CHECK(end == Errc::timed_out);
     CHECK(clock->asked < 100);

@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "memberlist/capabilities.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::test {
 
@@ -38,6 +39,15 @@ public:
         }
         ring();
         return true;
+    }
+    // For nodes on other threads: moves in small steps, by at most `limit` in total, and waits until
+    // `is_done`.
+    bool advance_until(const std::function<bool()>& is_done, Duration limit) {
+        const TimePoint end = now() + limit;
+        return eventually([&] {
+            advance(std::min(end, now() + std::chrono::milliseconds(10)));
+            return is_done();
+        });
     }
     // Sets the time, forwards or backwards, without ringing alarms.
     void jump_to(TimePoint time) {

@@ -1,4 +1,5 @@
 // Clusters of real nodes in one process: join, messages, metadata, leave, failure, encryption.
+#include "unit/net/hand_clock.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;
@@ -16,7 +17,11 @@ void join(LoopbackNode& node, LoopbackNode& seed) {
 }  // namespace
 
 TEST_CASE("two nodes see each other after a join", "[net]") {
-    LoopbackNode a("a"), b("b");
+    Config config = quick_config("a");
+    config.push_pull_interval = 0s;  // only the join exchanges states
+    LoopbackNode a(config);
+    config.name = "b";
+    LoopbackNode b(config);
     join(b, a);
     CHECK(b->member_count() == 2);  // join() returns after our half; the merge on the other side
                                     // may follow
@@ -63,7 +68,8 @@ TEST_CASE("a ping measures the round trip", "[net]") {
     CHECK(*round_trip > 0ns);
     Node elsewhere = b.find("a");
     elsewhere.name = "nobody";
-    CHECK(b->ping(elsewhere).error().code == Errc::no_response);
+    LoopbackNode hasty(probing_config("hasty"));
+    CHECK(hasty->ping(elsewhere).error().code == Errc::no_response);
 }
 
 TEST_CASE("new metadata reach the others", "[net]") {
@@ -75,7 +81,7 @@ TEST_CASE("new metadata reach the others", "[net]") {
     join(b, a);
     CHECK(as_text(b.find("a").meta) == "old");
     meta->set("new");
-    REQUIRE(a->update_metadata(10s).has_value());
+    REQUIRE(a->update_metadata(patience).has_value());
     CHECK(b.events().wait_for_kind<NodeUpdated>([](const auto& updated) {
         return as_text(updated.node.meta) == "new" && as_text(updated.previous_meta) == "old";
     }));
@@ -84,19 +90,23 @@ TEST_CASE("new metadata reach the others", "[net]") {
 }
 
 TEST_CASE("a node that leaves is reported as left, and one that only shuts down as failed", "[net]") {
-    LoopbackNode a("a"), b("b"), c("c");
+    const auto clock = std::make_shared<HandClock>();  // stands still while the others live
+    Config config = probing_config("a");
+    config.clock = clock;
+    LoopbackNode a(config), b("b"), c("c");
     join(b, a);
     join(c, a);
     REQUIRE(a.events().wait_for_join("c"));
     REQUIRE(b.events().wait_for_join("c"));
 
-    REQUIRE(b->leave(10s).has_value());
+    REQUIRE(b->leave(patience).has_value());
     b->shutdown();
     CHECK(a.events().wait_for_kind<NodeLeft>(
         [](const auto& left) { return left.node.name == "b" && left.graceful; }));
     CHECK(a->member_count() == 2);
 
     c->shutdown();
+    REQUIRE(clock->advance_until([&] { return a->member_count() == 1; }, 1h));
     CHECK(a.events().wait_for_kind<NodeSuspected>(
         [](const auto& suspected) { return suspected.node.name == "c"; }));
     CHECK(a.events().wait_for_kind<NodeLeft>(

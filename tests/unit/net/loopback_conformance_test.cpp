@@ -33,7 +33,7 @@ TEST_CASE("the address and the port that are advertised may be others than the b
     LoopbackNode a(config);
     REQUIRE(a->members().size() == 1);
     CHECK(a->members()[0].address == *config.advertise);
-    CHECK(a->bound_address().ip == *IpAddress::parse("127.0.0.1"));
+    CHECK(a->bound_address().ip == *IpAddress::parse(own_host()));
     CHECK(a->bound_address().port != 1234);
 }
 
@@ -67,6 +67,10 @@ TEST_CASE("updates of metadata reach the other side, both ways and without a lim
 }
 
 TEST_CASE("accepting goes slower after each failure, and ends in time", "[net]") {
+    net::AcceptBackoff backoff;
+    for (const auto pause : {5ms, 10ms, 20ms, 40ms, 80ms, 160ms, 320ms, 640ms, 1000ms, 1000ms})
+        CHECK(backoff.next() == pause);
+
     struct Nobody final : net::Listener::Observer {
         void on_accepted(asio::ip::tcp::socket, const SocketAddress&) override { ++accepted; }
         int accepted = 0;
@@ -78,16 +82,14 @@ TEST_CASE("accepting goes slower after each failure, and ends in time", "[net]")
     REQUIRE(::shutdown(acceptor.native_handle(), SHUT_RDWR) == 0);
     const auto listener = std::make_shared<net::Listener>(
         std::move(acceptor), observer, Logger([&](const LogRecord&) { ++complaints; }, LogLevel::error));
+    const auto begun = std::chrono::steady_clock::now();
     listener->start();
-    context.run_for(4s);  // pauses of 5, 10, 20, ... 640, 1000, 1000, 1000 ms
-    CHECK(complaints > 8);
-    CHECK(complaints < 14);
+    while (complaints < 6) REQUIRE(context.run_one_for(patience) == 1);
+    CHECK(std::chrono::steady_clock::now() - begun >= 5ms + 10ms + 20ms + 40ms + 80ms);
     CHECK(observer.accepted == 0);
 
     listener->close();
-    const auto closed = std::chrono::steady_clock::now();
-    context.restart();
-    context.run_for(1250ms);
-    CHECK(context.stopped());
-    CHECK(std::chrono::steady_clock::now() - closed < 1250ms);
+    context.poll();
+    CHECK(context.stopped());  // without waiting for the end of the pause
+    CHECK(complaints == 6);
 }

@@ -85,7 +85,8 @@ constexpr const char* questions[] = {"node_meta",          "broadcasts",       "
 
 TEST_CASE("every delegate may call all functions of its node that do not block", "[net]") {
     const auto meddler = std::make_shared<Meddler>();
-    Config config = quick_config("meddler");
+    Config config = probing_config("meddler");
+    config.unreachable_first = true;  // keeps probing the other node, however many probes it misses
     config.delegate = meddler;
     config.admission = meddler;
     config.ping_delegate = meddler;
@@ -103,8 +104,8 @@ TEST_CASE("every delegate may call all functions of its node that do not block",
     REQUIRE(other->join({list->bound_address().to_string()}).has_value());
     REQUIRE(other.events().wait_for_join("meddler"));
     CHECK(list->update_metadata(patience).has_value());
-    // Nodes probe ten times and exchange state twice per second, so every question comes soon and
-    // every started operation ends.
+    // The node probes ten times and exchanges state twice per second, so every question comes soon
+    // and every started operation ends.
     const auto all_have_come = [&] {
         const auto successes = meddler->successes();
         return std::all_of(std::begin(questions), std::end(questions),
@@ -114,11 +115,8 @@ TEST_CASE("every delegate may call all functions of its node that do not block",
                            }) &&
                meddler->completions() >= static_cast<int>(std::size(questions));
     };
-    const auto deadline = std::chrono::steady_clock::now() + patience;
-    while (!all_have_come() && std::chrono::steady_clock::now() < deadline) {
-        // A ping lets time pass.
-        if (!other->ping(other.find("meddler"))) break;
-    }
+    CHECK(other->ping(other.find("meddler")));
+    CHECK(eventually(all_have_come));
     const auto successes = meddler->successes();
     for (const char* question : questions) {
         INFO(question);

@@ -36,6 +36,7 @@ TEST_CASE("an event stream delivers the same events as the callback, numbered wi
     };
     auto a = Memberlist::create(config);
     REQUIRE(a);
+    REQUIRE(a->join({}));  // by then, the node has reported its own arrival
     EventStream stream = a->events();
     std::uint64_t last = a->snapshot().sequence();
     LoopbackNode b("b");
@@ -46,7 +47,7 @@ TEST_CASE("an event stream delivers the same events as the callback, numbered wi
     REQUIRE(b->send_best_effort(a->local_node(), as_bytes("hello")));
     read_until<UserMessage>(
         stream, [](const auto& e) { return as_text(e.payload) == "hello"; }, last);
-    REQUIRE(b->leave(5s));
+    REQUIRE(b->leave(patience));
     read_until<NodeLeft>(
         stream, [](const auto& e) { return e.graceful; }, last);
     CHECK(a->stats().user_messages_received == 1);
@@ -67,7 +68,7 @@ TEST_CASE("an event stream that nobody reads drops its oldest events and blocks 
     EventStream eager = a->events();
     REQUIRE(b->join({a.address()}));
     for (int i = 0; i < 20; ++i) REQUIRE(b->send_reliable(a->local_node(), as_bytes(std::to_string(i))));
-    REQUIRE(a.events().wait_for_payload("19"));
+    for (int i = 0; i < 20; ++i) REQUIRE(a.events().wait_for_payload(std::to_string(i)));
     CHECK(lazy.dropped() >= 19);
     CHECK(eager.dropped() == 0);
     CHECK(a->stats().events_dropped == lazy.dropped());
@@ -134,7 +135,7 @@ TEST_CASE("members are found by name, with their state, until they are gone", "[
     CHECK(members.size() == 2);
     CHECK(members.begin()->name == "a");
     REQUIRE(members.find("b"));
-    REQUIRE(b->leave(5s));
+    REQUIRE(b->leave(patience));
     CHECK(a.events().wait_for_kind<NodeLeft>([](const auto& e) { return e.node.name == "b"; }));
     CHECK(a->find_node("b") == std::nullopt);
     CHECK(members.find("b"));
@@ -149,10 +150,10 @@ TEST_CASE("a ping and a message time out at the deadline set by the application"
     SilentListener silent;
     nobody.address = *SocketAddress::parse(silent.address());
     CHECK(a->ping(nobody, 1ms).error().code == Errc::timed_out);
-    CHECK(a->ping(nobody).error().code == Errc::no_response);
+    CHECK(LoopbackNode(probing_config("hasty"))->ping(nobody).error().code == Errc::no_response);
     CHECK(a->ping(nobody, -1ms).error().code == Errc::invalid_argument);
     const Bytes large(16 * 1024 * 1024, 0x55);  // more than the system buffers while nobody reads
     CHECK(a->send_reliable(nobody, large, 100ms).error().code == Errc::timed_out);
     CHECK(a->send_reliable(nobody, large, -1ms).error().code == Errc::invalid_argument);
-    CHECK(a->ping(a->local_node(), 10s));
+    CHECK(a->ping(a->local_node(), patience));
 }

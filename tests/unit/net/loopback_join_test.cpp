@@ -2,6 +2,7 @@
 #include <future>
 #include <map>
 
+#include "unit/net/hand_clock.hpp"
 #include "unit/net/loopback_node.hpp"
 #include "unit/net/silent_listener.hpp"
 
@@ -31,6 +32,38 @@ Config picky_config(const std::string& name, bool refuses_merge) {
     return config;
 }
 
+// A node whose time stands still while it joins, until the test lets the deadline come.
+class Joiner {
+public:
+    Joiner(std::vector<std::string> seeds, Duration timeout) : timeout_(timeout) {
+        joined_ = std::async(std::launch::async,
+                             [this, seeds = std::move(seeds)] { return node_->join(seeds, timeout_); });
+    }
+    ~Joiner() { node_->shutdown(); }
+    Joiner(const Joiner&) = delete;
+    Joiner& operator=(const Joiner&) = delete;
+
+    Memberlist& list() { return node_.list(); }
+    Result<JoinSummary> reach_deadline() {
+        const auto is_over = [this] { return joined_.wait_for(0s) == std::future_status::ready; };
+        CHECK_FALSE(is_over());
+        REQUIRE(clock_->advance_until(is_over, timeout_));
+        return joined_.get();
+    }
+
+private:
+    static Config config_with(std::shared_ptr<Clock> clock) {
+        Config config = quick_config("joiner");
+        config.clock = std::move(clock);
+        return config;
+    }
+
+    Duration timeout_;
+    std::shared_ptr<HandClock> clock_ = std::make_shared<HandClock>();
+    LoopbackNode node_{config_with(clock_)};
+    std::future<Result<JoinSummary>> joined_;
+};
+
 }  // namespace
 
 TEST_CASE("a node that the other side refuses has not joined", "[net]") {
@@ -45,8 +78,12 @@ TEST_CASE("a node that the other side refuses has not joined", "[net]") {
 
 TEST_CASE("a join reports the outcome of each seed", "[net]") {
     SilentListener silent;
-    LoopbackNode a("a"), b("b");
-    const auto joined = b->join({silent.address(), "name/" + a.address(), "[::1"}, 500ms);
+    Config config = quick_config("a");
+    config.push_pull_interval = 0s;  // only the join exchanges states
+    LoopbackNode a(config);
+    Joiner b({silent.address(), "name/" + a.address(), "[::1"}, 500ms);
+    REQUIRE(eventually([&] { return b.list().stats().states_merged == 2; }));  // the join, and its check
+    const auto joined = b.reach_deadline();
     REQUIRE(joined.has_value());
     CHECK(joined->joined == 1);
     REQUIRE(joined->seeds.size() == 3);
@@ -58,19 +95,19 @@ TEST_CASE("a join reports the outcome of each seed", "[net]") {
 // Go: TestMemberlist_Join_DeadNode.
 TEST_CASE("a join to a silent listener is over at its deadline", "[net]") {
     SilentListener silent;
-    LoopbackNode a("a");
-    const auto joined = a->join({silent.address()}, 200ms);
+    Joiner a({silent.address()}, 200ms);
+    silent.wait_for_request();
+    const auto joined = a.reach_deadline();
     REQUIRE_FALSE(joined.has_value());
     CHECK(joined.error().code == Errc::join_failed);
     CHECK_THAT(joined.error().detail,
                Catch::Contains("connected, but got no answer before the join's deadline"));
-    CHECK(a->join({silent.address()}, -1s).error().code == Errc::invalid_argument);
+    CHECK(a.list().join({silent.address()}, -1s).error().code == Errc::invalid_argument);
 }
 
 TEST_CASE("a node that lost the others joins its seeds again", "[net]") {
     LoopbackNode b("b");
     Config config = quick_config("a");
-    config.bind_host = "127.77.0.1";  // nobody else uses it, so the port stays free
     std::string seed;
     {
         LoopbackNode a(config);
@@ -81,12 +118,12 @@ TEST_CASE("a node that lost the others joins its seeds again", "[net]") {
     CHECK(b->rejoin(1s).error().code == Errc::join_failed);
     config.bind_port = SocketAddress::parse(seed)->port;
     LoopbackNode a(config);
-    const auto again = b->rejoin(5s);
+    const auto again = b->rejoin(patience);
     REQUIRE(again.has_value());
     CHECK(again->joined == 1);
     CHECK(again->seeds.at(0).seed == seed);
     std::promise<std::size_t> started;
-    b->start_rejoin(5s,
+    b->start_rejoin(patience,
                     [&](std::error_code, const JoinSummary& summary) { started.set_value(summary.joined); });
     CHECK(started.get_future().get() == 1);
 }

@@ -56,6 +56,7 @@ TEST_CASE("the error for a port in use names the address, and nothing is left op
     const auto address = SocketAddress::parse(other.address());
     REQUIRE(address.has_value());
     Config config = quick_config("a");
+    config.bind_host = address->ip.to_string();
     config.bind_port = address->port;
     const std::size_t before = open_descriptors();
     const auto list = Memberlist::create(config);
@@ -66,12 +67,10 @@ TEST_CASE("the error for a port in use names the address, and nothing is left op
 }
 
 TEST_CASE("if only the UDP port is in use, the error says so", "[net]") {
-    // On an address of its own, because other tests may use the port for TCP.
-    const std::string host = "127.83.0.1";
+    const std::string host = own_host();
     asio::io_context io;
     const asio::ip::udp::socket other(io, {asio::ip::make_address(host), 0});
     Config config = quick_config("a");
-    config.bind_host = host;
     config.bind_port = other.local_endpoint().port();
     const auto list = Memberlist::create(config);
     REQUIRE_FALSE(list.has_value());
@@ -131,7 +130,9 @@ TEST_CASE("joining nobody succeeds", "[net]") {
 }
 
 TEST_CASE("a host name is looked up", "[net]") {
-    LoopbackNode a("a"), b("b");
+    Config config = quick_config("a");
+    config.bind_host = "127.0.0.1";
+    LoopbackNode a(config), b("b");
     const auto joined = b->join({"localhost:" + std::to_string(a->bound_address().port)});
     REQUIRE(joined.has_value());
     CHECK(joined->joined >= 1);

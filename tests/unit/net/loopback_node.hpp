@@ -1,6 +1,7 @@
-// Real nodes on 127.0.0.1 with short intervals. Their events are logged, and each node ends with
-// the test.
+// Real nodes on loopback. Their events are logged, and each node ends with the test.
 #pragma once
+
+#include <unistd.h>
 
 #include <memory>
 #include <string>
@@ -12,21 +13,38 @@
 
 namespace memberlist::test {
 
-// Ten probes per second detect a failure within about a second. News that gossip misses comes with
-// the next push/pull.
+// A loopback address that only this process uses. Tests that run side by side therefore never get
+// the port of a node that has ended, and with it the gossip that is still sent there.
+inline std::string own_host() {
+    const auto id = static_cast<unsigned>(::getpid());  // at most 22 bits
+    return "127." + std::to_string(128 + (id >> 16U)) + "." + std::to_string((id >> 8U) % 256) + "." +
+           std::to_string(id % 256);
+}
+
+// News spreads quickly, and what gossip misses comes with the next push/pull. No deadline is so
+// short that a starved node could miss it, so these nodes detect no failures.
 inline Config quick_config(const std::string& name) {
     using namespace std::chrono_literals;
     Config config = Config::local();
     config.name = name;
-    config.bind_host = "127.0.0.1";
+    config.bind_host = own_host();
     config.bind_port = 0;
-    config.probe_interval = 100ms;
-    config.probe_timeout = 50ms;
+    config.probe_interval = config.probe_timeout = config.tcp_timeout = patience;
     config.gossip_interval = 20ms;
     config.retransmit_mult = 4;
     config.push_pull_interval = 500ms;
-    config.suspicion_max_timeout_mult = 2;
     config.log = nullptr;
+    return config;
+}
+
+// Ten probes per second. A starved peer misses them, so a test that needs an answer in time either
+// waits for a later probe or gives the node a HandClock.
+inline Config probing_config(const std::string& name) {
+    using namespace std::chrono_literals;
+    Config config = quick_config(name);
+    config.probe_interval = 100ms;
+    config.probe_timeout = 50ms;
+    config.suspicion_max_timeout_mult = 2;
     return config;
 }
 

@@ -77,7 +77,7 @@ TEST_CASE("a message on a topic arrives with its sender, small by packet and lar
     const std::string in_a_packet(5'000, 'P');  // larger than one network packet
     REQUIRE(b->send("a", "chat", as_bytes(in_a_packet), SendMode::packet));
     inbox.wait_for(in_a_packet);
-    REQUIRE(b->send("a", "chat", as_bytes("by stream"), SendMode::stream, 10s));
+    REQUIRE(b->send("a", "chat", as_bytes("by stream"), SendMode::stream, patience));
     inbox.wait_for("by stream");
     REQUIRE(a->send("a", "chat", as_bytes("to myself")));
     CHECK(inbox.wait_for("to myself").sender.name == "a");

@@ -58,7 +58,8 @@ private:
 
 TEST_CASE("a running node reports its metrics with the configured labels", "[net][metrics]") {
     const auto sink = std::make_shared<WatchedSink>();
-    Config config = quick_config("a");
+    Config config = probing_config("a");
+    config.unreachable_first = true;  // keeps probing b, however many probes it misses
     config.metrics = sink;
     config.metric_labels = {{"dc", "east"}};
     config.queue_check_interval = 10ms;

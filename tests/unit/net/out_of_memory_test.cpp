@@ -1,7 +1,6 @@
 // A node for which the system has no memory: what met the lack of memory is dropped, and the node
 // goes on.
 #include <future>
-#include <tuple>
 
 #include "support/failing_allocations.hpp"
 #include "unit/net/loopback_node.hpp"
@@ -180,19 +179,17 @@ void run_on_thread_of(Memberlist& list, Call call) {
 TEST_CASE("wherever memory runs out, operations end and the node goes on", "[net]") {
     constexpr std::chrono::milliseconds limit{200};
     std::size_t at = 1;
-    for (bool has_failed = true; has_failed && at < 1000; ++at) {
+    for (bool is_through = false; !is_through && at < 1000; ++at) {
         CAPTURE(at);
         LoopbackNode a("a"), b("b");
         run_on_thread_of(a.list(), [at] { allocations_until_failure = at; });
-        // Each may fail, but returns.
-        std::ignore = a->join({b.address()}, limit);
-        std::ignore = a->send_reliable(b->local_node(), as_bytes("x"), limit);
-        std::ignore = a->ping(b->local_node());
-        run_on_thread_of(a.list(), [&] { has_failed = std::exchange(allocations_until_failure, 0) == 0; });
-        bool is_answered = false;
-        for (int tries = 0; tries < 20 && !is_answered; ++tries)
-            is_answered = b->ping(a->local_node()).has_value();
-        REQUIRE(is_answered);
+        // Each may fail, but returns. On a busy machine, one may also time out before it gets to
+        // the allocation, so only a round without any failure is the last.
+        is_through = a->join({b.address()}, limit).has_value();
+        is_through &= a->send_reliable(b->local_node(), as_bytes("x"), limit).has_value();
+        is_through &= a->ping(b->local_node(), limit / 4).has_value();
+        run_on_thread_of(a.list(), [&] { is_through &= std::exchange(allocations_until_failure, 0) > 0; });
+        REQUIRE(eventually([&] { return b->ping(a->local_node(), limit).has_value(); }));
         REQUIRE(a->join({b.address()}, patience));
         REQUIRE(a->member_count() == 2);  // the list is complete, whatever event was lost
     }

@@ -36,6 +36,12 @@ public:
         connection_ = ::accept(descriptor_, nullptr, nullptr);
         REQUIRE(connection_ >= 0);
     }
+    // Waits for one connection and the first byte on it.
+    void wait_for_request() {
+        wait_for_connection();
+        char first = 0;
+        REQUIRE(::recv(connection_, &first, 1, 0) == 1);
+    }
 
 private:
     int descriptor_;

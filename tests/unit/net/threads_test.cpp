@@ -43,8 +43,9 @@ TEST_CASE("a node's thread has its name, and leaves signals to the application")
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
     config.log = nullptr;
-    const auto node = Memberlist::create(config);
+    auto node = Memberlist::create(config);
     REQUIRE(node);
+    REQUIRE(node->join({}));  // by then, the thread has started and named itself
     std::size_t found = 0;
     for (const Thread& thread : threads()) {
         if (thread.name != "ml-a-rather-lon") continue;

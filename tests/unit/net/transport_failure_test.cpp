@@ -14,7 +14,7 @@ using net::TransportInbox;
 namespace {
 
 Config transported(std::shared_ptr<Transport> transport) {
-    Config config = quick_config("a");
+    Config config = probing_config("a");
     config.transport = std::move(transport);
     return config;
 }
@@ -55,7 +55,7 @@ TEST_CASE("a node cannot be created if its transport does not start or has no po
     transport->address = *SocketAddress::parse("10.1.0.1:0");
     CHECK(Memberlist::create(transported(transport)).error().code == Errc::bind_failed);
     CHECK(transport->stopped == 1);
-    CHECK(transport->asked_for->to_string() == "127.0.0.1:0");
+    CHECK(transport->asked_for->to_string() == own_host() + ":0");
 }
 
 TEST_CASE("shutdown stops and releases the transport, whose ports then refuse input", "[net]") {

@@ -61,9 +61,6 @@ TEST_CASE("nodes with threads of their own can share a transport in memory", "[n
     const auto transported = [&](const std::string& name, const std::string& address) {
         Config config = quick_config(name);
         config.transport = std::make_shared<MemoryTransport>(board, address);
-        config.probe_interval = 10s;  // pings may wait for the 300 kB message, longer under
-                                      // sanitizers
-        config.probe_timeout = 9s;
         return config;
     };
     LoopbackNode a(transported("a", "10.1.0.1:7946"));
@@ -76,7 +73,7 @@ TEST_CASE("nodes with threads of their own can share a transport in memory", "[n
         REQUIRE(a->send_reliable(b->local_node(), Bytes(300'000, 1)));
         CHECK(c->ping(b->local_node()));
     }
-    CHECK(b->leave(10s));
+    CHECK(b->leave(patience));
     CHECK(a.events().wait_for_kind<NodeLeft>([](const NodeLeft& left) { return left.graceful; }));
 }
 
