@@ -193,7 +193,8 @@ TEST_CASE("the callback of a finished broadcast may queue the next one") {
 }
 
 TEST_CASE(
-    "with concurrent threads, every broadcast finishes once and is handed out the right number of times") {
+    "with concurrent threads, every broadcast finishes once and is handed out the right number of times",
+    "[loopback]") {
     constexpr int writers = 3;
     constexpr int messages = 500;
     BroadcastQueue queue(2);

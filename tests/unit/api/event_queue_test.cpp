@@ -79,7 +79,7 @@ TEST_CASE("a limit of zero events counts as one") {
     CHECK(rest(*queue) == std::vector<std::uint64_t>{2});
 }
 
-TEST_CASE("waiting for an event ends with the event, with the timeout, or with the node") {
+TEST_CASE("waiting for an event ends with the event, with the timeout, or with the node", "[loopback]") {
     const auto queue = queue_of();
     CHECK(queue->next(1ms).error().code == Errc::timed_out);
     CHECK(queue->next(-1ns).error().code == Errc::invalid_argument);

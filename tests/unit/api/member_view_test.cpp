@@ -124,7 +124,7 @@ TEST_CASE("the list shares what members say about themselves with the node's own
     CHECK(as_text(view.find("b")->meta()) == "older");
 }
 
-TEST_CASE("a reader on another thread never sees a change without the number of its event") {
+TEST_CASE("a reader on another thread never sees a change without the number of its event", "[loopback]") {
     constexpr std::uint32_t changes = 50'000;
     api::MemberView view;
     apply(view, NodeJoined{node("a")});  // event 1
