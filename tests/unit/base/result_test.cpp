@@ -67,7 +67,7 @@ TEST_CASE("a value that can only be moved can be taken out of a result", "[base]
     CHECK(*taken == 7);
 }
 
-TEST_CASE("reading the value of a failure ends the program with a message", "[base][result]") {
+TEST_CASE("reading the value of a failure ends the program with a message", "[base][result][loopback]") {
     std::array<int, 2> pipe{};
     REQUIRE(::pipe(pipe.data()) == 0);
     const pid_t child = ::fork();

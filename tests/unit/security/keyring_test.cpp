@@ -127,7 +127,7 @@ TEST_CASE("the generation changes with every change and only then", "[security][
     CHECK_FALSE(changes([&] { CHECK(ring.remove(key_of(16, 1))); }));
 }
 
-TEST_CASE("a ring may be changed by several threads while others read it", "[security][keyring]") {
+TEST_CASE("a ring may be changed by several threads while others read it", "[security][keyring][loopback]") {
     Keyring ring;
     CHECK(ring.add(key_of(16, 0)));
     std::atomic<bool> all_valid{true};

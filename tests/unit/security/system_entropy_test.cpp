@@ -42,7 +42,7 @@ TEST_CASE("no nonce comes twice, although many are drawn at once", "[security][e
     CHECK(nonces.size() == 10'000);
 }
 
-TEST_CASE("after a fork, parent and child draw different nonces", "[security][entropy]") {
+TEST_CASE("after a fork, parent and child draw different nonces", "[security][entropy][loopback]") {
     SystemEntropy entropy;
     draw(entropy);  // some are left, which both processes have
     std::array<int, 2> pipe{};

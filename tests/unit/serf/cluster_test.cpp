@@ -271,6 +271,7 @@ TEST_CASE("a vote takes its time even if it began before create() returned") {
     Config config = named("n1");
     config.node.seeds = {"n0"};
     config.on_event = [&](const Event& event) { lost_name |= std::holds_alternative<NameLost>(event); };
+    config.node.random_seed = network.next_seed();
     const auto impostor = Serf::create(std::move(config), [&](::memberlist::Config node) {
         auto created = network.create(std::move(node));
         network.run_for(1s);
@@ -311,6 +312,7 @@ TEST_CASE("a callback may use its node from the first event on, and stop it") {
         CHECK(serf.user_event("hello"));
         serf.shutdown();
     };
+    config.node.random_seed = network.next_seed();
     const auto serf =
         Serf::create(config, [&](::memberlist::Config node) { return network.create(std::move(node)); });
     REQUIRE(serf);

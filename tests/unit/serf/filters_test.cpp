@@ -39,6 +39,22 @@ Bytes by_role(std::string_view expression) {
     return encode_tag_filter({.tag = "role", .expression = expression});
 }
 
+// Expressions that pass the limits, but are slow for their estimated time.
+std::vector<std::string> costly_expressions() {
+    return {"(?i)(?:\\PL{3})*x$", "(?i)\\PL\\PL\\PL", "(?i)(\\W{9}){9}",
+            "(?i)(?:" + repeated("^*", 500) + ")*x$", "(?i)" + repeated("k", 1'000)};
+}
+
+// Returns how many filters with this expression the limits let through in a second.
+std::size_t filters_allowed(const std::string& expression) {
+    const Tags tags{{"role", "web"}};
+    const Bytes filter = by_role(expression);
+    ByteStrings filters;
+    do filters.items.emplace_back(filter);
+    while (matching_time(filters, tags) <= CoreLimits::matching_time_per_second);
+    return filters.items.size() - 1;
+}
+
 }  // namespace
 
 TEST_CASE("filters that are empty, unknown or malformed let nobody pass, but the query is passed on") {
@@ -114,23 +130,22 @@ TEST_CASE("queries whose regular expressions would take RE2 long are refused") {
     CHECK_FALSE(refuses("^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$", 1));
 }
 
-// The bound leaves room for sanitizers. Without the limits, 60 filters take 7 s.
-TEST_CASE("what the limits let through takes RE2 milliseconds") {
-    const Tags tags{{"role", "web"}};
-    Re2Matcher matcher;
-    for (const std::string& expression :
-         {std::string("(?i)(?:\\PL{3})*x$"), std::string("(?i)\\PL\\PL\\PL"), std::string("(?i)(\\W{9}){9}"),
-          "(?i)(?:" + repeated("^*", 500) + ")*x$", "(?i)" + repeated("k", 1'000)}) {
-        const Bytes filter = by_role(expression);
-        ByteStrings filters;
-        const auto time = [&] { return matching_time(filters, tags); };
-        do filters.items.emplace_back(filter);
-        while (time() <= CoreLimits::matching_time_per_second);
-        filters.items.pop_back();
+TEST_CASE("a costly regular expression is tried, but only a few times per second") {
+    for (const std::string& expression : costly_expressions()) {
         INFO(expression);
-        CHECK_FALSE(filters.items.empty());
+        CHECK(filters_allowed(expression) > 0);
+        CHECK(filters_allowed(expression) <= 4);
+    }
+}
+
+// The bound leaves room for sanitizers. Without the limits, 60 filters take 7 s.
+TEST_CASE("what the limits let through takes RE2 milliseconds", "[slow]") {
+    Re2Matcher matcher;
+    for (const std::string& expression : costly_expressions()) {
+        INFO(expression);
+        const std::size_t filters = filters_allowed(expression);
         const auto start = std::chrono::steady_clock::now();
-        for (std::size_t i = 0; i < filters.items.size(); ++i) matcher.matches(expression, "web");
+        for (std::size_t i = 0; i < filters; ++i) matcher.matches(expression, "web");
         CHECK(std::chrono::steady_clock::now() - start < 500ms);
     }
 }

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "memberlist/status.hpp"
+#include "support/eventually.hpp"
 #include "unit/serf/core_fixture.hpp"
 #include "unit/serf/serf_cluster.hpp"
 
@@ -118,14 +119,18 @@ std::string metrics_of_real_node() {
     config.metrics = metrics;
     auto list = memberlist::Memberlist::create(config);
     REQUIRE(list);
-    REQUIRE(
-        list->block_on([&](memberlist::Completion<> done) { list->start_timer(100ms, std::move(done)); }));
-    return prometheus_text(*list, metrics.get());
+    std::string text;
+    REQUIRE(memberlist::test::eventually([&] {
+        text = prometheus_text(*list, metrics.get());
+        return text.find("# TYPE memberlist_gossip ") != std::string::npos;
+    }));
+    return text;
 }
 
 }  // namespace
 
-TEST_CASE("a node has all metrics of Go, with its names and types, except those listed with a reason") {
+TEST_CASE("a node has all metrics of Go, with its names and types, except those listed with a reason",
+          "[loopback]") {
     const std::string text = metrics_of_busy_node() + metrics_of_real_node();
     std::ifstream list(MEMBERLIST_GO_METRICS);
     int compared = 0;

@@ -7,6 +7,19 @@
 
 using memberlist::serf::Re2Matcher;
 
+namespace {
+
+// A matcher that backtracks would not finish the first of them.
+void try_explosive_expressions() {
+    Re2Matcher matcher;
+    const std::string text(500, 'a');
+    CHECK_FALSE(matcher.matches("^(a+)+b$", text));
+    CHECK_FALSE(matcher.matches("((a{0,500}){0,500}){0,500}b", text));
+    CHECK_FALSE(matcher.matches("(.{900})?(.{900})?x", text));
+}
+
+}  // namespace
+
 TEST_CASE("an expression is found anywhere in the text, as in Go") {
     Re2Matcher matcher;
     CHECK(matcher.matches("eb", "web-1"));
@@ -18,11 +31,11 @@ TEST_CASE("an expression is found anywhere in the text, as in Go") {
 }
 
 TEST_CASE("expressions that explode elsewhere are answered or refused at once") {
-    Re2Matcher matcher;
+    try_explosive_expressions();
+}
+
+TEST_CASE("expressions that explode elsewhere take less than a second", "[slow]") {
     const auto start = std::chrono::steady_clock::now();
-    const std::string text(500, 'a');
-    CHECK_FALSE(matcher.matches("^(a+)+b$", text));
-    CHECK_FALSE(matcher.matches("((a{0,500}){0,500}){0,500}b", text));
-    CHECK_FALSE(matcher.matches("(.{900})?(.{900})?x", text));
+    try_explosive_expressions();
     CHECK(std::chrono::steady_clock::now() - start < std::chrono::seconds(1));
 }

@@ -116,6 +116,7 @@ TEST_CASE("the largest state of a node fits into an encrypted push/pull") {
         Network network;
         std::size_t allowed = 0;
         memberlist::serf::Config config = named("a");
+        config.node.random_seed = network.next_seed();
         config.node.limits.members_bytes = wanted;
         const auto serf = Serf::create(std::move(config), [&](memberlist::Config node) {
             allowed = node.limits.members_bytes;

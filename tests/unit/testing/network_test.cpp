@@ -303,7 +303,8 @@ TEST_CASE("an address that is advertised with port 0 has the port that is bound"
     CHECK(b.join({"a:7946"}));
 }
 
-TEST_CASE("a callback cannot block on any node, whether in its network, in another one or on sockets") {
+TEST_CASE("a callback cannot block on any node, whether in its network, in another one or on sockets",
+          "[loopback]") {
     Network network, another;
     Memberlist a = create(network, "a");
     Memberlist b = create(another, "b");

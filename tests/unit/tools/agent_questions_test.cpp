@@ -7,11 +7,10 @@
 
 #include "common/endpoints.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent {
 namespace {
-
-using namespace std::chrono_literals;
 
 // Asks an agent that sends `answer` once, or again and again until the doctor hangs up.
 std::optional<std::uint64_t> ask_agent(const std::string& answer, bool is_endless = false) {
@@ -28,22 +27,22 @@ std::optional<std::uint64_t> ask_agent(const std::string& answer, bool is_endles
     });
     std::vector<tools::ObservedMember> members{
         {.name = "a", .address = SocketAddress::parse("127.0.0.1:7946").value()}};
-    ask_agents(port, 20s, members);
+    ask_agents(port, memberlist::test::patience, members);
     return members.front().buffer_drops;
 }
 
-TEST_CASE("the number of dropped packets is read from the agent's counters", "[tools][doctor]") {
+TEST_CASE("the number of dropped packets is read from the agent's counters", "[tools][doctor][loopback]") {
     CHECK(ask_agent("HTTP/1.1 200 OK\r\nA: b\r\n\r\n{\"receive_buffer_drops\":7}") == 7);
 }
 
-TEST_CASE("an agent without that number is as good as none", "[tools][doctor]") {
+TEST_CASE("an agent without that number is as good as none", "[tools][doctor][loopback]") {
     CHECK_FALSE(ask_agent("HTTP/1.1 404 Not Found\r\n\r\n{\"receive_buffer_drops\":7}"));
     CHECK_FALSE(ask_agent("HTTP/1.1 200 OK\r\n\r\n{\"receive_buffer_drops\":-7}"));
     CHECK_FALSE(ask_agent("HTTP/1.1 200 OK\r\n\r\n[7]"));
     CHECK_FALSE(ask_agent(""));
 }
 
-TEST_CASE("an agent that never stops sending is cut off", "[tools][doctor]") {
+TEST_CASE("an agent that never stops sending is cut off", "[tools][doctor][loopback]") {
     CHECK_FALSE(ask_agent("HTTP/1.1 200 OK\r\n", true));
 }
 

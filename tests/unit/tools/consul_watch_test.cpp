@@ -5,6 +5,7 @@
 #include "captured_output.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent {
 
@@ -30,7 +31,7 @@ serf::Config config_of(const std::string& name, const std::string& role) {
 
 }  // namespace
 
-TEST_CASE("the agent says when Consul's servers list it, and when they no longer do", "[tools]") {
+TEST_CASE("the agent says when Consul's servers list it, and when they no longer do", "[tools][loopback]") {
     testing::Network network;
     serf::Serf server = serf::create_in(network, config_of("server", "consul")).value();
     const serf::Serf neighbor = serf::create_in(network, config_of("neighbor", "node")).value();
@@ -55,7 +56,7 @@ TEST_CASE("the agent says when Consul's servers list it, and when they no longer
     REQUIRE_FALSE(server.find_member("client"));
     CHECK(watch.look() == 5s);  // it may be listed again soon
 
-    events.finish(1s);
+    events.finish(memberlist::test::patience);
     const std::string text = output.text();
     const auto listed = text.find(" listed");
     CHECK(text.find(" listed", listed + 1) == std::string::npos);
@@ -63,7 +64,7 @@ TEST_CASE("the agent says when Consul's servers list it, and when they no longer
     CHECK(text.find(" not-listed") != std::string::npos);
 }
 
-TEST_CASE("the agent warns once about another member with its id, whatever the case", "[tools]") {
+TEST_CASE("the agent warns once about another member with its id, whatever the case", "[tools][loopback]") {
     testing::Network network;
     serf::Config config = config_of("twin", "node");
     config.tags["id"] = "CLIENT";
@@ -76,14 +77,15 @@ TEST_CASE("the agent warns once about another member with its id, whatever the c
     ConsulWatch watch(client, events);
     watch.look();
     watch.look();
-    finish_errors();
+    finish_errors(memberlist::test::patience);
     const std::string text = errors.text();
     const auto warning = text.find("the member 'twin' has the same id");
     REQUIRE(warning != std::string::npos);
     CHECK(text.find("has the same id", text.find('\n', warning)) == std::string::npos);
 }
 
-TEST_CASE("without an answer from a server, the agent asks again soon and says nothing", "[tools]") {
+TEST_CASE("without an answer from a server, the agent asks again soon and says nothing",
+          "[tools][loopback]") {
     testing::Network network;
     const serf::Serf neighbor = serf::create_in(network, config_of("neighbor", "node")).value();
     serf::Serf client = serf::create_in(network, config_of("client", "node")).value();
@@ -92,7 +94,7 @@ TEST_CASE("without an answer from a server, the agent asks again soon and says n
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
     CHECK(ConsulWatch(client, events).look() == 5s);
-    events.finish(1s);
+    events.finish(memberlist::test::patience);
     CHECK(output.text().empty());
 }
 

@@ -18,7 +18,7 @@ using test::connect_to;
 using test::SlowReader;
 
 struct FollowedAgent : test::AgentNode {
-    explicit FollowedAgent(HttpPatience patience = {}) {
+    explicit FollowedAgent(HttpPatience patience = test::patient) {
         node.peers = &peers;
         server = ControlServer::open(path, node, patience).value();
     }
@@ -50,7 +50,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("a client that reads late is told how many events it has missed", "[tools]") {
+TEST_CASE("a client that reads late is told how many events it has missed", "[tools][loopback]") {
     FollowedAgent agent;
     SlowReader client(connect_to(agent.path));
     agent.report_many();
@@ -58,18 +58,16 @@ TEST_CASE("a client that reads late is told how many events it has missed", "[to
     CHECK(client.has_missed_events());
 }
 
-TEST_CASE("clients that go away without reading make room for others", "[tools]") {
+TEST_CASE("clients that go away without reading make room for others", "[tools][loopback]") {
     FollowedAgent agent;
     for (int i = 0; i < 6; ++i) {
-        std::optional<SlowReader> client(std::in_place, connect_to(agent.path));
-        for (int tries = 0; tries < 1'000 && !client->is_accepted(); ++tries)
-            client.emplace(connect_to(agent.path));
-        REQUIRE(client->is_accepted());
+        std::optional<SlowReader> client;
+        REQUIRE(test::eventually([&] { return client.emplace(connect_to(agent.path)).is_accepted(); }));
         agent.report_many();
     }
 }
 
-TEST_CASE("however many clients are slow, others are answered, and followers stay", "[tools]") {
+TEST_CASE("however many clients are slow, others are answered, and followers stay", "[tools][loopback]") {
     // Without others, each client could take an hour.
     FollowedAgent agent({.head = 1h, .request = 1h, .pause = 1h});
     Node gone;

@@ -83,7 +83,7 @@ std::string usual(const char* address) { return usual_control_path(*SocketAddres
 }  // namespace
 
 TEST_CASE("a control socket is named by its port, or by its address if another agent has the port's name",
-          "[tools]") {
+          "[tools][loopback]") {
     const RuntimeFolder folder;
     const std::string by_port = folder.socket("agent-7946.sock");
     CHECK(usual("127.0.0.1:7946") == by_port);
@@ -102,7 +102,7 @@ TEST_CASE("commands look for agents in the user's folder and in that of the syst
     CHECK(control_folders() == expected);
 }
 
-TEST_CASE("a command finds the only agent, whichever folder it uses", "[tools]") {
+TEST_CASE("a command finds the only agent, whichever folder it uses", "[tools][loopback]") {
     const RuntimeFolder runtime;
     const std::vector folders{runtime.add_folder("user"), runtime.add_folder("service"), fs::path("/none")};
     const auto error = [&] { return find_agent(folders).error().message(); };
@@ -115,7 +115,7 @@ TEST_CASE("a command finds the only agent, whichever folder it uses", "[tools]")
     CHECK_THAT(error(), Catch::Contains("several agents") && Catch::Contains(socket + ", "));
 }
 
-TEST_CASE("a command says if only another user may control the agent", "[tools]") {
+TEST_CASE("a command says if only another user may control the agent", "[tools][loopback]") {
     const RuntimeFolder runtime;
     const std::vector folders{runtime.add_folder("service")};
     const std::string socket = folders[0] / "agent-7946.sock";
@@ -126,7 +126,8 @@ TEST_CASE("a command says if only another user may control the agent", "[tools]"
                Catch::Contains("(" + socket + ")") && Catch::Contains("as root"));
 }
 
-TEST_CASE("an agent has ended when nobody listens on its socket, or another agent does", "[tools]") {
+TEST_CASE("an agent has ended when nobody listens on its socket, or another agent does",
+          "[tools][loopback]") {
     using namespace std::chrono_literals;
     const RuntimeFolder folder;
     const std::string path = folder.socket("agent-7946.sock");

@@ -4,6 +4,7 @@
 #include "agent/peer_list.hpp"
 #include "agent/peer_observations.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent {
 
@@ -14,6 +15,7 @@ Config config_of(const std::string& name) {
     config.name = name;
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
+    config.probe_interval = config.tcp_timeout = memberlist::test::patience;
     config.label = "blue";
     config.keyring = Keyring::create(Bytes(32, 'k')).value();
     config.log = nullptr;
@@ -27,13 +29,13 @@ struct AskedNode {
     }
 
     PeerObservations peers;
-    PeerList peer_list{config_of("a")};
+    PeerList peer_list{config_of("a"), memberlist::test::patience};
     Memberlist list = Memberlist::create(config_of("a")).value();
 };
 
 }  // namespace
 
-TEST_CASE("details has the members and those that failed", "[tools]") {
+TEST_CASE("details has the members and those that failed", "[tools][loopback]") {
     AskedNode asked;
     Node gone;
     gone.name = "gone";
@@ -50,7 +52,7 @@ TEST_CASE("details has the members and those that failed", "[tools]") {
     CHECK(members[1].at("state") == "failed");
 }
 
-TEST_CASE("compare shows that two members list the same", "[tools]") {
+TEST_CASE("compare shows that two members list the same", "[tools][loopback]") {
     AskedNode asked;
     const auto other = Memberlist::create(config_of("b"));
     REQUIRE(asked.list.join({other->bound_address().to_string()}));
@@ -59,9 +61,9 @@ TEST_CASE("compare shows that two members list the same", "[tools]") {
     CHECK(asked.run("compare", {{"name", "c"}}).error().code == Errc::unknown_node);
 }
 
-TEST_CASE("a node outside of the cluster can be asked for its list, too", "[tools]") {
+TEST_CASE("a node outside of the cluster can be asked for its list, too", "[tools][loopback]") {
     const auto other = Memberlist::create(config_of("b"));
-    PeerList peer_list(config_of("a"));
+    PeerList peer_list(config_of("a"), memberlist::test::patience);
     CHECK(peer_list.ask(other->bound_address()).value() == std::set<std::string>{"b"});
     Config stranger = config_of("a");
     stranger.label = "green";

@@ -7,6 +7,7 @@
 #include "captured_output.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent {
 
@@ -14,7 +15,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Result<ShellResult> run(const std::string& command, const std::string& input = {}, Duration timeout = 10s) {
+Result<ShellResult> run(const std::string& command, const std::string& input = {},
+                        Duration timeout = memberlist::test::patience) {
     return run_shell(
         {.command = command, .environment = {"SERF_EVENT=user"}, .input = input, .timeout = timeout}, {});
 }
@@ -26,7 +28,7 @@ bool has(const ShellCommand& command, const std::string& variable) {
 
 }  // namespace
 
-TEST_CASE("a command gets its input and variables, and its output is kept", "[tools]") {
+TEST_CASE("a command gets its input and variables, and its output is kept", "[tools][loopback]") {
     ::signal(SIGPIPE, SIG_IGN);  // as in the agent: a command need not read its input
     ::setenv("MEMBERLIST_ENCRYPT", "secret", 1);
     ::setenv("SERF_EVENT", "inherited", 1);
@@ -39,7 +41,8 @@ TEST_CASE("a command gets its input and variables, and its output is kept", "[to
     ::unsetenv("SERF_EVENT");
 }
 
-TEST_CASE("a command can use Serf's command line, because it inherits the agent's variables", "[tools]") {
+TEST_CASE("a command can use Serf's command line, because it inherits the agent's variables",
+          "[tools][loopback]") {
     ::setenv("SERF_RPC_ADDR", "127.0.0.1:7373", 1);
     ::setenv("SERF_RPC_AUTH", "secret", 1);
     CHECK(run("echo $SERF_RPC_ADDR $SERF_RPC_AUTH $SERF_EVENT")->output == "127.0.0.1:7373 secret user\n");
@@ -47,13 +50,13 @@ TEST_CASE("a command can use Serf's command line, because it inherits the agent'
     ::unsetenv("SERF_RPC_AUTH");
 }
 
-TEST_CASE("a command that takes too long is killed, whatever it does with its output", "[tools]") {
+TEST_CASE("a command that takes too long is killed, whatever it does with its output", "[tools][loopback]") {
     CHECK(run("sleep 100", {}, 200ms).error().code == Errc::timed_out);
     CHECK(run("exec >/dev/null 2>&1; sleep 100", {}, 200ms).error().code == Errc::timed_out);
     CHECK(run("sleep 100 & wait", {}, 200ms).error().code == Errc::timed_out);
 }
 
-TEST_CASE("a command that prints without end is killed long before its time is over", "[tools]") {
+TEST_CASE("a command that prints without end is killed long before its time is over", "[tools][loopback]") {
     CHECK(run("yes", {}, 100s).error().code == Errc::limit_exceeded);
 }
 
@@ -75,7 +78,7 @@ TEST_CASE("commands are told about events as by Serf's agent", "[tools]") {
     CHECK(has(about_user, "SERF_USER_LTIME=7"));
 }
 
-TEST_CASE("events that wait for a slow command take bounded memory, and one complaint", "[tools]") {
+TEST_CASE("events that wait for a slow command take bounded memory, and one complaint", "[tools][loopback]") {
     testing::Network network;
     serf::Config config = serf::Config::lan();
     config.node.name = "us";
@@ -87,7 +90,7 @@ TEST_CASE("events that wait for a slow command take bounded memory, and one comp
         const serf::Event event = serf::UserEvent{.name = "deploy", .payload = Bytes(1'000'000, 'x')};
         for (int i = 0; i < 100; ++i) handlers.handle(node, event);
     }
-    finish_errors();
+    finish_errors(memberlist::test::patience);
     const std::string text = errors.text();
     const auto complaint = text.find("too many events are queued");
     REQUIRE(complaint != std::string::npos);

@@ -11,11 +11,19 @@
 
 #include "agent/control/commands.hpp"
 #include "agent/event_feed.hpp"
+#include "agent/http/http_connection.hpp"
 #include "common/endpoints.hpp"
 #include "memberlist/testing.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent::test {
+
+using memberlist::test::eventually;
+using memberlist::test::patience;
+
+// A starved client is not cut off. http_connection_test.cpp tests the limits, in virtual time.
+inline constexpr HttpPatience patient{.head = patience, .request = patience, .linger = patience};
 
 struct AgentNode {
     // More events than the agent holds for a client.

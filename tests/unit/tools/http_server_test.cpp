@@ -16,9 +16,9 @@ using Catch::StartsWith;
 using test::SlowReader;
 
 struct HttpAgent : test::AgentNode {
-    explicit HttpAgent(HttpOptions options = {}) {
+    explicit HttpAgent(HttpOptions options = {}, HttpPatience patience = test::patient) {
         options.address = "127.0.0.1:0";
-        server = HttpServer::open(options, node).value();
+        server = HttpServer::open(options, node, patience).value();
     }
     int connect() const { return test::connect_to(server->address()); }
     std::string answer_to(const std::string& request) const {
@@ -44,7 +44,7 @@ struct SerfHttpAgent : HttpAgent {
         config.node.name = "serf";
         config.node.log = nullptr;
         node.serf = serf::create_in(network, std::move(config)).value();
-        server = HttpServer::open({.address = "127.0.0.1:0"}, node).value();
+        server = HttpServer::open({.address = "127.0.0.1:0"}, node, test::patient).value();
     }
 };
 
@@ -61,7 +61,7 @@ const std::string broadcast = R"({"topic":"news","text":"hello"})";
 
 }  // namespace
 
-TEST_CASE("the members, the metrics and the state of an agent can be read on TCP", "[tools]") {
+TEST_CASE("the members, the metrics and the state of an agent can be read on TCP", "[tools][loopback]") {
     HttpAgent agent;
     agent.metrics.counter("memberlist.udp.sent", 7, {});
     CHECK_THAT(agent.get("/v1/members"), StartsWith("HTTP/1.1 200") && Contains(R"("name":"a")"));
@@ -73,11 +73,11 @@ TEST_CASE("the members, the metrics and the state of an agent can be read on TCP
     CHECK_THAT(agent.get("/nothing"), StartsWith("HTTP/1.1 404"));
 }
 
-TEST_CASE("an agent is ready until it says why it is not", "[tools]") {
+TEST_CASE("an agent is ready until it says why it is not", "[tools][loopback]") {
     test::AgentNode node;
     std::string obstacle;
     node.node.why_not_ready = [&] { return obstacle; };
-    const auto server = HttpServer::open({.address = "127.0.0.1:0"}, node.node).value();
+    const auto server = HttpServer::open({.address = "127.0.0.1:0"}, node.node, test::patient).value();
     const auto ask = [&] {
         const int client = test::connect_to(server->address());
         test::send_text(client, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -88,22 +88,27 @@ TEST_CASE("an agent is ready until it says why it is not", "[tools]") {
     CHECK_THAT(ask(), StartsWith("HTTP/1.1 503") && Contains(obstacle));
 }
 
-TEST_CASE("clients that wait for lists of members cannot take all threads", "[tools]") {
+TEST_CASE("clients that wait for lists of members cannot take all threads", "[tools][loopback]") {
     const SerfHttpAgent agent;
     const std::string request = costly_request();
-    std::vector<int> clients(24);
-    for (int& client : clients) {
-        client = agent.connect();
-        test::send_text(client, request);
-    }
-    CHECK_THAT(agent.get("/healthz"), StartsWith("HTTP/1.1 200"));
     std::string answers;
-    for (const int client : clients) answers += test::read_answer(client);
-    CHECK_THAT(answers, Contains("HTTP/1.1 200") && Contains("HTTP/1.1 503") && Contains("too many clients"));
+    // If this thread is starved, the agent may answer each client before the next one asks.
+    CHECK(test::eventually([&] {
+        std::vector<int> clients(24);
+        for (int& client : clients) {
+            client = agent.connect();
+            test::send_text(client, request);
+        }
+        CHECK_THAT(agent.get("/healthz"), StartsWith("HTTP/1.1 200"));
+        answers.clear();
+        for (const int client : clients) answers += test::read_answer(client);
+        return answers.find("HTTP/1.1 503") != std::string::npos;
+    }));
+    CHECK_THAT(answers, Contains("HTTP/1.1 200") && Contains("too many clients"));
     CHECK_THAT(agent.get("/v1/members"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("commands need the token before their body is read", "[tools]") {
+TEST_CASE("commands need the token before their body is read", "[tools][loopback]") {
     const HttpAgent agent({.token = "0123456789abcdef"});
     CHECK_THAT(agent.post("/v1/broadcast", broadcast),
                StartsWith("HTTP/1.1 401") && Contains("WWW-Authenticate: Bearer"));
@@ -114,7 +119,7 @@ TEST_CASE("commands need the token before their body is read", "[tools]") {
     CHECK_THAT(agent.get("/v1/stats"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("listing the keys needs the token, too, because it may ask all members", "[tools]") {
+TEST_CASE("listing the keys needs the token, too, because it may ask all members", "[tools][loopback]") {
     const HttpAgent agent({.token = "0123456789abcdef"});
     CHECK_THAT(agent.get("/v1/keys"), StartsWith("HTTP/1.1 401"));
     CHECK_THAT(agent.get("/v1/%6beys"), StartsWith("HTTP/1.1 401"));
@@ -123,7 +128,8 @@ TEST_CASE("listing the keys needs the token, too, because it may ask all members
     CHECK_THAT(HttpAgent().get("/v1/keys"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("requests for unknown hosts are refused, and so are those of other sites' pages", "[tools]") {
+TEST_CASE("requests for unknown hosts are refused, and so are those of other sites' pages",
+          "[tools][loopback]") {
     const HttpAgent agent;
     CHECK_THAT(agent.answer_to("GET /v1/stats HTTP/1.1\r\nHost: evil.example\r\n\r\n"),
                StartsWith("HTTP/1.1 403") && Contains("--http-host"));
@@ -138,7 +144,7 @@ TEST_CASE("requests for unknown hosts are refused, and so are those of other sit
     CHECK_THAT(agent.get("/v1/members", link), StartsWith("HTTP/1.1 403"));
 }
 
-TEST_CASE("a command may have a body in chunks, or none", "[tools]") {
+TEST_CASE("a command may have a body in chunks, or none", "[tools][loopback]") {
     const HttpAgent agent;
     const std::string head = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n";
     CHECK_THAT(
@@ -147,13 +153,13 @@ TEST_CASE("a command may have a body in chunks, or none", "[tools]") {
     CHECK_THAT(agent.answer_to(head + "\r\n"), Contains("argument 'topic' is missing"));
 }
 
-TEST_CASE("a body that is too large is refused, and its sender told why", "[tools]") {
+TEST_CASE("a body that is too large is refused, and its sender told why", "[tools][loopback]") {
     const HttpAgent agent;
     CHECK_THAT(agent.post("/v1/broadcast", std::string(2'000'000, ' ')),
                StartsWith("HTTP/1.1 413") && Contains("the request is too large"));
 }
 
-TEST_CASE("a malformed request is refused, and its sender told so", "[tools]") {
+TEST_CASE("a malformed request is refused, and its sender told so", "[tools][loopback]") {
     const HttpAgent agent;
     CHECK_THAT(agent.answer_to("GET /v1/stats\r\n\r\n"),
                StartsWith("HTTP/1.1 400") && Contains("the request cannot be handled"));
@@ -161,7 +167,7 @@ TEST_CASE("a malformed request is refused, and its sender told so", "[tools]") {
     CHECK_THAT(agent.post("/v1/broadcast", broadcast, "Content-Length: 1\r\n"), StartsWith("HTTP/1.1 400"));
 }
 
-TEST_CASE("arguments that are nested deeply are refused and do not exhaust the stack", "[tools]") {
+TEST_CASE("arguments that are nested deeply are refused and do not exhaust the stack", "[tools][loopback]") {
     const HttpAgent agent;
     const std::string deep = std::string(400'000, '[') + std::string(400'000, ']');
     CHECK_THAT(agent.post("/v1/broadcast", R"({"topic":)" + deep + R"(,"text":"hello"})"),
@@ -169,7 +175,7 @@ TEST_CASE("arguments that are nested deeply are refused and do not exhaust the s
     CHECK_THAT(agent.get("/v1/stats"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("a request whose head does not end is cut off", "[tools]") {
+TEST_CASE("a request whose head does not end is cut off", "[tools][loopback]") {
     const HttpAgent agent;
     const int talker = agent.connect();
     const std::string field = "X: " + std::string(1'000, 'x') + "\r\n";
@@ -179,7 +185,7 @@ TEST_CASE("a request whose head does not end is cut off", "[tools]") {
     CHECK(test::read_answer(talker).empty());
 }
 
-TEST_CASE("a request may arrive one byte at a time", "[tools]") {
+TEST_CASE("a request may arrive one byte at a time", "[tools][loopback]") {
     const HttpAgent agent;
     const int client = agent.connect();
     const std::string head = "POST /v1/broadcast HTTP/1.1\r\nHost: localhost\r\n";
@@ -188,7 +194,7 @@ TEST_CASE("a request may arrive one byte at a time", "[tools]") {
     CHECK_THAT(test::read_answer(client), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("a body that never ends is refused, and its sender told why", "[tools]") {
+TEST_CASE("a body that never ends is refused, and its sender told why", "[tools][loopback]") {
     const HttpAgent agent;
     std::string chunks;
     while (chunks.size() < 1'200'000) chunks += "1\r\nx\r\n";  // which hold 200,000 bytes
@@ -198,8 +204,18 @@ TEST_CASE("a body that never ends is refused, and its sender told why", "[tools]
                StartsWith("HTTP/1.1 413") && Contains("the request is too large"));
 }
 
-TEST_CASE("a client that never stops sending is cut off after its answer", "[tools]") {
-    const HttpAgent agent;
+TEST_CASE("a client that never stops sending is cut off after its answer", "[tools][loopback]") {
+    const HttpAgent agent({}, {.head = 1h, .request = 1h, .linger = 50ms});
+    const int talker = agent.connect();
+    test::send_text(talker, "POST /nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
+    const std::string more(1'000'000, 'x');
+    CHECK(test::eventually([&] { return ::send(talker, more.data(), more.size(), MSG_NOSIGNAL) < 0; }));
+    ::close(talker);
+    CHECK_THAT(agent.get("/v1/stats"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_CASE("a client that never stops sending is cut off within eight seconds", "[tools][slow]") {
+    const HttpAgent agent({}, HttpPatience{});
     const int talker = agent.connect();
     test::send_text(talker, "POST /nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
     const std::string more(1'000'000, 'x');
@@ -211,10 +227,11 @@ TEST_CASE("a client that never stops sending is cut off after its answer", "[too
     ::close(talker);
 }
 
-TEST_CASE("a slow client keeps its connection while there is room for others", "[tools]") {
+TEST_CASE("a slow client keeps its connection while there is room for others", "[tools][loopback]") {
     const HttpAgent agent;
     const int client = agent.connect();
     test::send_text(client, "GET /v1/stats HTTP/1.1\r\n");
+    // Longer than a client may be slow if others wait. A busy machine only makes it longer still.
     const auto end = std::chrono::steady_clock::now() + 400ms;
     while (std::chrono::steady_clock::now() < end)
         REQUIRE_THAT(agent.get("/healthz"), StartsWith("HTTP/1.1 200"));
@@ -222,7 +239,7 @@ TEST_CASE("a slow client keeps its connection while there is room for others", "
     CHECK_THAT(test::read_answer(client), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("HEAD has the status of GET, also for one member", "[tools]") {
+TEST_CASE("HEAD has the status of GET, also for one member", "[tools][loopback]") {
     const HttpAgent agent;
     const auto head = [&](const std::string& path) {
         return agent.answer_to("HEAD " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -231,7 +248,7 @@ TEST_CASE("HEAD has the status of GET, also for one member", "[tools]") {
     CHECK_THAT(head("/v1/members/b"), StartsWith("HTTP/1.1 404"));
 }
 
-TEST_CASE("the status page may use only its own files, and no other page may frame it", "[tools]") {
+TEST_CASE("the status page may use only its own files, and no other page may frame it", "[tools][loopback]") {
     const HttpAgent agent;
     CHECK_THAT(agent.get("/"), StartsWith("HTTP/1.1 200") && Contains("Content-Type: text/html") &&
                                    Contains("Content-Security-Policy: default-src 'self';") &&
@@ -240,13 +257,13 @@ TEST_CASE("the status page may use only its own files, and no other page may fra
                                    Contains("X-Content-Type-Options: nosniff"));
 }
 
-TEST_CASE("ranges are ignored, and the whole answer is sent", "[tools]") {
+TEST_CASE("ranges are ignored, and the whole answer is sent", "[tools][loopback]") {
     const HttpAgent agent;
     CHECK_THAT(agent.get("/v1/members", "Range: bytes=0-1\r\n"),
                StartsWith("HTTP/1.1 200") && Contains(R"("name":"a")"));
 }
 
-TEST_CASE("a client on TCP that reads late is told how many events it has missed", "[tools]") {
+TEST_CASE("a client on TCP that reads late is told how many events it has missed", "[tools][loopback]") {
     HttpAgent agent;
     SlowReader client(agent.connect());
     constexpr std::size_t times = 40;  // more than the system's buffers hold
@@ -255,7 +272,7 @@ TEST_CASE("a client on TCP that reads late is told how many events it has missed
     CHECK(client.has_missed_events());
 }
 
-TEST_CASE("however many clients follow events, others are answered", "[tools]") {
+TEST_CASE("however many clients follow events, others are answered", "[tools][loopback]") {
     const HttpAgent agent;
     std::vector<std::unique_ptr<SlowReader>> followers;
     do {
@@ -265,7 +282,7 @@ TEST_CASE("however many clients follow events, others are answered", "[tools]") 
     CHECK_THAT(agent.get("/v1/stats"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_CASE("a client that comes back receives the events that it has missed", "[tools]") {
+TEST_CASE("a client that comes back receives the events that it has missed", "[tools][loopback]") {
     HttpAgent agent;
     agent.feed.keep_history();
     agent.message.topic = "first";

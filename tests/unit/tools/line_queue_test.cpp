@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::tools {
 namespace {
@@ -50,7 +51,7 @@ private:
 std::string dropped_line(LineClock::Time, std::size_t count) { return std::to_string(count) + " dropped\n"; }
 
 TEST_CASE("a stalled reader delays nobody, and lines that found no room are counted in their place",
-          "[tools]") {
+          "[tools][loopback]") {
     StalledPipe pipe;
     int times_full = 0;
     LineQueue queue(
@@ -68,13 +69,13 @@ TEST_CASE("a stalled reader delays nobody, and lines that found no room are coun
     CHECK(written >= 70);
     CHECK(written <= 128 + 33);
     CHECK(text.substr(written * line.size()) == dropped_line({}, 1'000 - written));
-    CHECK(queue.finish(10s) == 0);
+    CHECK(queue.finish(test::patience) == 0);
 
     queue.push("on it goes\n");
     CHECK(pipe.read_until("\n") == "on it goes\n");
 }
 
-TEST_CASE("long lines fill the queue sooner than short ones", "[tools]") {
+TEST_CASE("long lines fill the queue sooner than short ones", "[tools][loopback]") {
     const auto room_for = [](std::size_t size) {
         StalledPipe pipe;
         bool is_full = false;
@@ -91,20 +92,20 @@ TEST_CASE("long lines fill the queue sooner than short ones", "[tools]") {
     CHECK(room_for(100'000) <= 13);
 }
 
-TEST_CASE("beyond a burst, lines are written at a limited rate", "[tools]") {
+TEST_CASE("beyond a burst, lines are written at a limited rate", "[tools][loopback]") {
     StalledPipe pipe;
     LineQueue queue({.descriptor = pipe.writer(),
                      .bytes_per_second = 1'000,
                      .burst_bytes = 2'000,
                      .dropped_line = dropped_line});
-    for (int i = 0; i < 30; ++i) queue.push(std::string(99, 'x') + "\n");
     const auto begin = std::chrono::steady_clock::now();
-    CHECK(queue.finish(10s) == 0);
+    for (int i = 0; i < 30; ++i) queue.push(std::string(99, 'x') + "\n");
+    CHECK(queue.finish(test::patience) == 0);
     CHECK(std::chrono::steady_clock::now() - begin >= 900ms);  // 1,000 bytes more than the burst
 }
 
 TEST_CASE("lines are made by the thread that writes them, for the time at which they were pushed",
-          "[tools]") {
+          "[tools][loopback]") {
     StalledPipe pipe;
     LineQueue queue({.descriptor = pipe.writer(), .dropped_line = dropped_line});
     std::promise<std::thread::id> maker;
@@ -117,7 +118,8 @@ TEST_CASE("lines are made by the thread that writes them, for the time at which 
     CHECK(maker.get_future().get() != std::this_thread::get_id());
 }
 
-TEST_CASE("a write that fails is told once and repeated, and nothing is lost meanwhile", "[tools]") {
+TEST_CASE("a write that fails is told once and repeated, and nothing is lost meanwhile",
+          "[tools][loopback]") {
     StalledPipe pipe;
     const int output = ::dup(STDOUT_FILENO);  // the number of a descriptor that can be replaced
     const int full = ::open("/dev/full", O_WRONLY);
@@ -133,19 +135,19 @@ TEST_CASE("a write that fails is told once and repeated, and nothing is lost mea
     queue.push("first\n");
     queue.push("second\n");
     auto told = failure.get_future();
-    REQUIRE(told.wait_for(10s) == std::future_status::ready);
+    REQUIRE(told.wait_for(test::patience) == std::future_status::ready);
     CHECK(told.get() == std::errc::no_space_on_device);
-    CHECK(queue.finish(10s) == 2);  // at once, because waiting does not help
+    CHECK(queue.finish(test::patience) == 2);  // at once, because waiting does not help
 
     REQUIRE(::dup2(pipe.writer(), output) == output);
     CHECK(pipe.read_until("second\n") == "first\nsecond\n");
-    CHECK(queue.finish(10s) == 0);
+    CHECK(queue.finish(test::patience) == 0);
     CHECK(failures == 1);
     ::close(full);
     ::close(output);
 }
 
-TEST_CASE("a pipe whose reader has gone is an error, not the end of the program", "[tools]") {
+TEST_CASE("a pipe whose reader has gone is an error, not the end of the program", "[tools][loopback]") {
     StalledPipe pipe;
     pipe.close_reader();
     std::promise<std::error_code> failure;
@@ -155,7 +157,7 @@ TEST_CASE("a pipe whose reader has gone is an error, not the end of the program"
                      .on_failure = [&](const std::error_code& error) { failure.set_value(error); }});
     queue.push("first\n");
     auto told = failure.get_future();
-    REQUIRE(told.wait_for(10s) == std::future_status::ready);
+    REQUIRE(told.wait_for(test::patience) == std::future_status::ready);
     CHECK(told.get() == std::errc::broken_pipe);
 }
 

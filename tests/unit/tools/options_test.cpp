@@ -11,6 +11,7 @@
 #include "agent/error_output.hpp"
 #include "captured_output.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent {
 
@@ -32,7 +33,7 @@ bool is_refused(std::vector<const char*> arguments) {
 std::string complaint_about(const std::vector<const char*>& arguments) {
     const test::Captured errors(STDERR_FILENO);
     CHECK(is_refused(arguments));
-    finish_errors();
+    finish_errors(memberlist::test::patience);
     return errors.text();
 }
 
@@ -151,7 +152,7 @@ TEST_CASE("a flag that is false in the configuration file counts as not given", 
     CHECK(parsed({"--config", words.path()}).config.disable_tcp_pings);
 }
 
-TEST_CASE("an error in the configuration file names the line and says what is wrong", "[tools]") {
+TEST_CASE("an error in the configuration file names the line and says what is wrong", "[tools][loopback]") {
     const std::pair<const char*, const char*> cases[] = {
         {"[agent]\nmeta = \"x\"", "line 1: remove the section 'agent'"},
         {"\nmeat = \"x\"", "line 2: there is no option 'meat'; did you mean 'meta'?"},
@@ -164,14 +165,15 @@ TEST_CASE("an error in the configuration file names the line and says what is wr
     }
 }
 
-TEST_CASE("a pipe cannot be the configuration file, and does not make the agent wait", "[tools]") {
+TEST_CASE("a pipe cannot be the configuration file, and does not make the agent wait", "[tools][loopback]") {
     const TextFile pipe("config", "");
     std::filesystem::remove(pipe.path());
     REQUIRE(::mkfifo(pipe.path(), 0600) == 0);
     CHECK_THAT(complaint_about({"--config", pipe.path()}), Catch::Contains("must be a regular file"));
 }
 
-TEST_CASE("options that exclude each other are named as they were given, wherever that was", "[tools]") {
+TEST_CASE("options that exclude each other are named as they were given, wherever that was",
+          "[tools][loopback]") {
     using Catch::Contains;
     constexpr const char* key = "AAAAAAAAAAAAAAAAAAAAAA==";
     const TextFile keys("keys", key);
@@ -229,7 +231,7 @@ TEST_CASE("the name of a datacenter is changed to lower case, as Consul does", "
     CHECK(serf.tags.at("dc") == "east-1");
 }
 
-TEST_CASE("the option --node-id-file creates an id once and then reads it", "[tools]") {
+TEST_CASE("the option --node-id-file creates an id once and then reads it", "[tools][loopback]") {
     const TextFile file("node-id", "");
     std::filesystem::remove(file.path());
     std::vector<const char*> consul{"--consul", "--build", "1.20.1", "--node-id-file", file.path()};

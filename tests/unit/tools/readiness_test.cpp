@@ -32,7 +32,7 @@ TEST_CASE("an agent that leaves is no longer ready, whatever happens meanwhile",
     CHECK_THAT(readiness.obstacle(), Contains("is leaving"));
 }
 
-TEST_CASE("systemd is told that the agent is ready", "[tools]") {
+TEST_CASE("systemd is told that the agent is ready", "[tools][loopback]") {
     const std::string path = "/tmp/memberlist-notify-" + std::to_string(::getpid());
     sockaddr_un address{};
     address.sun_family = AF_UNIX;

@@ -15,13 +15,18 @@
 #include "serf/rpc/records.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
+#include "unit/net/hand_clock.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
+using memberlist::test::eventually;
+using memberlist::test::HandClock;
+
 struct Agent {
-    // `network`: null for real sockets.
+    // `network`: null for real sockets, and time that passes only if the test moves `clock`.
     explicit Agent(std::string key = {}, testing::Network* network = nullptr,
                    std::shared_ptr<Keyring> keyring = nullptr) {
         serf::Config config = serf::Config::local();
@@ -30,6 +35,7 @@ struct Agent {
         config.node.bind_port = 0;
         config.node.log = nullptr;
         config.node.keyring = std::move(keyring);
+        if (network == nullptr) config.node.clock = clock;
         config.tags = {{"role", "web"}};
         config.on_event = [this](const serf::Event& event) { server->on_event(event); };
         auto created = network == nullptr ? serf::Serf::create(std::move(config))
@@ -47,6 +53,7 @@ struct Agent {
         return serf::RpcClient::connect("127.0.0.1:" + std::to_string(server->port()), key).value();
     }
 
+    std::shared_ptr<HandClock> clock = std::make_shared<HandClock>();
     LogHistory log;
     std::unique_ptr<RpcServer> server = RpcServer::open("127.0.0.1:0", false).value();
     std::optional<serf::Serf> serf;
@@ -102,7 +109,7 @@ serf::rpc::Socket create_deaf_stranger(std::uint16_t port) {
 
 }  // namespace
 
-TEST_CASE("a client of the RPC asks for members, tags, coordinates and information", "[tools]") {
+TEST_CASE("a client of the RPC asks for members, tags, coordinates and information", "[tools][loopback]") {
     const Agent agent;
     serf::RpcClient client = agent.client();
     const auto members = client.members();
@@ -121,19 +128,25 @@ TEST_CASE("a client of the RPC asks for members, tags, coordinates and informati
     CHECK(client.run("dance").error().message() == "there is no command 'dance'");
 }
 
-TEST_CASE("a client of the RPC follows events and queries, and may answer inside the callback", "[tools]") {
+TEST_CASE("a client of the RPC follows events and queries, and may answer inside the callback",
+          "[tools][loopback]") {
     const Agent agent;
     serf::RpcClient listener = agent.client();
     std::atomic<bool> is_listening{false};
+    std::atomic<bool> is_answered{false};
+    std::atomic<bool> is_over{false};
     std::string answer;
     std::jthread other([&] {
         serf::RpcClient sender = agent.client();
         // The listener may not be ready for the first ones.
-        while (!is_listening) std::ignore = sender.user_event("deploy", as_bytes("v1"));
+        eventually([&] { return is_listening || !sender.user_event("deploy", as_bytes("v1")); });
         const serf::QueryOptions options{.nodes = {}, .tags = {}, .timeout = std::chrono::seconds(1)};
         std::ignore = sender.query("load", as_bytes("now"), options, [&](const serf::QueryReply& reply) {
-            if (reply.kind == serf::QueryReply::Kind::answer) answer = as_text(reply.payload);
+            if (reply.kind != serf::QueryReply::Kind::answer) return;
+            answer = as_text(reply.payload);
+            is_answered = true;
         });
+        is_over = true;
     });
     const auto followed = listener.follow_events("user,query:load", [&](const serf::Event& event) {
         if (const auto* query = std::get_if<serf::Query>(&event)) {
@@ -145,13 +158,16 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
         is_listening = true;
         return true;
     });
+    CHECK(eventually([&] { return is_answered.load(); }));
+    CHECK(agent.clock->advance_until([&] { return is_over.load(); }, std::chrono::hours(1)));
     other.join();
     CHECK(followed);
     CHECK(answer == "0.7");
     CHECK(listener.members());  // the connection is still of use
 }
 
-TEST_CASE("replies from nobody, which Go's agent may send at the end of a query, are left out", "[tools]") {
+TEST_CASE("replies from nobody, which Go's agent may send at the end of a query, are left out",
+          "[tools][loopback]") {
     using Kind = serf::QueryReply::Kind;
     asio::io_context io;
     asio::ip::tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
@@ -188,7 +204,7 @@ TEST_CASE("replies from nobody, which Go's agent may send at the end of a query,
     CHECK(replies == std::vector{Kind::ack, Kind::end});
 }
 
-TEST_CASE("idle clients of the RPC make room for new ones", "[tools]") {
+TEST_CASE("idle clients of the RPC make room for new ones", "[tools][loopback]") {
     const Agent agent;
     std::vector<serf::RpcClient> idle;
     for (int i = 0; i < 70; ++i) idle.push_back(agent.client());
@@ -196,7 +212,7 @@ TEST_CASE("idle clients of the RPC make room for new ones", "[tools]") {
     CHECK(idle.front().members().error().code == Errc::stream_closed);
 }
 
-TEST_CASE("clients without the key that do not read their answers keep nobody out", "[tools]") {
+TEST_CASE("clients without the key that do not read their answers keep nobody out", "[tools][loopback]") {
     const Agent agent("secret");
     serf::RpcClient idle = agent.client("secret");
     std::vector<serf::rpc::Socket> strangers;
@@ -205,22 +221,21 @@ TEST_CASE("clients without the key that do not read their answers keep nobody ou
     CHECK(idle.members());
 }
 
-TEST_CASE("a client that follows events and does not read them makes room for a new one", "[tools]") {
+TEST_CASE("a client that follows events and does not read them makes room for a new one",
+          "[tools][loopback]") {
     const Agent agent;
     const std::uint16_t port = agent.server->port();
     std::vector<serf::rpc::Socket> followers;
     for (int i = 0; i < 63; ++i) followers.push_back(create_deaf_follower(port, "user:other"));
     followers.push_back(create_deaf_follower(port, "user:deploy"));
     const serf::Event event = serf::UserEvent{.name = "deploy", .payload = Bytes(1'000'000, 'x')};
-    bool has_room = false;
-    for (int i = 0; i < 100 && !has_room; ++i) {  // until its buffers are full
+    CHECK(eventually([&] {  // until its buffers are full
         agent.server->on_event(event);
-        has_room = serf::RpcClient::connect("127.0.0.1:" + std::to_string(port)).has_value();
-    }
-    CHECK(has_room);
+        return serf::RpcClient::connect("127.0.0.1:" + std::to_string(port)).has_value();
+    }));
 }
 
-TEST_CASE("a client of the RPC follows the agent's log, from the lines of the past on", "[tools]") {
+TEST_CASE("a client of the RPC follows the agent's log, from the lines of the past on", "[tools][loopback]") {
     Agent agent;
     const LogSink sink = agent.log.keep([](const LogRecord&) {});
     sink({LogLevel::debug, "quiet", {}});
@@ -236,7 +251,7 @@ TEST_CASE("a client of the RPC follows the agent's log, from the lines of the pa
     CHECK(lines.back().ends_with("[INFO] memberlist: new"));
 }
 
-TEST_CASE("a client of the RPC declares that a failed member has left, and removes it", "[tools]") {
+TEST_CASE("a client of the RPC declares that a failed member has left, and removes it", "[tools][loopback]") {
     testing::Network network;
     const Agent agent({}, &network);
     serf::Serf other = create_other(network);
@@ -251,7 +266,7 @@ TEST_CASE("a client of the RPC declares that a failed member has left, and remov
     CHECK_FALSE(agent.serf->find_member("other"));
 }
 
-TEST_CASE("a client of the RPC changes the cluster's key", "[tools]") {
+TEST_CASE("a client of the RPC changes the cluster's key", "[tools][loopback]") {
     const Bytes old_key(16, 1);
     const Bytes new_key(32, 2);
     testing::Network network;
@@ -268,7 +283,7 @@ TEST_CASE("a client of the RPC changes the cluster's key", "[tools]") {
     CHECK(client.list_keys()->keys == std::map<std::string, std::size_t>{{to_base64(new_key), 2}});
 }
 
-TEST_CASE("a client of the RPC needs an agent and the right key", "[tools]") {
+TEST_CASE("a client of the RPC needs an agent and the right key", "[tools][loopback]") {
     const Agent agent("secret");
     CHECK(agent.client("secret").members());
     CHECK(agent.client().members().error().message() == "Authentication required");

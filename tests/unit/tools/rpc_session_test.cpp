@@ -7,6 +7,7 @@
 #include "agent/rpc/join_error.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent {
 
@@ -17,6 +18,7 @@ serf::Serf start_node() {
     config.node.name = "us";
     config.node.bind_host = "127.0.0.1";
     config.node.bind_port = 0;
+    config.node.tcp_timeout = memberlist::test::patience;
     config.tags = {{"role", "web"}};
     return serf::Serf::create(std::move(config)).value();
 }
@@ -61,7 +63,7 @@ struct Client {
 
 }  // namespace
 
-TEST_CASE("the RPC wants a handshake first, and only one", "[tools]") {
+TEST_CASE("the RPC wants a handshake first, and only one", "[tools][loopback]") {
     Client early;
     CHECK_FALSE(early.send("members"));
     CHECK(early.error() == "Handshake required");
@@ -75,7 +77,7 @@ TEST_CASE("the RPC wants a handshake first, and only one", "[tools]") {
     CHECK(client.error() == "Unsupported command");
 }
 
-TEST_CASE("the RPC wants its key before any other command", "[tools]") {
+TEST_CASE("the RPC wants its key before any other command", "[tools][loopback]") {
     Client client("secret");
     client.shake_hands();
     CHECK(client.send("event", {{"Name", "deploy"}, {"Payload", nullptr}, {"Coalesce", true}}));
@@ -88,7 +90,8 @@ TEST_CASE("the RPC wants its key before any other command", "[tools]") {
     CHECK(client.session.is_accepted());
 }
 
-TEST_CASE("requests may arrive in any pieces, and others than requests end the connection", "[tools]") {
+TEST_CASE("requests may arrive in any pieces, and others than requests end the connection",
+          "[tools][loopback]") {
     Client client;
     client.shake_hands();
     for (const std::uint8_t byte :
@@ -108,7 +111,7 @@ TEST_CASE("requests may arrive in any pieces, and others than requests end the c
     CHECK_FALSE(Client().session.receive(endless));
 }
 
-TEST_CASE("a stream reports the events that its client wants, until it is stopped", "[tools]") {
+TEST_CASE("a stream reports the events that its client wants, until it is stopped", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     CHECK(client.send("stream", {{"Type", "user:deploy,query"}}));
@@ -155,7 +158,7 @@ TEST_CASE("answers that wait take a limited number of bytes, and then the client
     CHECK(output.is_closed());
 }
 
-TEST_CASE("a client that does not read its answers does not hold up events", "[tools]") {
+TEST_CASE("a client that does not read its answers does not hold up events", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     CHECK(client.send("stream", {{"Type", "*"}}));
@@ -171,7 +174,7 @@ TEST_CASE("a client that does not read its answers does not hold up events", "[t
     client.output->close();
 }
 
-TEST_CASE("streams and queries that are not allowed are refused in Serf's words", "[tools]") {
+TEST_CASE("streams and queries that are not allowed are refused in Serf's words", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     const auto error_of = [&](const char* command, const rpc::Value& body) {
@@ -186,7 +189,7 @@ TEST_CASE("streams and queries that are not allowed are refused in Serf's words"
     CHECK(error_of("query", {{"Name", "_serf_conflict"}}) == "Queries cannot contain the '_serf_' prefix");
 }
 
-TEST_CASE("a client has a limited number of open queries, which end with it", "[tools]") {
+TEST_CASE("a client has a limited number of open queries, which end with it", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     const rpc::Value query{{"Name", "load"}, {"Timeout", 3'600'000'000'000}};
@@ -202,7 +205,7 @@ TEST_CASE("a client has a limited number of open queries, which end with it", "[
     CHECK(client.error().empty());
 }
 
-TEST_CASE("what is too long is refused in Serf's words", "[tools]") {
+TEST_CASE("what is too long is refused in Serf's words", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     const auto error_of = [&](const std::string& command, std::size_t bytes) {
@@ -236,7 +239,7 @@ TEST_CASE("changes that others do not hear of in time are reported in Serf's wor
     CHECK(client.error() == "timeout waiting for update broadcast");
 }
 
-TEST_CASE("a key that is not base64 is refused with the position that Go names", "[tools]") {
+TEST_CASE("a key that is not base64 is refused with the position that Go names", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     const auto position = [&](const std::string& key) {
@@ -252,7 +255,7 @@ TEST_CASE("a key that is not base64 is refused with the position that Go names",
     CHECK(position("AA==AAAA") == "4");
 }
 
-TEST_CASE("a join that fails is reported in Serf's words", "[tools]") {
+TEST_CASE("a join that fails is reported in Serf's words", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     const auto join = [&](const std::vector<std::string>& seeds) {
@@ -289,7 +292,7 @@ TEST_CASE("a join that fails is reported in Serf's words", "[tools]") {
           "\n\t* failed to join 10.0.0.1:7946: it is us\n\n");
 }
 
-TEST_CASE("a monitor first gets the lines of the past", "[tools]") {
+TEST_CASE("a monitor first gets the lines of the past", "[tools][loopback]") {
     Client client;
     client.shake_hands();
     const LogSink sink = client.log.keep([](const LogRecord&) {});

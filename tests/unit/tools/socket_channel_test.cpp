@@ -43,7 +43,7 @@ struct ClientSocket {
 
 }  // namespace
 
-TEST_CASE("a socket is readable once its client has sent something", "[tools]") {
+TEST_CASE("a socket is readable once its client has sent something", "[tools][loopback]") {
     ClientSocket socket;
     std::array<char, 8> part{};
     CHECK(socket.channel.wait_for(readable, 0ms) == timed_out);
@@ -54,7 +54,7 @@ TEST_CASE("a socket is readable once its client has sent something", "[tools]") 
     CHECK(std::string(part.data(), 5) == "hello");
 }
 
-TEST_CASE("a socket takes what fits, and more once its client reads", "[tools]") {
+TEST_CASE("a socket takes what fits, and more once its client reads", "[tools][loopback]") {
     ClientSocket socket;
     const std::size_t bytes = socket.fill();
     CHECK(socket.channel.wait_for(writable, 0ms) == timed_out);
@@ -67,7 +67,7 @@ TEST_CASE("a socket takes what fits, and more once its client reads", "[tools]")
     CHECK(::recv(socket.client.descriptor(), &none, 1, 0) == 0);
 }
 
-TEST_CASE("nobody waits for a client that has gone", "[tools]") {
+TEST_CASE("nobody waits for a client that has gone", "[tools][loopback]") {
     ClientSocket socket;
     socket.fill();
     socket.client.close();

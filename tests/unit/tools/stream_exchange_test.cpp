@@ -3,17 +3,19 @@
 
 #include "common/endpoints.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::tools {
 
-TEST_CASE("a host without a port has that of memberlist nodes, and its IPv4 address comes first", "[tools]") {
+TEST_CASE("a host without a port has that of memberlist nodes, and its IPv4 address comes first",
+          "[tools][loopback]") {
     asio::io_context io;
     const auto addresses = resolve(io, "localhost");
     REQUIRE(addresses);
     CHECK(addresses->front().to_string() == "127.0.0.1:7946");
 }
 
-TEST_CASE("if one address of a host refuses the connection, the next one is tried", "[tools]") {
+TEST_CASE("if one address of a host refuses the connection, the next one is tried", "[tools][loopback]") {
     const frame::FrameConfig config;
     asio::io_context io;
     const asio::ip::tcp::endpoint any_port(asio::ip::address_v4::loopback(), 0);
@@ -35,7 +37,7 @@ TEST_CASE("if one address of a host refuses the connection, the next one is trie
         };
         handlers.on_failure = [&](const Error& why) { failure = why.message(); };
         std::make_shared<StreamExchange>(io, config, std::move(handlers))
-            ->start(std::move(addresses), std::chrono::seconds(10));
+            ->start(std::move(addresses), test::patience);
         io.restart();
         io.run();
     };

@@ -7,6 +7,7 @@
 
 #include "common/endpoints.hpp"
 #include "support/catch.hpp"
+#include "support/eventually.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -29,7 +30,7 @@ StreamReply ask(asio::io_context& io, const asio::ip::tcp::endpoint& peer, Durat
 
 // Asks a peer for its members. It reads the question, sends these bytes and closes the connection,
 // or stays silent without them.
-StreamReply ask_peer(const std::optional<Bytes>& answer, Duration timeout = 20s) {
+StreamReply ask_peer(const std::optional<Bytes>& answer, Duration timeout = test::patience) {
     asio::io_context io;
     asio::ip::tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
     asio::ip::tcp::socket peer(io);
@@ -50,7 +51,8 @@ Bytes encoded(const wire::StreamMessage& message) {
     return bytes;
 }
 
-TEST_CASE("the list of a node is read without members that no node would accept", "[tools][doctor]") {
+TEST_CASE("the list of a node is read without members that no node would accept",
+          "[tools][doctor][loopback]") {
     const IpAddress ip = IpAddress::parse("10.0.0.1").value();
     const Bytes versions{1, 5, 2, 0, 0, 0};
     const wire::PushNodeState good{.name = "a",
@@ -78,20 +80,21 @@ TEST_CASE("the list of a node is read without members that no node would accept"
     CHECK(entry.incarnation == 3);
 }
 
-TEST_CASE("a refused connection and one that is reset are told apart from others", "[tools][doctor]") {
+TEST_CASE("a refused connection and one that is reset are told apart from others",
+          "[tools][doctor][loopback]") {
     asio::io_context io;
     asio::ip::tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
     const auto address = acceptor.local_endpoint();
     acceptor.async_accept([](std::error_code, asio::ip::tcp::socket peer) {
         peer.set_option(asio::socket_base::linger(true, 0));  // makes close() reset the connection
     });
-    CHECK(ask(io, address, 20s).answer == StreamAnswer::closed);
+    CHECK(ask(io, address, test::patience).answer == StreamAnswer::closed);
     acceptor.close();
     io.restart();
-    CHECK(ask(io, address, 20s).answer == StreamAnswer::refused);
+    CHECK(ask(io, address, test::patience).answer == StreamAnswer::refused);
 }
 
-TEST_CASE("whatever else a peer does has a meaning", "[tools][doctor]") {
+TEST_CASE("whatever else a peer does has a meaning", "[tools][doctor][loopback]") {
     CHECK(ask_peer(Bytes{}).answer == StreamAnswer::closed);
     CHECK(ask_peer(std::nullopt, 50ms).answer == StreamAnswer::silent);
     CHECK(ask_peer(to_bytes("HTTP/1.1 400 Bad Request\r\n\r\n")).answer == StreamAnswer::not_memberlist);
