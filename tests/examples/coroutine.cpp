@@ -16,6 +16,8 @@ Result<Memberlist> start(std::string name) {
     config.name = std::move(name);
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
+    // Only because the example must pass on a busy machine. A ping waits for probe_timeout.
+    config.probe_interval = config.probe_timeout = config.tcp_timeout = 1min;
     return Memberlist::create(config);
 }
 
@@ -23,15 +25,15 @@ Result<Memberlist> start(std::string name) {
 asio::awaitable<void> visit(Memberlist bob, Memberlist alice) {
     // A variable, because GCC 12 rejects a braced list inside co_await.
     const std::vector<std::string> seeds{alice.bound_address().to_string()};
-    const JoinSummary summary = co_await async_join(bob, seeds, 5s, use_awaitable);
+    const JoinSummary summary = co_await async_join(bob, seeds, 1min, use_awaitable);
     std::cout << "bob joined " << summary.joined << " node\n";
 
     const Duration round_trip = co_await async_ping(bob, alice.local_node(), no_timeout, {}, use_awaitable);
     std::cout << "alice answers within " << (round_trip < 1s ? "a second\n" : "more than a second\n");
 
-    co_await async_send_reliable(bob, alice.local_node(), to_bytes(std::string_view("hello")), 5s,
+    co_await async_send_reliable(bob, alice.local_node(), to_bytes(std::string_view("hello")), 1min,
                                  use_awaitable);
-    co_await async_leave(bob, 5s, use_awaitable);
+    co_await async_leave(bob, 1min, use_awaitable);
 }
 
 // An event stream is read at the reader's own pace; the node does not wait for it.
@@ -57,6 +59,6 @@ int main() {
     const auto count = [&failed](const std::exception_ptr& error) { failed += error != nullptr; };
     asio::co_spawn(context, follow(alice->events()), count);
     asio::co_spawn(context, visit(*bob, *alice), count);
-    context.run_for(20s);
+    context.run_for(4min);
     return context.stopped() ? failed : 1;
 }

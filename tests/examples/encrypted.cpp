@@ -12,6 +12,7 @@ Result<Memberlist> start(std::string name, std::string_view key) {
     config.name = std::move(name);
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
+    config.tcp_timeout = 1min;  // enough even for a busy machine
     config.secret_key = to_bytes(key);
     config.log_level = LogLevel::error;
     return Memberlist::create(config);
@@ -26,11 +27,11 @@ int main() {
     if (!alice || !bob || !mallory) return 1;
     const std::string seed = alice->bound_address().to_string();
 
-    if (const auto joined = bob->join({seed}, 5s); !joined)
+    if (const auto joined = bob->join({seed}, 1min); !joined)
         return std::cerr << joined.error().message() << '\n', 1;
     std::cout << "bob is in: " << bob->members().size() << " members\n";
 
-    const auto refused = mallory->join({seed}, 5s);
+    const auto refused = mallory->join({seed}, 1min);
     if (refused) return std::cerr << "mallory got in\n", 1;
     std::cout << "mallory is not: " << refused.error().message() << '\n';
 

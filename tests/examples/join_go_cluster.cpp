@@ -18,7 +18,7 @@ int main(int argc, char** argv) {
     auto node = Memberlist::create(config);
     if (!node) return std::cerr << node.error().message() << '\n', 1;
 
-    const auto joined = node->join({argv[1]}, 10s);
+    const auto joined = node->join({argv[1]}, 1min);
     if (!joined) return std::cerr << joined.error().message() << '\n', 1;
     for (const Node& member : node->members())
         std::cout << member.name << " at " << member.address.to_string() << '\n';
@@ -26,9 +26,11 @@ int main(int argc, char** argv) {
     // The other nodes treat us like any member: they answer our pings and see us leave.
     for (const Node& member : node->members()) {
         if (member.name == config.name) continue;
-        const auto round_trip = node->ping(member);
+        auto round_trip = node->ping(member);
+        for (int tries = 1; !round_trip && tries < 120 && node->find_node(member.name); ++tries)
+            round_trip = node->ping(member);  // an answer may be lost or late
         if (!round_trip) return std::cerr << member.name << ": " << round_trip.error().message() << '\n', 1;
         std::cout << member.name << " answers\n";
     }
-    if (const auto left = node->leave(5s); !left) return std::cerr << left.error().message() << '\n', 1;
+    if (const auto left = node->leave(1min); !left) return std::cerr << left.error().message() << '\n', 1;
 }

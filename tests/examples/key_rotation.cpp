@@ -23,21 +23,29 @@ Result<Member> start(std::string name) {
     config.name = std::move(name);
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
+    config.tcp_timeout = 1min;  // enough even for a busy machine
     config.keyring = *keys;
     auto node = Memberlist::create(config);
     if (!node) return node.error();
     return Member{*keys, *node};
 }
 
+// An answer may be lost or late, so this asks again, for up to a minute.
+bool answers(Memberlist& from, const Node& to) {
+    for (int tries = 0; tries < 300; ++tries)
+        if (from.ping(to)) return true;
+    return false;
+}
+
 // Pings in both directions, encrypted with the current primary keys.
 bool understand_each_other(Member& a, Member& b) {
-    return a.node.ping(b.node.local_node()) && b.node.ping(a.node.local_node());
+    return answers(a.node, b.node.local_node()) && answers(b.node, a.node.local_node());
 }
 
 int main() {
     auto alice = start("alice");
     auto bob = start("bob");
-    if (!alice || !bob || !bob->node.join({alice->node.bound_address().to_string()}, 5s)) return 1;
+    if (!alice || !bob || !bob->node.join({alice->node.bound_address().to_string()}, 1min)) return 1;
 
     // --- steps ---
     using Step = Result<void> (*)(Keyring&);

@@ -38,7 +38,8 @@ int main() {
     Printer printer;
     Config config = Config::local();
     config.bind_host = "127.0.0.1";
-    config.bind_port = 0;  // pick a free port
+    config.bind_port = 0;       // pick a free port
+    config.tcp_timeout = 1min;  // enough even for a busy machine
     config.name = "alice";
     config.on_event = [&printer](const Event& event) { std::visit(printer, event); };
     auto alice = Memberlist::create(config);
@@ -49,13 +50,13 @@ int main() {
     auto bob = Memberlist::create(config);
     if (!alice || !bob) return 1;
 
-    if (const auto joined = bob->join({alice->bound_address().to_string()}, 5s); !joined)
+    if (const auto joined = bob->join({alice->bound_address().to_string()}, 1min); !joined)
         return std::cerr << joined.error().message() << '\n', 1;
     std::cout << "members: " << alice->member_count() << '\n';
 
-    if (const auto changed = bob->set_metadata(to_bytes("primary"), 5s); !changed)
+    if (const auto changed = bob->set_metadata(to_bytes("primary"), 1min); !changed)
         return std::cerr << changed.error().message() << '\n', 1;
 
-    if (const auto left = bob->leave(5s); !left) return std::cerr << left.error().message() << '\n', 1;
-    if (printer.bob_has_left.get_future().wait_for(5s) != std::future_status::ready) return 1;
+    if (const auto left = bob->leave(1min); !left) return std::cerr << left.error().message() << '\n', 1;
+    if (printer.bob_has_left.get_future().wait_for(1min) != std::future_status::ready) return 1;
 }

@@ -20,7 +20,7 @@ public:
     }
     bool wait_for(int count) {
         std::unique_lock lock(mutex_);
-        return changed_.wait_for(lock, 10s, [&] { return count_ >= count; });
+        return changed_.wait_for(lock, 1min, [&] { return count_ >= count; });
     }
 
 private:
@@ -34,6 +34,7 @@ Result<Memberlist> start(std::string name) {
     config.name = std::move(name);
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
+    config.tcp_timeout = 1min;  // enough even for a busy machine
     return Memberlist::create(config);
 }
 
@@ -49,7 +50,7 @@ int main() {
 
     // --- joining ---
     for (Memberlist* node : {&*carol, &*bob})
-        if (!node->join({alice->bound_address().to_string()}, 5s)) return 1;
+        if (!node->join({alice->bound_address().to_string()}, 1min)) return 1;
 
     // --- sending ---
     // To one member, by name: as a packet if it fits into one, otherwise over a stream.

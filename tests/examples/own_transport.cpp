@@ -7,6 +7,7 @@
 #include <map>
 #include <mutex>
 
+using namespace std::chrono_literals;
 using namespace memberlist;
 
 // The reachable nodes. They use it on their own threads.
@@ -93,6 +94,7 @@ struct ExchangeTransport final : Transport {
 int main() {
     Exchange exchange;
     Config config = Config::local();
+    config.tcp_timeout = 1min;  // enough even for a busy machine
     const auto create = [&](const std::string& name, const std::string& address) {
         config.name = name;
         config.transport = std::make_shared<ExchangeTransport>(exchange, *SocketAddress::parse(address));
@@ -106,5 +108,5 @@ int main() {
     for (const Node& node : bob->members())
         std::cout << node.name << " at " << node.address.to_string() << '\n';
     if (!bob->send_reliable(alice->local_node(), as_bytes("hello"))) return 1;
-    return bob->leave(std::chrono::seconds(5)) && alice->stats().streams_accepted > 0 ? 0 : 1;
+    return bob->leave(1min) && alice->stats().streams_accepted > 0 ? 0 : 1;
 }

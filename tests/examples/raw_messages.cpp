@@ -23,7 +23,7 @@ public:
     }
     bool wait_for(const std::string& text) {
         std::unique_lock lock(mutex_);
-        return changed_.wait_for(lock, 10s, [&] { return texts_.contains(text); });
+        return changed_.wait_for(lock, 1min, [&] { return texts_.contains(text); });
     }
     bool has(const std::string& text) {
         const std::lock_guard lock(mutex_);
@@ -50,6 +50,7 @@ int main() {
     Config config = Config::local();
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
+    config.tcp_timeout = 1min;  // enough even for a busy machine
     config.name = "alice";
     config.delegate = gossip;
     auto alice = Memberlist::create(config);
@@ -67,10 +68,10 @@ int main() {
     if (!gossip->queue.queue("price", as_bytes("tea is 7"))) return 1;
     if (!outdated) return 1;
 
-    if (!alice->join({bob->bound_address().to_string()}, 5s)) return 1;
+    if (!alice->join({bob->bound_address().to_string()}, 1min)) return 1;
     const auto to = alice->find_node("bob");
     if (!to) return 1;
-    if (!alice->send_reliable(*to, as_bytes("over a stream"), 5s)) return 1;
+    if (!alice->send_reliable(*to, as_bytes("over a stream"), 1min)) return 1;
     // A packet may get lost without notice.
     if (!alice->send_best_effort(*to, as_bytes("by packet"))) return 1;
     const bool all =

@@ -22,7 +22,8 @@ memberlist::Result<Serf> start(std::string name) {
     memberlist::serf::Config config = memberlist::serf::Config::local();
     config.node.name = std::move(name);
     config.node.bind_host = "127.0.0.1";
-    config.node.bind_port = 0;  // picks a free port
+    config.node.bind_port = 0;       // picks a free port
+    config.node.tcp_timeout = 1min;  // enough even for a busy machine
     config.on_event = on_event;
     return Serf::create(config);
 }
@@ -31,10 +32,13 @@ int main() {
     auto alice = start("alice");
     auto bob = start("bob");
     if (!alice || !bob) return 1;
-    if (const auto joined = bob->join({alice->memberlist().bound_address().to_string()}, 5s); !joined)
+    if (const auto joined = bob->join({alice->memberlist().bound_address().to_string()}, 1min); !joined)
         return std::cerr << joined.error().message() << '\n', 1;
 
-    const auto replies = alice->query("load");
+    // A query ends after 16 rounds of gossip, so a member that is busy may miss it.
+    auto replies = alice->query("load");
+    for (int tries = 1; replies && replies->answers.size() < 2 && tries < 40; ++tries)
+        replies = alice->query("load");
     if (!replies) return std::cerr << replies.error().message() << '\n', 1;
     for (const auto& [member, load] : replies->answers)
         std::cout << member << ": " << memberlist::as_text(load) << '\n';

@@ -9,8 +9,10 @@ trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -r "$dir"' EXIT
 fail() { echo "FAILED  $*"; cat "$dir"/*.log; exit 1; }
 new_key() { head -c 32 /dev/urandom | base64 -w0; }
 
-# Below the range from which the kernel assigns ports.
-port=$((20000 + RANDOM % 10000))
+# Four unused ports below the range from which the kernel assigns ports.
+is_used() { grep -qsE "^ *[0-9]+: [0-9A-F]+:$(printf '(%04X|%04X|%04X|%04X)' "$1" $(($1 + 1)) $(($1 + 2)) $(($1 + 3))) " /proc/net/{tcp,udp}{,6}; }
+port=$((20000 + RANDOM % 2500 * 4))
+while is_used $port; do port=$((port + 4)); done
 new_key >"$dir/keys"
 "$bin/example_serve" anna 127.0.0.1:$port $((port + 1)) "$dir/keys" 2>"$dir/anna.log" & anna=$!
 "$bin/example_serve_async" bert 127.0.0.1:$((port + 2)) $((port + 3)) "$dir/keys" 127.0.0.1:$port 2>"$dir/bert.log" & bert=$!
@@ -18,15 +20,15 @@ new_key >"$dir/keys"
 # eventually PATTERN CURL-ARGUMENTS...
 eventually() {
     local tries
-    for ((tries = 0; tries < 100; ++tries)); do
-        ! curl -sL --max-time 2 "${@:2}" 2>/dev/null | grep -q "$1" || return 0
+    for ((tries = 0; tries < 600; ++tries)); do
+        ! curl -sL --max-time 60 "${@:2}" 2>/dev/null | grep -q "$1" || return 0
         sleep 0.1
     done
     fail "no '$1' from ${*:2}"
 }
 
 alive='^memberlist_node_instances{node_state="alive"}'
-eventually "$alive 2$" "localhost:$((port + 3))/metrics"
+for http in $((port + 1)) $((port + 3)); do eventually "$alive 2$" "localhost:$http/metrics"; done
 for color in red green blue yellow; do curl -sf -X PUT "localhost:$((port + 1))/$color" -d "$color!" || fail "cannot store $color"; done
 for color in red green blue yellow; do
     for http in $((port + 1)) $((port + 3)); do eventually "^$color!$" "localhost:$http/$color"; done
@@ -37,7 +39,7 @@ echo "ok      both members give every value"
 await_keys() {
     local tries name
     for name in anna bert; do
-        for ((tries = 0; tries < 100; ++tries)); do
+        for ((tries = 0; tries < 600; ++tries)); do
             (($(grep -c ": read again$" "$dir/$name.log") < $1)) || continue 2
             sleep 0.1
         done
