@@ -35,7 +35,8 @@ public:
         std::atomic<bool> has_begun{false};
         std::thread canceller([&, turns = handlers_.size() % 8 * 20]() mutable {
             while (!has_begun) std::this_thread::yield();
-            for (; turns > 0; --turns) std::this_thread::yield();
+            // On a busy machine each turn is long, and the operation ends after a few.
+            for (; turns > 0 && handler->calls == 0; --turns) std::this_thread::yield();
             list.cancel(id);
             list.cancel(id);
         });

@@ -119,7 +119,9 @@ TEST_CASE("all addresses that a name server knows are joined", "[net]") {
 }
 
 TEST_CASE("IP addresses are joined while a slow name lookup runs into the deadline", "[net]") {
-    LoopbackNode a("a");
+    Config config = quick_config("a");
+    config.push_pull_interval = 0s;  // only the join exchanges states
+    LoopbackNode a(config);
     NameServer server({});
     BareNode node(server.lookup());
     node.join(OpId{1}, {"slow.test", a.address()}, 1s);
