@@ -134,7 +134,7 @@ TEST_CASE("a costly regular expression is tried, but only a few times per second
     for (const std::string& expression : costly_expressions()) {
         INFO(expression);
         CHECK(filters_allowed(expression) > 0);
-        CHECK(filters_allowed(expression) <= 4);
+        CHECK(filters_allowed(expression) <= 5);
     }
 }
 

@@ -16,14 +16,18 @@
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
-#include "unit/net/hand_clock.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
 using memberlist::test::eventually;
-using memberlist::test::HandClock;
+
+// Stands still until the test moves it, so no query runs out of time. Nodes poll it.
+struct StoppedClock final : Clock {
+    TimePoint now() override { return time; }
+    std::atomic<TimePoint> time{TimePoint(std::chrono::hours(1))};
+};
 
 struct Agent {
     // `network`: null for real sockets, and time that passes only if the test moves `clock`.
@@ -53,7 +57,7 @@ struct Agent {
         return serf::RpcClient::connect("127.0.0.1:" + std::to_string(server->port()), key).value();
     }
 
-    std::shared_ptr<HandClock> clock = std::make_shared<HandClock>();
+    std::shared_ptr<StoppedClock> clock = std::make_shared<StoppedClock>();
     LogHistory log;
     std::unique_ptr<RpcServer> server = RpcServer::open("127.0.0.1:0", false).value();
     std::optional<serf::Serf> serf;
@@ -134,7 +138,6 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
     serf::RpcClient listener = agent.client();
     std::atomic<bool> is_listening{false};
     std::atomic<bool> is_answered{false};
-    std::atomic<bool> is_over{false};
     std::string answer;
     std::jthread other([&] {
         serf::RpcClient sender = agent.client();
@@ -146,7 +149,6 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
             answer = as_text(reply.payload);
             is_answered = true;
         });
-        is_over = true;
     });
     const auto followed = listener.follow_events("user,query:load", [&](const serf::Event& event) {
         if (const auto* query = std::get_if<serf::Query>(&event)) {
@@ -159,7 +161,7 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
         return true;
     });
     CHECK(eventually([&] { return is_answered.load(); }));
-    CHECK(agent.clock->advance_until([&] { return is_over.load(); }, std::chrono::hours(1)));
+    agent.clock->time = agent.clock->now() + std::chrono::seconds(2);  // ends the query
     other.join();
     CHECK(followed);
     CHECK(answer == "0.7");
