@@ -19,7 +19,11 @@ To show output without its commands, put them into a comment above. The last one
 
 A command that only looks is repeated for up to a minute, until its output is as expected. If it is not the last one in a comment, any
 output will do. Times, durations, incarnations, random ports, keys and fingerprints may differ, and so may the width of columns. ./NAME runs the
-example of that name in tests/examples. If it uses the network in memory, it prints the same durations in each run, so they must be equal.
+example of that name in tests/examples. If it uses the network in memory, its durations depend only on random draws, and must be
+within a factor of two of those in the page.
+
+After starting a node in the background, the next command waits until it listens. After `kill -TERM` or `kill -KILL`, it waits until
+the job has ended.
 
 --write: write the output into the pages where it differs
 """
@@ -41,6 +45,7 @@ GUIDE = PROJECT / "docs/guide"
 SHOWN = re.compile(r"(?<=^```console\n).*?(?=^```$)", re.MULTILINE | re.DOTALL)
 HIDDEN = re.compile(r"(^<!-- console\n(.*?)-->\n```text\n)(.*?)(?=^```$)", re.MULTILINE | re.DOTALL)
 LOOKS = re.compile(r"(cat|grep|tail|curl -s|memberlist-agent (members|stats|keys|doctor|compare) |memberlist-debug-members|serf members)")
+SENDS = re.compile(r"memberlist-agent send ")  # fails without effect until the agent lists the receiver
 SECONDS = 60
 VARIES = [(r"(?<=alive) +\d+\b", " INCARNATION"),  # higher after a refutation
           (r"\bmembers=\d+", "MEMBERS"),  # members come in any order
@@ -48,6 +53,8 @@ VARIES = [(r"(?<=alive) +\d+\b", " INCARNATION"),  # higher after a refutation
           (r"[\w+/]{43}=", "KEY"), (r"\b\d+m\d+\.\d+s\b", "TIME USED"),
           (r":(3[2-9]|[45]\d|6[0-5])\d{3}\b", ":PORT"), (r"[ \t]+", " ")]
 DURATION = (r"\b(\d+m)?\d+(\.\d+)? ?(ns|µs|ms|s)\b", "DURATION")
+SIMULATED = re.compile(r"\b(\d+) s\b")
+FACTOR = 2
 END = "--- end of output ---"
 
 
@@ -77,6 +84,27 @@ class Shell:
         output = output.removesuffix(f"\n{END}\n").removesuffix("\n")
         return output and output + "\n"
 
+    def wait_until(self, condition: str) -> None:
+        """Waits until this shell command succeeds."""
+        deadline = time.monotonic() + SECONDS
+        while not self.run(f"if {{ {condition}; }} >/dev/null 2>&1; then echo yes; fi").endswith("yes\n"):
+            if time.monotonic() > deadline:
+                raise RuntimeError(f"not within {SECONDS} s: {condition}")
+            time.sleep(0.05)
+
+    def run_and_wait(self, command: str) -> str:
+        """Also waits for what has happened by the time that a reader types the next command."""
+        killed = re.match(r"kill -(?:TERM|KILL) (%\d+)$", command)
+        job = killed and self.run(f"jobs -p {killed[1]}").strip()
+        output = self.run(command)
+        if job:
+            self.wait_until(f"! kill -0 {job}")
+        elif command.rstrip().endswith("&"):
+            control = re.search(r"--control (\S+)", command)
+            listens = 'ss -Hlunp | grep "pid=$!,"' + (f" && test -S {control[1]}" if control else "")
+            self.wait_until(f"! kill -0 $! || {{ {listens}; }}")
+        return output
+
     def close(self):
         os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
@@ -92,7 +120,11 @@ def has_virtual_time(command):
 
 def matches(command, output, expected):
     """Whether they are equal, apart from what differs between runs."""
-    for pattern, name in VARIES if has_virtual_time(command) else [*VARIES, DURATION]:
+    if has_virtual_time(command):
+        pairs = zip(map(int, SIMULATED.findall(output)), map(int, SIMULATED.findall(expected)))
+        if any(max(pair) > FACTOR * min(pair) for pair in pairs):
+            return False
+    for pattern, name in [*VARIES, DURATION]:
         output, expected = re.sub(pattern, name, output), re.sub(pattern, name, expected)
     lines = ["(?:.*\n)*" if line.strip() == "..." else re.escape(line.strip()) + "\n" for line in expected.splitlines()]
     return re.fullmatch("".join(lines), "".join(line.strip() + "\n" for line in output.splitlines())) is not None
@@ -113,8 +145,8 @@ class Page:
         """Runs a command, and again if it only looks, until its output is as expected. Returns the last output."""
         deadline = time.monotonic() + SECONDS
         while True:
-            output = self.shell.run(command)
-            if is_expected(output) or not LOOKS.match(command) or time.monotonic() > deadline:
+            output = self.shell.run_and_wait(command)
+            if is_expected(output) or not (LOOKS.match(command) or SENDS.match(command)) or time.monotonic() > deadline:
                 return output
             time.sleep(0.2)
 
