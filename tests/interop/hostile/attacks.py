@@ -7,6 +7,7 @@ import math
 import socket
 import struct
 import subprocess
+import time
 import typing
 
 import bounds
@@ -38,14 +39,38 @@ class Context:
     def __init__(self, cluster, programs, sealed):
         self.cluster, self.victim, self.programs, self.sealed = cluster, cluster.victim, programs, sealed
         self.sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.packets = 0
+        self.has_drops = lambda: True  # whether the drops of the current attack have been counted
 
     def packet(self, data, to=None):
         """Sends a packet once most of the earlier ones were read. Packets that overflow the
         socket's buffer attack nobody and make honest peers lose theirs."""
         to = to or self.victim
-        if len(data) > 1000:
+        self.packets += 1
+        if len(data) > 1000 or (live.counts_only and self.packets % 16 == 0):
             live.wait_until("packets are read", lambda: to.unread() < UNREAD_MAX)
         self.sock.sendto(data, to.address)
+
+    def pace(self, seconds: float) -> None:
+        """Gives the victim time to read. With --counts, waits until it has."""
+        if live.counts_only:
+            live.wait_until("packets are read", lambda: self.victim.unread() < UNREAD_MAX)
+        else:
+            time.sleep(seconds)
+
+    def let_spread(self, seconds: float) -> None:
+        """Gives the agents time to report what they should not have believed. With --counts, waits
+        until each has handled and reported all that was sent to it."""
+        if live.counts_only:
+            for agent in self.cluster.agents:
+                agent.next_stats()
+        else:
+            time.sleep(seconds)
+
+    def hold_streams(self) -> None:
+        """With --counts, waits for the attack's drops. Closing its streams earlier would make room."""
+        if live.counts_only:
+            live.wait_until("the drops are counted", self.has_drops)
 
     def streams(self, *messages):
         for message in messages:
@@ -91,6 +116,9 @@ class Attack:
     output_mib: float = math.inf  # what it writes to standard output
     # Runs before the measurement and may replace the victim.
     prepare: typing.Callable = lambda context: None
+    # Runs after the measurement, before the victim must have its place again.
+    finish: typing.Callable = lambda context: None
+    own_cluster: bool = False
 
 
 @dataclasses.dataclass
@@ -100,6 +128,9 @@ class Group:
     arguments: list = dataclasses.field(default_factory=list)  # for the agents
     limits: list = dataclasses.field(default_factory=list)  # options of prlimit for the agents
     own_clusters: bool = False  # one for each attack
+    # With --counts. The timeouts of "wan" are too long for load to matter. Groups that wait for a
+    # timeout use a shorter one. None: the group has no such mode.
+    counts_profile: str | None = "wan"
 
 
 # --- bombs ---
@@ -186,7 +217,7 @@ GROUPS = {
         Attack("2,000 idle connections", streams.idle_connections, {"limit_exceeded": 1000}),
         Attack("connection flood", streams.connection_flood, cpu=5),
         Attack("push/pull flood", streams.push_pull_flood, cpu=6),
-    ]),
+    ], counts_profile="lan"),
     "floods": Group([
         Attack("garbage at line rate", floods.garbage_flood, {"unknown_message_type": 1000}, cpu=6),
         Attack("accusations at line rate", floods.accusation_flood, cpu=6),
@@ -251,7 +282,7 @@ GROUPS = {
         lying_seed("a seed that never answers", seeds.no_answer, "got no answer in time", {}),
         Attack("liars beside an honest seed", seeds.liars_beside_an_honest_one,
                {"limit_exceeded": 1, "unknown_message_type": 1, "timed_out": 1}, prepare=seeds.renew_victim),
-    ]),
+    ], counts_profile="lan"),
     "merges": Group([
         steady("one member a million times elsewhere", **merges.million_conflicts(wire.LZW)),
         steady("the same in pieces", **merges.conflicts_in_pieces(wire.LZW, 10_000)),
@@ -286,7 +317,7 @@ GROUPS = {
     ], own_clusters=True, arguments=merges.ARGUMENTS),
     "million": Group([  # takes minutes
         steady("1,020,000 new members", merges.million_members, members=1_020_000, peak_mib=400, cpu=40),
-    ], own_clusters=True, arguments=merges.ARGUMENTS),
+    ], own_clusters=True, arguments=merges.ARGUMENTS, counts_profile=None),
     "payloads": Group([
         steady("20 MiB of user state, 8 times", **merges.sends(merges.user_state, 8)),
         steady("user messages of 20 MiB, 16 times", **merges.sends(merges.user_message, 16, expects_answer=False)),
@@ -308,11 +339,12 @@ GROUPS = {
         steady("255 queries with 255 relays each in one packet", serf.queries_with_relays, has_strangers=True),
         steady("60 costly expressions in one query", serf.costly_expressions, has_strangers=True),
         steady("a state with 20 million values", **merges.sends(serf.lists_of_nils), has_strangers=True),
-        steady("user events that wait to be coalesced", serf.events_to_coalesce, has_strangers=True, peak_mib=40, kept_mib=40),
+        steady("user events that wait to be coalesced", serf.events_to_coalesce, serf.leave_victim_alone,
+               finish=serf.join_again, own_cluster=True, has_strangers=True, peak_mib=40, kept_mib=40),
         steady("65,000 new members, 5,000 of them with 250 tags", **merges.sends(serf.many_members), has_strangers=True,
                peak_mib=200, kept_mib=150),
         steady("a list of these members", serf.list_members, has_strangers=True, peak_mib=100, kept_mib=50, output_mib=70),
-    ], arguments=serf.ARGUMENTS),
+    ], arguments=serf.ARGUMENTS, counts_profile="lan"),
     "text": Group([
         steady("names of 250 KB in pings", text.long_names_in_packets),
         steady("a name of 39 MB in a ping on a stream", text.long_name_on_stream),
@@ -329,11 +361,12 @@ GROUPS = {
     "versions": Group([
         steady("ghosts with odd versions", forgeries.odd_versions, has_strangers=True),
     ], arguments=forgeries.ARGUMENTS),
+    # These check that nothing happens for a time.
     "healing": Group([
         steady("members that never were, and a dead one's address", forgeries.taken_addresses, has_strangers=True,
                may_fail=("peer-2",)),
         steady("a dead member's address in another cluster", forgeries.other_cluster, may_fail=("peer-2",)),
-    ], own_clusters=True),
+    ], own_clusters=True, counts_profile=None),
     "descriptors": Group([
         steady("more connections than descriptors", streams.few_descriptors, descriptors=40),
     ], arguments=["--profile", "wan"], limits=[f"--nofile={streams.FEW_DESCRIPTORS}"]),
@@ -341,7 +374,7 @@ GROUPS = {
         Attack("a name taken without the key", names.without_the_key, {"unsupported_encryption": 100}),
         Attack("a second node of one name leaves", names.second_leaves),
         Attack("a name taken with the key", names.with_the_key, {"refused_by_policy": 1}, may_fail=(names.STOLEN,)),
-    ], sealed=True),
+    ], sealed=True, counts_profile="local"),
     # Nodes that left are remembered for a minute, long enough for a slow machine.
     "replays": Group([
         Attack("a recorded join", replays.of_one_known),
@@ -349,7 +382,7 @@ GROUPS = {
     "ghosts": Group([
         Attack("a recorded join of a node that was forgotten", replays.of_one_forgotten, may_fail=(replays.GUEST,)),
         Attack("a recorded join of a node that moved", replays.of_one_that_moved, may_fail=(replays.NOMAD,)),
-    ], sealed=True),
+    ], sealed=True, counts_profile="local"),
     "outsiders": Group([
         Attack("an outsider without a key", outsiders.refused(key=None), {"truncated": 20}),
         Attack("an outsider with another key", outsiders.refused(key=outsiders.OTHER_KEY), {"decrypt_failed": 20}),

@@ -23,7 +23,7 @@ def open_from(context, host, count, data=b""):
     for _ in range(count):
         sock = socket.socket()
         sock.bind((host, 0))
-        sock.settimeout(2)
+        sock.settimeout(live.patience(2))
         try:
             sock.connect(context.victim.address)
             sock.sendall(data)
@@ -43,7 +43,7 @@ def answered(context, times):
     count = 0
     for _ in range(times):
         count += bool(context.victim.say(wire.push_pull(), 2.0))
-        time.sleep(0.05)
+        context.pace(0.05)
     return count
 
 
@@ -59,11 +59,14 @@ def one_source(context):
             opened[0] += 20
             while len(held) > 300:
                 held.pop(0).close()
+            if live.counts_only and opened[0] >= 300:
+                stop.wait()
         close_all(held)
     attacker = threading.Thread(target=attack)
     attacker.start()
     try:
         live.wait_until("more streams than it may have", lambda: opened[0] > 2 * PER_SOURCE)
+        context.hold_streams()
         most = max(most, context.victim.descriptors() - before)
         count = answered(context, 40)
         most = max(most, context.victim.descriptors() - before)
@@ -86,6 +89,7 @@ def begun_push_pulls(context):
             held += open_from(context, f"127.0.0.{host}", 50, BEGUN)
         if len(held) <= PUSH_PULLS:
             raise live.Failed(f"only {len(held)} push/pulls were started")
+        context.hold_streams()
         live.wait_until("an honest one is answered", lambda: answered(context, 1), 5)
         waited = time.monotonic() - started
         context.next_stats()
@@ -104,10 +108,13 @@ def outsiders(context):
         for i in range(2000):
             sock.sendto(bomb if i % 10 == 0 else wire.ping(i, "victim"), context.victim.address)
             if i % 10 == 0:
-                time.sleep(0.002)
+                context.pace(0.002)
+        if live.counts_only:
+            context.next_stats()
+            sock.setblocking(False)
         try:
             raise live.Failed(f"a source that is not allowed got an answer: {sock.recv(2048)!r}")
-        except socket.timeout:
+        except (socket.timeout, BlockingIOError):
             pass
         for _ in range(100):
             for stream in open_from(context, NOT_ALLOWED, 1, wire.push_pull()):
@@ -130,7 +137,7 @@ def far_ahead(context, name, port):
             context.packet(wire.accusation(kind, name, "peer-1", incarnation))
         context.packet(wire.accusation(wire.DEAD, name, name, incarnation))
         context.packet(wire.alive(name, port, incarnation))
-    time.sleep(1)  # for its gossip to spread
+    context.let_spread(1)
     context.next_stats()
     if (more := context.stat("refutations") - refutations) != 0:
         raise live.Failed(f"{more} refutations, expected none")

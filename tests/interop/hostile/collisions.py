@@ -2,6 +2,7 @@
 
 libstdc++'s std::hash is MurmurHash64A with a fixed seed. Each of its steps can be undone.
 """
+import live
 import merges
 import wire
 
@@ -34,6 +35,6 @@ def names(count):
 
 def push_pull(count):
     def make(_):
-        nodes = b"".join(wire.pushed_node(name, merges.NOWHERE) for name in names(count))
-        return wire.push_pull(nodes, claimed_nodes=count)
-    return merges.sends(make)
+        nodes = b"".join(wire.pushed_node(name, merges.NOWHERE) for name in names(live.volume(count, 10)))
+        return wire.push_pull(nodes, claimed_nodes=live.volume(count, 10))
+    return merges.sends(make, joins=lambda: live.volume(count, 10))

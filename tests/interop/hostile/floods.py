@@ -1,7 +1,6 @@
 """Packets at line rate."""
 import random
 import socket
-import time
 
 import live
 import wire
@@ -16,9 +15,12 @@ def flood_packets(context, packets, seconds=2.5):
         return len(packets)
     try:
         received = context.stat("packets_received")
-        flood = live.Flood(seconds, 2, burst)
+        if live.counts_only:
+            for packet in 4 * packets:
+                context.packet(packet)
+        sent = 4 * len(packets) if live.counts_only else live.Flood(seconds, 2, burst).total
         context.next_stats()
-        return f"{flood.total} sent, {live.at_least_one(context.stat('packets_received') - received)} received"
+        return f"{sent} sent, {live.at_least_one(context.stat('packets_received') - received)} received"
     finally:
         sock.close()
 
@@ -33,11 +35,12 @@ def pings_in_bursts(context):
     gossip for every answer."""
     pings = wire.compound([wire.ping(i, "") for i in range(255)])
     packet = wire.compressed(wire.LZW, wire.lzw(pings))
-    for _ in range(50):
+    bursts = live.volume(50, 25)
+    for _ in range(bursts):
         for _ in range(16):
             context.packet(packet)
         live.wait_until("packets are read", lambda: context.victim.unread() == 0)
-    return f"{50 * 16} packets of {len(packet)} bytes"
+    return f"{bursts * 16} packets of {len(packet)} bytes"
 
 
 def packet_of_messages():
@@ -49,7 +52,7 @@ def packet_of_messages():
 
 def many_at_once(context):
     """A burst that waits in the victim's socket. Pings wait behind it."""
-    packet, count = packet_of_messages(), 250
+    packet, count = packet_of_messages(), live.volume(250, 25)
     for _ in range(count):
         context.sock.sendto(packet, context.victim.address)
     return f"{count} packets of {len(packet)} bytes"
@@ -58,25 +61,25 @@ def many_at_once(context):
 def full_of_messages(context):
     """The same packet 60 times a second."""
     packet = packet_of_messages()
-    seconds, per_second = 10, 60
-    for _ in range(seconds * per_second):
+    count, per_second = live.volume(600), 60
+    for _ in range(count):
         context.packet(packet)
-        time.sleep(1 / per_second)
-    return f"{seconds * per_second} packets of {len(packet)} bytes"
+        context.pace(1 / per_second)
+    return f"{count} packets of {len(packet)} bytes"
 
 
 def full_of_updates(context):
     """Sixteen packets at once, each with 235 updates of one member's metadata."""
     port = context.cluster.peers[0].port
     packets = []
-    for first in range(2, 2 + 16 * 235, 235):
+    for first in range(2, 2 + live.volume(16, 8) * 235, 235):
         updates = [wire.message(wire.ALIVE, Node="peer-1", Addr=wire.LOOPBACK, Port=port, Incarnation=incarnation,
                                 Meta=bytes([incarnation % 2]) * 1000, Vsn=wire.VERSIONS)
                    for incarnation in range(first, first + 235)]
         packets.append(wire.compressed(wire.LZW, wire.lzw_of(wire.compound(updates))))
     for packet in packets:
         context.packet(packet)
-    return f"16 packets of {len(packets[0])} bytes"
+    return f"{len(packets)} packets of {len(packets[0])} bytes"
 
 
 def accusation_flood(context):

@@ -44,7 +44,7 @@ def joins(context, name, seed, **options):
     """Starts an agent, expects it to join `seed`, and stops it."""
     agent = context.cluster.start(name, "--join", f"127.0.0.1:{seed.port}", **options)
     try:
-        if not live.becomes_true(lambda: agent.events["joined", None], 5):
+        if not live.becomes_true(lambda: agent.events["joined", None], live.patience(5)):
             raise live.Failed(f"{name} cannot join: {agent.join_errors[-1:]}")
     finally:
         agent.stop()
@@ -60,7 +60,10 @@ def odd_versions(context):
         pushed = [wire.pushed_node(ghost.name, ghost.port, bytes(versions))
                   for ghost, versions in zip(ghosts[len(ODD_VERSIONS):], ODD_VERSIONS)]
         context.streams(wire.push_pull(b"".join(pushed), claimed_nodes=len(pushed)))
-        time.sleep(1)  # for gossip to spread
+        context.let_spread(1)
+        if live.counts_only:
+            live.wait_until("gossip spreads", lambda: all(
+                peer.sees(context.victim.members.copy(), and_others=True) for peer in context.cluster.peers))
         for agent in context.cluster.agents:
             joins(context, f"guest-of-{agent.name}", agent)
         return f"{len(ghosts)} ghosts, 3 joins"

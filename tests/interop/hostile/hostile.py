@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
-"""hostile.py --bin BIN --group GROUP [--attack TEXT] [--program go-peer] [--address-space MIB] [factors] [--impossible CHECK]
+"""hostile.py --bin BIN --group GROUP [--counts] [--attack TEXT] [--program go-peer] [--address-space MIB] [factors] [--impossible CHECK]
 
 Attacks one of three live agents. After each attack it checks the cost (peak and remaining resident memory, descriptors, CPU
 seconds, bytes of log and output), the counted drop reasons, whether the agent still answers a ping, and whether its peers still
 list it. Attacks with a bound on silence also have a bystander, which pings the agent every 20 ms and measures the longest time
 without an answer. Prints a line for each attack with the measured values. Exits with 1 if a promise was broken.
+
+--counts lets only counts and conditions decide, so that the result holds on a busy machine and with sanitizers. It has no bound on
+memory, address space, CPU time or silence, sends less where the amount only serves to measure those, and gives the agents longer
+timeouts. The groups healing and million have no such mode.
 
 --program go-peer attacks Go nodes instead, for comparison; some attacks make no sense for them, and many promises do not hold.
 --address-space limits the memory of each agent; 0 does not, and Go nodes are never limited, because they reserve more than they
@@ -28,6 +32,7 @@ import wire
 
 MIB = 1 << 20
 WAITED_MAX = 60  # seconds without a core that do not count when an attack should be over
+MEASURED = ("peak", "kept", "cpu", "silence")  # the bounds that --counts does not have
 
 
 class Silent(live.Failed):
@@ -71,6 +76,8 @@ def check(attack, cluster, costs, failures_before, options):
               "log": ("log, MiB", costs.log / MIB, attack.log_mib),
               "output": ("standard output, MiB", costs.output / MIB, attack.output_mib)}
     for name, (what, seen, bound) in bounds.items():
+        if options.counts and name in MEASURED:
+            continue
         if options.impossible == name:
             bound = -1000
         if seen > bound:
@@ -92,7 +99,8 @@ def check_place(cluster, attack, sealed, options):
     the lists must do."""
     if options.impossible == "place":
         names = cluster.names + ("nobody",)
-        live.wait_until("all see nobody, too", lambda: all(agent.sees(names) for agent in cluster.agents), 0.5)
+        if not live.becomes_true(lambda: all(agent.sees(names) for agent in cluster.agents), 0.5):
+            raise live.Failed("not all see nobody, too")
     if not sealed:
         live.wait_until("it answers a ping", cluster.victim.answers_ping)
     live.wait_until("all see all again", lambda: cluster.is_whole(attack.has_strangers))
@@ -117,6 +125,10 @@ class Meter:
         return (sum(agent.events["suspect", "victim"] for agent in self.cluster.agents),
                 sum(agent.failures.count("victim") for agent in self.cluster.agents))
 
+    def has_drops(self, attack: attacks.Attack) -> bool:
+        drops = self.victim.drops() - self.drops
+        return all(count_of(drops, reason) >= count for reason, count in attack.drops.items())
+
     def costs(self, silence=0, waited=0):
         more = {name: now - self.before[name] for name, now in self.used().items()}
         suspicions, deaths = (now - before for now, before in zip(self.opinions_now(), self.opinions))
@@ -129,7 +141,7 @@ def settle(attack, meter, options):
     reads input at once but updates its counters later, and closes streams when they time out."""
     def has_settled():
         costs = meter.costs()
-        return (all(count_of(costs.drops, reason) >= count for reason, count in attack.drops.items())
+        return (meter.has_drops(attack)
                 and costs.descriptors <= attack.descriptors and costs.grown <= attack.kept_mib * options.memory_factor * MIB
                 and (not attack.silence or meter.victim.is_idle()))
     pid, started = meter.victim.process.pid, time.monotonic()
@@ -144,6 +156,12 @@ def settle(attack, meter, options):
 
 def act(attack, context, meter, options):
     """Attacks, and returns the costs and a remark."""
+    if options.counts:
+        context.has_drops = lambda: meter.has_drops(attack)
+        remark = attack.act(context)
+        meter.victim.next_stats()
+        live.becomes_true(lambda: meter.has_drops(attack) and meter.costs().descriptors <= attack.descriptors, live.HANG)
+        return meter.costs(), remark
     if not attack.silence:
         remark = attack.act(context)
         settle(attack, meter, options)
@@ -160,6 +178,7 @@ def run(attack, cluster, context, options):
     started = time.monotonic()
     costs, remark = act(attack, context, Meter(cluster), options)
     print(f"        {attack.name}: {costs}; {time.monotonic() - started:.1f} s{'; ' + remark if remark else ''}", flush=True)
+    attack.finish(context)
     check(attack, cluster, costs, failures_before, options)
     check_place(cluster, attack, context.sealed, options)
 
@@ -170,7 +189,10 @@ def run_together(attacks_of_one, group, options, folder):
     folder = tempfile.mkdtemp(dir=folder)
     problems = []
     arguments = group.arguments + (["--encrypt", wire.KEY] if group.sealed else [])
-    has_limit = options.address_space and options.program == "memberlist-agent"
+    if options.counts:
+        at = arguments.index("--profile") if "--profile" in arguments else len(arguments)
+        arguments[at:at + 2] = ["--profile", group.counts_profile]
+    has_limit = not options.counts and options.address_space and options.program == "memberlist-agent"
     limits = group.limits + ([f"--as={options.address_space * MIB}"] if has_limit else [])
     cluster = live.Cluster(options.bin / options.program, folder, *arguments, limits=limits)
     try:
@@ -205,7 +227,9 @@ def run_steadily(attacks_of_one, group, options, folder):
 def run_group(options, folder):
     group = attacks.GROUPS[options.group]
     chosen = [attack for attack in group.attacks if options.attack in attack.name]
-    clusters = [[attack] for attack in chosen] if group.own_clusters else [chosen]
+    alone = [attack for attack in chosen if group.own_clusters or attack.own_cluster]
+    together = [attack for attack in chosen if attack not in alone]
+    clusters = ([together] if together else []) + [[attack] for attack in alone]
     failures = sum(run_steadily(some, group, options, folder) for some in clusters)
     if options.impossible:
         print(f"{failures} of {len(chosen)} attacks failed, and all should")
@@ -217,6 +241,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, required=True)
     parser.add_argument("--group", choices=sorted(attacks.GROUPS), required=True)
+    parser.add_argument("--counts", action="store_true", help="no bounds on memory and time")
     parser.add_argument("--attack", default="", help="only those with this text in their name")
     parser.add_argument("--program", default="memberlist-agent")
     parser.add_argument("--address-space", type=int, default=attacks.ADDRESS_SPACE)
@@ -225,6 +250,11 @@ def main():
     parser.add_argument("--impossible", choices=("peak", "kept", "descriptors", "cpu", "silence", "log", "output", "drops",
                                                  "place"))
     options = parser.parse_args()
+    if options.counts and not attacks.GROUPS[options.group].counts_profile:
+        parser.error(f"the group {options.group} has no mode --counts")
+    if options.counts and options.impossible in MEASURED:
+        parser.error(f"--counts has no bound on {options.impossible}")
+    live.counts_only = options.counts
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = streams.IDLE_CONNECTIONS + 200
     if soft < wanted and (hard == resource.RLIM_INFINITY or hard >= wanted):

@@ -18,8 +18,11 @@ TICKS = os.sysconf("SC_CLK_TCK")
 STATS_EVERY = 0.2
 ENGINE_THREAD = "ml-"  # how its name begins in an agent
 PATIENCE = 20  # seconds for what takes one or two, on a busy machine
+HANG = 180  # seconds after which a wait ends with --counts
 # The kernel gives these to nobody, so that a node can come back to its port.
 PORTS = range(20000, 32000)
+
+counts_only = False  # --counts
 
 
 class Failed(Exception):
@@ -28,6 +31,16 @@ class Failed(Exception):
 
 class PortTaken(Failed):
     """Another program took the port to which a node should come back."""
+
+
+def patience(seconds: float) -> float:
+    """Returns how long a wait may last. With --counts, a limit only ends a test that hangs."""
+    return HANG if counts_only else seconds
+
+
+def volume(full: int, divisor: int = 100) -> int:
+    """Returns how much to send where the amount only serves to measure memory or time."""
+    return max(1, full // divisor) if counts_only else full
 
 
 def becomes_true(condition, limit=PATIENCE):
@@ -40,6 +53,7 @@ def becomes_true(condition, limit=PATIENCE):
 
 
 def wait_until(what, condition, limit=PATIENCE):
+    limit = patience(limit)
     if not becomes_true(condition, limit):
         raise Failed(f"{what}: not within {limit} s")
 
@@ -180,9 +194,14 @@ class Agent:
             log.seek(max(0, self.log_bytes() - 3000))
             return log.read().decode(errors="replace")
 
+    def wait_until_read(self) -> None:
+        wait_until("packets are read", lambda: self.unread() == 0)
+
     def next_stats(self):
         """Waits for statistics that include everything up to now, because the next ones may be
         older."""
+        if counts_only:
+            self.wait_until_read()
         for _ in range(2):
             before = self.stats
             wait_until("new figures", lambda: self.stats is not before)
@@ -206,7 +225,7 @@ class Agent:
         return ("127.0.0.1", self.port)
 
     def connect(self, timeout=5.0, source="127.0.0.1"):
-        return socket.create_connection(self.address, timeout, (source, 0))
+        return socket.create_connection(self.address, patience(timeout), (source, 0))
 
     def say(self, data, timeout=PATIENCE, source="127.0.0.1", read_after=0):
         """Writes `data` to a new stream, half closes it, and returns everything that it answers.
@@ -216,7 +235,8 @@ class Agent:
             try:
                 stream.sendall(data)
                 stream.shutdown(socket.SHUT_WR)
-                time.sleep(read_after)
+                if not counts_only:
+                    time.sleep(read_after)
                 while part := stream.recv(65536):
                     answer += part
             except (ConnectionError, socket.timeout, OSError):
@@ -288,7 +308,10 @@ class Cluster:
 
 
 class Flood:
-    """Sends from `threads` threads until the time is over, and counts the packets."""
+    """Sends from `threads` threads until the time is over, and counts the packets. With --counts,
+    each thread calls `send` a fixed number of times."""
+
+    ROUNDS = 10
 
     def __init__(self, seconds, threads, send):
         self.sent = queue.SimpleQueue()
@@ -301,6 +324,8 @@ class Flood:
         self.total = sum(self.sent.get() for _ in workers)
 
     def run(self, end, send):
+        if counts_only:
+            return self.sent.put(sum(send() for _ in range(self.ROUNDS)))
         count = 0
         while time.monotonic() < end:
             count += send()

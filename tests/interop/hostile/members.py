@@ -1,6 +1,4 @@
 """False statements by a peer, and replays of recorded packets."""
-import time
-
 import live
 import wire
 
@@ -12,7 +10,7 @@ def replayed_suspicion(context, packet=None):
     for _ in range(50):
         for _ in range(20):
             context.packet(packet)
-        time.sleep(0.02)
+        context.pace(0.02)
     context.next_stats()
     refutations = context.stat("refutations") - before
     if refutations != 1:
@@ -27,7 +25,7 @@ def replayed_alive(context):
     for _ in range(50):
         for _ in range(20):
             context.packet(wire.alive("peer-1", peer.port, 1))
-        time.sleep(0.02)
+        context.pace(0.02)
     context.next_stats()
     if (events := sum(context.victim.events.values()) - before) != 0:
         raise live.Failed(f"{events} events, expected none")
@@ -64,7 +62,7 @@ def highest_about(context, name, port):
         context.packet(wire.accusation(kind, name, "peer-1", wire.INCARNATION_MAX))
     context.packet(wire.accusation(wire.DEAD, name, name, wire.INCARNATION_MAX))
     context.packet(wire.alive(name, port, wire.INCARNATION_MAX))
-    time.sleep(1)  # for its gossip to spread
+    context.let_spread(1)
     return "believed by nobody"
 
 
@@ -78,8 +76,8 @@ def highest_about_other(context):
 
 def replayed_user_message(context):
     """Packets carry no time, so the application receives each copy (SECURITY.md)."""
-    before = sum(count for (kind, _), count in context.victim.events.items() if kind == "user")
+    before = sum(count for (kind, _), count in context.victim.events.copy().items() if kind == "user")
     for _ in range(20):
         context.packet(wire.user(b"once"))
     live.wait_until("each copy is told of", lambda: sum(
-        count for (kind, _), count in context.victim.events.items() if kind == "user") == before + 20)
+        count for (kind, _), count in context.victim.events.copy().items() if kind == "user") == before + 20)

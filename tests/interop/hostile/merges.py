@@ -25,16 +25,25 @@ def say_at_once(context, messages, timeout=live.PATIENCE, read_after=0):
         return sum(pool.map(one, enumerate(messages)))
 
 
-def sends(make, times=1, expects_answer=True):
+def joined(context) -> int:
+    """Returns how many different members the victim has reported."""
+    return sum(kind == "join" for kind, _ in list(context.victim.events))
+
+
+def sends(make, times=1, expects_answer=True, joins=lambda: 0):
     """Returns the two parts of an attack: `make` encodes a message before the measurement, and it
-    is then sent on `times` streams at once."""
+    is then sent on `times` streams at once. With --counts, the victim must report as
+    many new members as `joins` returns."""
     def prepare(context):
         context.message = make(context)
 
     def act(context):
+        before = joined(context)
         answers = say_at_once(context, [context.message] * times)
         if expects_answer and answers < times:
             raise live.Failed(f"{answers} of {times} were answered")
+        if live.counts_only and joins():
+            live.wait_until(f"it reports {joins()} new members", lambda: joined(context) - before == joins())
         return f"{len(context.message)} bytes" + (f", {times} times" if times > 1 else "")
     return {"act": act, "prepare": prepare}
 
@@ -58,34 +67,35 @@ def moved_peer(count, algorithm):
 
 
 def million_conflicts(algorithm):
-    return sends(lambda _: moved_peer(1_000_000, algorithm))
+    return sends(lambda _: moved_peer(live.volume(1_000_000), algorithm))
 
 
 def conflicts_in_pieces(algorithm, entries, seconds=5):
     """The same in small messages, one after the other at a low rate."""
     def act(context):
-        message, end, sent = moved_peer(entries, algorithm), time.monotonic() + seconds, 0
-        while time.monotonic() < end:
+        message, end, sent = moved_peer(live.volume(entries), algorithm), time.monotonic() + seconds, 0
+        while sent < 3 if live.counts_only else time.monotonic() < end:
             live.at_least_one(say_at_once(context, [message]))
             sent += 1
-            time.sleep(1 / PIECES_PER_SECOND)
+            context.pace(1 / PIECES_PER_SECOND)
         return f"{sent} messages of {len(message)} bytes"
-    return {"act": act, "prepare": lambda _: moved_peer(entries, algorithm)}
+    return {"act": act, "prepare": lambda _: moved_peer(live.volume(entries), algorithm)}
 
 
 def updates(context):
     """Each entry changes the metadata of peer-1."""
-    return push_pull_of(400_000, "peer-1", context.cluster.peers[0].port, meta=wire.DIGITS.encode(), incarnation=wire.NUMBER)
+    return push_pull_of(live.volume(400_000), "peer-1", context.cluster.peers[0].port, meta=wire.DIGITS.encode(),
+                        incarnation=wire.NUMBER)
 
 
 def suspicions_of_itself(context):
     """Each entry suspects the victim at a higher incarnation."""
-    return push_pull_of(500_000, "victim", context.victim.port, state=wire.STATE_SUSPECT, incarnation=wire.NUMBER)
+    return push_pull_of(live.volume(500_000), "victim", context.victim.port, state=wire.STATE_SUSPECT, incarnation=wire.NUMBER)
 
 
 def suspect_and_alive(context):
     """Suspects peer-1 and takes it back, at rising incarnations."""
-    count, port = 200_000, context.cluster.peers[0].port
+    count, port = live.volume(200_000), context.cluster.peers[0].port
     size = len(wire.pushed_series(1, "peer-1", port, incarnation=wire.NUMBER))
     alive, suspect = (wire.pushed_series(count, "peer-1", port, state=state, incarnation=wire.NUMBER)
                       for state in (wire.STATE_ALIVE, wire.STATE_SUSPECT))
@@ -96,7 +106,7 @@ def suspect_and_alive(context):
 # --- many members ---
 
 def new_members(count):
-    return sends(lambda _: push_pull_of(count, NEW_MEMBER))
+    return sends(lambda _: push_pull_of(live.volume(count), NEW_MEMBER), joins=lambda: live.volume(count))
 
 
 def million_members(context):
@@ -107,7 +117,7 @@ def million_members(context):
 
 def flapping_members(_):
     """20,000 members that come and leave four times."""
-    count = 20_000
+    count = live.volume(20_000)
     lives = b"".join(wire.pushed_series(count, NEW_MEMBER, NOWHERE, state=state, incarnation=incarnation)
                      for incarnation in range(1, 5) for state in (wire.STATE_ALIVE, wire.STATE_LEFT))
     return wire.push_pull(lives, claimed_nodes=8 * count)
@@ -115,7 +125,7 @@ def flapping_members(_):
 
 def departed_members(_):
     """100,000 members that leave at once."""
-    count = 100_000
+    count = live.volume(100_000)
     lives = b"".join(wire.pushed_series(count, NEW_MEMBER, NOWHERE, state=state) for state in (wire.STATE_ALIVE, wire.STATE_LEFT))
     return wire.push_pull(lives, claimed_nodes=2 * count)
 
@@ -126,14 +136,15 @@ def cause_gossip(context):
 
 
 def same_members_at_once():
-    return sends(lambda _: push_pull_of(20_000, NEW_MEMBER), times=24)
+    return sends(lambda _: push_pull_of(live.volume(20_000), NEW_MEMBER), times=24, joins=lambda: live.volume(20_000))
 
 
 def learn_members(context):
-    context.streams(push_pull_of(100_000, NEW_MEMBER))
+    context.streams(push_pull_of(live.volume(100_000), NEW_MEMBER))
     # It learns them faster than we read its events, and drops some of those.
-    live.wait_until("it lists many", lambda: len(context.victim.members) > 10_000)
-    live.wait_until("it has time again", lambda: context.victim.is_idle())
+    live.wait_until("it lists many", lambda: len(context.victim.members) > live.volume(10_000))
+    if not live.counts_only:
+        live.wait_until("it has time again", lambda: context.victim.is_idle())
 
 
 def fetch_large_table(context):
@@ -144,8 +155,8 @@ def fetch_large_table(context):
 
 def busy_source(context):
     """One address sends 24 costly push/pulls at once. A peer at another one then asks for the
-    table, and must not wait for all of them."""
-    costly = moved_peer(1_000_000, wire.LZW)
+    table, and must not wait for all of them. With --counts, it must only be answered."""
+    costly = moved_peer(live.volume(1_000_000), wire.LZW)
     started = time.monotonic()
     context.victim.say(costly, source=SOURCES[0])
     alone = time.monotonic() - started
@@ -153,14 +164,14 @@ def busy_source(context):
     try:
         with concurrent.futures.ThreadPoolExecutor(len(streams)) as pool:
             list(pool.map(lambda stream: stream.sendall(costly), streams))
-        time.sleep(3 * alone)  # the victim reads them while it works on the first
+        context.pace(3 * alone)  # the victim reads them while it works on the first
         started = time.monotonic()
         answer = context.victim.say(wire.push_pull(), source=SOURCES[1])
         waited = time.monotonic() - started
     finally:
         for stream in streams:
             stream.close()
-    if not answer or waited > 0.5 + 3 * alone:
+    if not answer or (not live.counts_only and waited > 0.5 + 3 * alone):
         raise live.Failed(f"{len(answer)} bytes of answer after {waited:.1f} s; one push/pull takes {alone:.1f} s")
     return f"answered after {waited:.2f} s; one of {len(costly)} bytes takes {alone:.2f} s"
 
@@ -169,7 +180,7 @@ def long_accusers(context):
     """Three nodes with names of 512 bytes suspect each of 50,000 members."""
     packets = 0
     for accuser in "abc":
-        for first in range(1, 50_001, 250):
+        for first in range(1, live.volume(50_000) + 1, 250):
             names = (NEW_MEMBER.replace(wire.DIGITS, f"{i:08d}") for i in range(first, first + 250))
             parts = wire.compound([wire.accusation(wire.SUSPECT, name, accuser * 512, 1) for name in names])
             context.packet(wire.compressed(wire.LZ4, wire.lz4(parts)))

@@ -3,8 +3,6 @@
 memberlist considers this outside its threat model (its issue 370), and a mixed cluster must agree on who owns a name. We only
 promise that the takeover ends with the thief (SECURITY.md).
 """
-import time
-
 import live
 import wire
 
@@ -17,16 +15,22 @@ def all_have(agents, port):
     return all(agent.members.get(STOLEN) == f"127.0.0.1:{port}" for agent in agents)
 
 
+def reports_of(agent: live.Agent) -> dict:
+    """Returns its events; with --counts, without suspicions, which a busy machine can cause."""
+    ignored = ("suspect", "refute") if live.counts_only else ()
+    return {event: count for event, count in agent.events.copy().items() if event[0] not in ignored}
+
+
 def without_the_key(context):
     """A leave and an alive message from elsewhere, in plaintext. No node accepts them."""
     owner = context.cluster.peers[0]
-    events = [agent.events.copy() for agent in context.cluster.agents]
+    events = [reports_of(agent) for agent in context.cluster.agents]
     for incarnation in range(1, 51):
         for agent in context.cluster.agents:
             context.packet(wire.accusation(wire.DEAD, STOLEN, STOLEN, incarnation), to=agent)
             context.packet(wire.alive(STOLEN, THIEF_PORT, incarnation), to=agent)
     context.next_stats()
-    if [agent.events for agent in context.cluster.agents] != events or not all_have(context.cluster.agents, owner.port):
+    if [reports_of(agent) for agent in context.cluster.agents] != events or not all_have(context.cluster.agents, owner.port):
         raise live.Failed("an agent accepted the plaintext")
 
 
@@ -39,7 +43,7 @@ def second_leaves(context):
         second.leave()
     finally:
         second.stop()
-    time.sleep(1)  # for its gossip to spread
+    context.let_spread(1)
     if any(agent.events["leave", STOLEN] for agent in context.cluster.agents) or not all_have(context.cluster.agents, owner.port):
         raise live.Failed("peer-1 was reported as left")
 
@@ -57,7 +61,7 @@ def with_the_key(context):
             raise live.Failed("the thief took the name of a member")
         # Tries several times: peer-1 refutes as soon as it hears of it, possibly before the thief's
         # next attempt.
-        for attempt in range(1, 21):
+        for attempt in range(1, live.HANG // 2 if live.counts_only else 21):
             leave = context.sealed_message("dead", "--node", STOLEN, "--from", STOLEN, "--incarnation", str(1000 * attempt))
             for agent in deceived:
                 context.packet(leave, to=agent)

@@ -40,7 +40,7 @@ def view_of(agent):
     """Returns what the agent lists, reported and counted, except suspicions, which a busy machine
     can cause."""
     agent.next_stats()
-    told = {event: count for event, count in agent.events.items() if event[0] in ("join", "leave", "update", "conflict")}
+    told = {event: count for event, count in agent.events.copy().items() if event[0] in ("join", "leave", "update", "conflict")}
     return told, dict(agent.members), agent.stats["deaths"]
 
 

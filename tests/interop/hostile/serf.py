@@ -50,7 +50,7 @@ class Spy:
         self.socket.bind(("127.0.0.1", 0))
         context.streams(wire.push_pull(wire.pushed_node("spy", self.socket.getsockname()[1], VERSIONS), claimed_nodes=1))
         threading.Thread(target=self.read, daemon=True).start()
-        time.sleep(0.5)  # until it is a member
+        context.let_spread(0.5)  # until it is a member
 
     def read(self):
         while self.time is None:
@@ -66,6 +66,22 @@ class Spy:
         return int.from_bytes(packet[at + 1:at + 1 + size], "big") if size else packet[at]
 
 
+def ask(context, *command: str) -> subprocess.CompletedProcess:
+    """Runs a command of the victim."""
+    return subprocess.run([context.programs / "memberlist-agent", *command, "--control", f"{context.cluster.folder}/victim.sock"],
+                          capture_output=True, text=True, timeout=live.patience(live.PATIENCE), check=False)
+
+
+def await_vote(context, seconds: int) -> None:
+    """Waits for the end of a vote, which takes 3.2 s. With --counts, waits for a longer query, which
+    the victim ends after the vote however slowly it runs."""
+    if not live.counts_only:
+        return time.sleep(seconds)
+    context.next_stats()
+    if (asked := ask(context, "query", "after-the-vote", "--acks", "--timeout", f"{seconds}s")).returncode:
+        raise live.Failed(f"no query: {asked.stderr}")
+
+
 def forged_vote(context):
     """Claims the victim's name, and answers in the name of nobody when it asks who owns it."""
     spy = Spy(context, b"_serf_conflict")
@@ -74,19 +90,20 @@ def forged_vote(context):
     verdict = bytes([CONFLICT]) + wire.pack({"Name": "victim", "Addr": wire.LOOPBACK, "Port": merges.NOWHERE, "Status": ALIVE})
     for voter in [f"nobody-{i}" for i in range(20)] + ["spy"] * 20:
         context.packet(user(ANSWER, Flags=0, From=voter, ID=spy.number, LTime=spy.time, Payload=verdict))
-    time.sleep(4)  # the vote takes 3.2 s
+    await_vote(context, 4)
     if context.victim.process.poll() is not None:
         raise live.Failed("it gave up its name")
 
 
 def stolen_name(context):
     """Makes the peers forget the victim, and claims its name for an address where nobody answers."""
-    time.sleep(8)  # until the peers have answered the victim's pings, so that they may vote
+    for peer in context.cluster.peers:  # only those that have answered the victim's pings may vote
+        live.wait_until(f"{peer.name} answers", lambda: ask(context, "rtt", peer.name).returncode == 0, 3 * live.PATIENCE)
     for peer in context.cluster.peers:
         gone = user(0, LTime=1000, Node="victim", Prune=True)
         context.packet(wire.compound([gone, wire.accusation(wire.DEAD, "victim", "victim", 1000)]), peer)
     context.packet(wire.alive("victim", merges.NOWHERE + 1, 1, VERSIONS))
-    time.sleep(6)
+    await_vote(context, 6)
     if context.victim.process.poll() is not None:
         raise live.Failed("it gave up its name")
     live.wait_until("the next push/pull brings the victim back", context.cluster.is_whole, 90)
@@ -95,7 +112,7 @@ def stolen_name(context):
 def queries_with_relays(context):
     """One packet with 255 queries, whose answers 255 members are to pass on."""
     context.streams(wire.push_pull(wire.pushed_series(300, merges.NEW_MEMBER, merges.NOWHERE, versions=VERSIONS), claimed_nodes=300))
-    time.sleep(0.5)
+    context.let_spread(0.5)
     context.next_stats()
     sent = context.stat("packets_sent")
     packet = squeezed(wire.compound([query(1_000 + i, "q", flags=WANTS_ACK | NOT_GOSSIPED, relays=255) for i in range(255)]))
@@ -116,7 +133,7 @@ def costly_expressions(context):
 
 def lists_of_nils(_):
     """A push/pull whose state has five lists of four million nils, compressed."""
-    count, keys = 3_990_000, ("Events", "LeftMembers", "StatusLTimes", "Events", "LeftMembers")
+    count, keys = live.volume(3_990_000, 10), ("Events", "LeftMembers", "StatusLTimes", "Events", "LeftMembers")
     heads = [wire.pack(key) + b"\xdd" + struct.pack(">I", count) for key in keys]
     size = 2 + sum(len(head) + count for head in heads)
     codes = wire.LzwCodes()
@@ -137,9 +154,22 @@ def lists_of_nils(_):
     return wire.compressed(wire.LZW, codes.end())
 
 
+def leave_victim_alone(context) -> None:
+    """Replaces the victim by one without peers, which has no periodic push/pull. A push/pull carries
+    the 8 MiB of events that the victim remembers and takes up to four times as much memory for a
+    moment, which is not the cost of coalescing."""
+    context.cluster.replace_victim()
+    context.victim = context.cluster.victim
+
+
+def join_again(context) -> None:
+    if (joined := ask(context, "join", f"127.0.0.1:{context.cluster.peers[0].port}")).returncode:
+        raise live.Failed(f"it cannot join: {joined.stderr}")
+
+
 def events_to_coalesce(context):
     """Each has another name, so an agent that waits for later ones has to keep all of them."""
-    size, count = 9_000, 8_000
+    size, count = 9_000, live.volume(8_000, 4)
     for i in range(count):
         head, _, tail = user(EVENT, CC=True, LTime=10 + i // 20, Name=f"event-{i}", Payload=b"x" * size).partition(b"x" * size)
         context.sock.sendto(wire.compressed(wire.LZW, wire.lzw(head, b"x", size, tail)), context.victim.address)
@@ -153,16 +183,18 @@ def tags(count):
     return b"\xff\xde" + struct.pack(">H", count) + b"".join(b"\xa1" + bytes([i]) + b"\xa0" for i in range(count))
 
 
-def many_members(_):
-    """Those with tags come first, because not all fit into the victim's table."""
-    plain = wire.pushed_series(MANY, merges.NEW_MEMBER, merges.NOWHERE, versions=VERSIONS)
-    tagged = wire.pushed_series(WITH_TAGS, "tagged-" + wire.DIGITS, merges.NOWHERE, meta=tags(250), versions=VERSIONS)
-    return wire.push_pull(tagged + plain, claimed_nodes=MANY + WITH_TAGS)
+def many_members(context):
+    """Fills the victim's history of events first. Members with tags come before the others, because
+    not all fit into the victim's table."""
+    events_to_coalesce(context)
+    many, with_tags = live.volume(MANY), live.volume(WITH_TAGS)
+    plain = wire.pushed_series(many, merges.NEW_MEMBER, merges.NOWHERE, versions=VERSIONS)
+    tagged = wire.pushed_series(with_tags, "tagged-" + wire.DIGITS, merges.NOWHERE, meta=tags(250), versions=VERSIONS)
+    return wire.push_pull(tagged + plain, claimed_nodes=many + with_tags)
 
 
 def list_members(context):
     """Somebody lists the members. Only two are printed, but the agent looks at all."""
-    command = [context.programs / "memberlist-agent", "members", "--control", f"{context.cluster.folder}/victim.sock"]
-    listed = subprocess.run([*command, "--matching", "peer-.*"], capture_output=True, text=True, timeout=live.PATIENCE)
+    listed = ask(context, "members", "--matching", "peer-.*")
     if "peer-1" not in listed.stdout:
         raise live.Failed(f"no list of members: {listed.stderr}")

@@ -26,7 +26,7 @@ def open_all(context, count, hosts=1):
         sock.connect_ex(context.victim.address)
         opened.append(sock)
         if len(opened) % 100 == 0:
-            time.sleep(0.02)  # its backlog is limited, too
+            context.pace(0.02)  # its backlog is limited, too
     return opened
 
 
@@ -41,8 +41,8 @@ def slow_loris(context):
     socks = [context.victim.connect(source=f"127.0.0.{1 + i % 2}") for i in range(50)]
     started = time.monotonic()
     try:
-        for position in range(100):  # ten seconds unless stopped
-            if time.monotonic() - started > 12:
+        for position in range(1000 if live.counts_only else 100):  # ten a second unless stopped
+            if not live.counts_only and time.monotonic() - started > 12:
                 break
             writable = []
             for sock in socks:
@@ -65,13 +65,17 @@ def idle_connections(context):
     try:
         for _ in range(IDLE_CONNECTIONS // 200):
             socks += open_all(context, 200, hosts=6)
+            if live.counts_only and most == 0:
+                live.becomes_true(lambda: context.victim.descriptors() - before > bounds.PER_SOURCE, live.HANG)
             most = max(most, context.victim.descriptors() - before)
+        context.hold_streams()
+        most = max(most, context.victim.descriptors() - before) if live.counts_only else most
         if most > ACCEPTED_MAX + 16:
             raise live.Failed(f"{most} more descriptors, expected about {ACCEPTED_MAX}")
         if most <= bounds.PER_SOURCE:
             raise live.Failed(f"only {most} more descriptors, as if six addresses shared the bound of one")
         live.wait_until("it answers while they are open", context.victim.answers_ping)
-        time.sleep(STREAM_TIMEOUT)
+        context.pace(STREAM_TIMEOUT)
         return f"{len(socks)} open, at most {most} descriptors more"
     finally:
         close_all(socks)
@@ -83,6 +87,10 @@ def few_descriptors(context):
     socks = open_all(context, 4 * FEW_DESCRIPTORS, hosts=6)
     try:
         live.wait_until("honest push/pulls are answered", lambda: bounds.answered(context, 10) == 10, 10)
+        if live.counts_only:
+            context.next_stats()
+            if context.victim.drops()["timed_out"]:
+                raise live.Failed("it made no room until idle connections timed out")
         return f"{len(socks)} open, {context.victim.descriptors()} descriptors"
     finally:
         close_all(socks)
@@ -96,7 +104,7 @@ def connection_flood(context):
         except OSError:
             return 0
     flood = live.Flood(2.5, 4, one)
-    return f"{live.at_least_one(flood.total)} connections in 2.5 s"
+    return f"{live.at_least_one(flood.total)} connections"
 
 
 def half_messages(context, count=16, size=8 * MIB):
@@ -113,6 +121,7 @@ def half_messages(context, count=16, size=8 * MIB):
                 sent += len(chunk)
             except OSError:
                 pass
+        context.hold_streams()
         return f"{sent // MIB} MiB written"
     finally:
         close_all(socks)
@@ -144,4 +153,4 @@ def push_pull_flood(context):
 
     def one():
         return 1 if context.victim.say(request, 2.0) else 0
-    return f"{live.at_least_one(live.Flood(2.5, 8, one).total)} answered in 2.5 s"
+    return f"{live.at_least_one(live.Flood(2.5, 8, one).total)} answered"

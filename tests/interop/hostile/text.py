@@ -1,7 +1,6 @@
 """Texts of many megabytes in small messages, which must not reach logs and events in full."""
 import functools
 import os
-import time
 
 import live
 import seeds
@@ -21,16 +20,16 @@ def with_text(kind, field, size, character=UNPRINTABLE, **fields):
 
 
 def long_names_in_packets(context, times=300):
-    packet = with_text(wire.PING, "Node", PACKET_TEXT, SeqNo=1)
+    packet, times = with_text(wire.PING, "Node", PACKET_TEXT, SeqNo=1), live.volume(times, 10)
     for i in range(times):
         context.packet(packet)
         if i % 10 == 9:
-            time.sleep(0.1)
+            context.pace(0.1)
     return f"{times} packets of {len(packet)} bytes"
 
 
 def long_name_on_stream(context):
-    message = with_text(wire.PING, "Node", STREAM_TEXT, SeqNo=1)
+    message = with_text(wire.PING, "Node", live.volume(STREAM_TEXT, 10), SeqNo=1)
     context.streams(*[message] * 3)
     return f"3 messages of {len(message)} bytes"
 
@@ -41,13 +40,13 @@ def long_accusers(context):
         for name in context.cluster.names:
             packet = with_text(wire.SUSPECT, "From", PACKET_TEXT, Node=name, Incarnation=incarnation)
             context.packet(packet)
-        time.sleep(0.2)
+        context.pace(0.2)
     return f"30 packets of {len(packet)} bytes"
 
 
 @functools.cache
 def error():
-    return with_text(wire.ERROR, "Error", STREAM_TEXT, b"x")
+    return with_text(wire.ERROR, "Error", live.volume(STREAM_TEXT, 10), b"x")
 
 
 def long_error(stream):
@@ -62,7 +61,7 @@ def prepare_error(context):
 
 def topic_message():
     """A message on a topic with a payload of 20 MB."""
-    size = 20_000_000
+    size = live.volume(20_000_000, 10)
     whole = wire.user_stream(wire.topic("peer-1", "t", UNPRINTABLE * size))
     return wire.compressed(wire.LZW, wire.lzw(whole[:-size], UNPRINTABLE, size))
 

@@ -12,7 +12,7 @@ NUMBER_MAX = 2**64 - 1
 
 def heard(context):
     """Returns how many messages on topics the victim's application received."""
-    return sum(count for (kind, _), count in context.victim.events.items() if kind == "topic")
+    return sum(count for (kind, _), count in context.victim.events.copy().items() if kind == "topic")
 
 
 def lying_envelopes(context):
@@ -42,7 +42,7 @@ def unknown_senders(context):
         number = None if i % 2 else NUMBER_MAX - i
         context.packet(wire.topic(f"nobody-{i}", f"topic-{i}", b"x" * 100, number, "" if i % 2 else f"key-{i}"))
         if i % 50 == 49:
-            time.sleep(0.005)
+            context.pace(0.005)
     context.next_stats()
     if (more := heard(context) - before) != 0:
         raise live.Failed(f"the application received {more}")
@@ -113,6 +113,8 @@ def topic_flood(context):
             next_number[0] += 1
             text = f"{next_number[0]:0>255}"
             sock.sendto(wire.topic("peer-2", text, b"x" * 500, next_number[0], text), context.victim.address)
+        if live.counts_only:
+            context.victim.wait_until_read()
         return 50
     try:
         flood = live.Flood(2.5, 1, burst)
