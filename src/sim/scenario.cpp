@@ -19,8 +19,13 @@ ScenarioResult run_chaos_scenario(const Scenario& scenario) {
     return result;
 }
 
-// Returns the first failure, or nothing.
-std::string run_statements(const Scenario& scenario, ScenarioRunner& runner) {
+struct Failure {
+    std::string text;  // empty if there was none
+    bool is_bad_luck = false;
+};
+
+// Returns the first failure.
+Failure run_statements(const Scenario& scenario, ScenarioRunner& runner) {
     const auto where = [&](const Statement& statement) {
         return scenario.file + ":" + std::to_string(statement.line) + ": ";
     };
@@ -29,35 +34,40 @@ std::string run_statements(const Scenario& scenario, ScenarioRunner& runner) {
         try {
             statement.run(runner);
         } catch (const Unmet& unmet) {
-            return where(statement) + unmet.what();
+            return {where(statement) + unmet.what(), statement.needs_luck};
         }
         if (!runner.findings().empty()) {
             const Finding& finding = runner.findings().list().front();
-            return where(statement) + "a rule was broken: " + finding.rule + ": " + finding.text;
+            return {where(statement) + "a rule was broken: " + finding.rule + ": " + finding.text};
         }
     }
     runner.sum_up();
     return {};
 }
 
+// Returns the first run that had its luck, or the last one. A broken rule is never bad luck.
+ScenarioResult run_until_lucky(const Scenario& scenario) {
+    for (ScenarioSetup setup = scenario.setup;; ++setup.seed, --setup.tries) {
+        ScenarioRunner runner(setup);
+        Failure failure = run_statements(scenario, runner);
+        std::vector<std::string> trace = runner.trace().lines();
+        runner.end();
+        if ((failure.text.empty() || failure.is_bad_luck) && !runner.findings().empty()) {
+            const Finding& finding = runner.findings().list().front();
+            failure = {scenario.file + ": a rule was broken: " + finding.rule + ": " + finding.text};
+        }
+        if (!failure.is_bad_luck || setup.tries <= 1)
+            return {.trace = std::move(trace), .failure = std::move(failure.text)};
+    }
+}
+
 }  // namespace
 
 ScenarioResult run_scenario(const Scenario& scenario) {
-    ScenarioResult result;
-    if (scenario.chaos) {
-        result = run_chaos_scenario(scenario);
-    } else {
-        ScenarioRunner runner(scenario.setup);
-        result.failure = run_statements(scenario, runner);
-        result.trace = runner.trace().lines();
-        runner.end();
-        if (result.failure.empty() && !runner.findings().empty()) {
-            const Finding& finding = runner.findings().list().front();
-            result.failure = scenario.file + ": a rule was broken: " + finding.rule + ": " + finding.text;
-        }
-    }
+    ScenarioResult result = scenario.chaos ? run_chaos_scenario(scenario) : run_until_lucky(scenario);
     result.is_broken = !result.failure.empty();
-    if (!result.is_broken) result.failure = trace_difference(scenario, result.trace);
+    const bool needs_trace = scenario.trace_line != 0 || !(scenario.has_expectations || scenario.chaos);
+    if (!result.is_broken && needs_trace) result.failure = trace_difference(scenario, result.trace);
     return result;
 }
 

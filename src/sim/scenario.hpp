@@ -1,4 +1,4 @@
-// Scenario: a text file that describes an outage, with the trace that was recorded for it.
+// Scenario: a text file that describes an outage and what must follow from it.
 //
 //   nodes 5                          # named a to e
 //   join all
@@ -6,14 +6,11 @@
 //   crash e
 //   run until e dead within 30s
 //   expect a sees e dead
-//   ----
-//   > join all
-//       0.002  a: e joined
-//       ...
+//   expect all report e joined failed
 //
-// The part above the dashes says what to do, the part below is the expected trace. A scenario may
-// also hold the faults of a seed run, as printed for a seed that broke a rule. README.md lists the
-// verbs.
+// A line of dashes and a recorded trace may follow. The run must then leave exactly that trace,
+// which any new random draw changes. A scenario may also hold the faults of a seed run, as printed
+// for a seed that broke a rule. README.md lists the verbs.
 #pragma once
 
 #include <functional>
@@ -32,6 +29,7 @@ class ScenarioRunner;
 // The settings of a scenario, which precede all statements.
 struct ScenarioSetup {
     std::uint64_t seed = 1;
+    std::uint64_t tries = 1;  ///< How many seeds, from `seed` on, may be tried for a lucky run.
     std::size_t nodes = 0;
     core::SwimConfig swim{};
     std::optional<std::uint8_t> key{};  ///< The initial key of all nodes; absent for plain text.
@@ -41,12 +39,14 @@ struct Statement {
     std::size_t line = 0;
     std::string text;  ///< Its line in the trace; empty if it has none.
     std::function<void(ScenarioRunner&)> run;
+    bool needs_luck = false;  ///< If it is not met, the next seed is tried.
 };
 
 struct Scenario {
     std::string file;
     ScenarioSetup setup;
     std::vector<Statement> statements;
+    bool has_expectations = false;
     std::optional<RunPlan> chaos;  ///< If present, it replaces setup and statements.
 
     std::string head;                ///< All lines above the dashes, unchanged.

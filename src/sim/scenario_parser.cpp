@@ -18,6 +18,7 @@ constexpr std::size_t letters = 26;
 void ScenarioParser::statement(std::size_t line, const std::string& text) {
     Words words(scenario_.file, line, text);
     if (words.is_over()) return;
+    const bool needs_luck = words.take_if("with-luck");
     const std::string verb = words.word("a verb");
     const auto found = verbs().find(verb);
     if (found == verbs().end()) words.fail("unknown verb '" + verb + "'; verbs are " + verb_names());
@@ -27,13 +28,16 @@ void ScenarioParser::statement(std::size_t line, const std::string& text) {
     if (!step) return;
     if (names_.empty()) words.fail("'nodes' must come first");
     const bool is_traced = verb != "expect";
-    scenario_.statements.push_back({line, is_traced ? normalized(text) : std::string(), std::move(step)});
+    if (!is_traced && !needs_luck) scenario_.has_expectations = true;
+    scenario_.statements.push_back(
+        {line, is_traced ? normalized(text) : std::string(), std::move(step), needs_luck});
 }
 
 const std::map<std::string_view, ScenarioParser::Verb>& ScenarioParser::verbs() {
     static const std::map<std::string_view, Verb> all{
         {"nodes", &ScenarioParser::nodes},
         {"seed", &ScenarioParser::seed},
+        {"tries", &ScenarioParser::tries},
         {"timing", &ScenarioParser::timing},
         {"key", &ScenarioParser::key},
         {"start", &ScenarioParser::start},
@@ -95,6 +99,12 @@ ScenarioParser::Step ScenarioParser::nodes(Words& words) {
 ScenarioParser::Step ScenarioParser::seed(Words& words) {
     require_setup(words);
     scenario_.setup.seed = words.number("a seed", 0, 1'000'000'000);
+    return {};
+}
+
+ScenarioParser::Step ScenarioParser::tries(Words& words) {
+    require_setup(words);
+    scenario_.setup.tries = words.number("a number of seeds", 1, 100);
     return {};
 }
 

@@ -30,6 +30,7 @@ private:
     // --- settings; they return no step ---
     Step nodes(Words& words);
     Step seed(Words& words);
+    Step tries(Words& words);
     Step timing(Words& words);
     Step key(Words& words);
     void require_setup(const Words& words) const {
@@ -78,6 +79,9 @@ private:
     // --- time, expectations ---
     Step run(Words& words);
     Step expect(Words& words);
+    using Observers = std::function<Names(ScenarioRunner&)>;
+    Step expect_reports(Words& words, Observers who);
+    static Step expect_calls(Words& words, Observers who);
 
     std::string node(Words& words);
     Names nodes_of(Words& words);  // parses "a,b" or "all"

@@ -9,6 +9,12 @@ namespace {
 
 Bytes key_of(std::uint8_t number) { return Bytes(32, number); }
 
+std::string text_of(const History& history) {
+    std::string text;
+    for (const std::string& word : history) text += (text.empty() ? "" : " ") + word;
+    return "'" + text + "'";
+}
+
 }  // namespace
 
 std::string state_text(std::optional<NodeState> state) {
@@ -135,6 +141,22 @@ void ScenarioRunner::expect_members(const std::string& observer, std::size_t cou
     const std::size_t seen = cluster_.live_count(observer);
     if (seen == count) return;
     throw Unmet(observer + " sees " + std::to_string(seen) + " members, not " + std::to_string(count));
+}
+
+void ScenarioRunner::expect_reports(const std::string& observer, const std::string& subject,
+                                    const History& wanted) {
+    History reported = trace_.reports(observer, subject);
+    if (std::count(wanted.begin(), wanted.end(), "suspected") == 0) {
+        std::erase(reported, "suspected");
+        std::erase(reported, "refuted");
+    }
+    if (reported == wanted) return;
+    throw Unmet(observer + " reports " + subject + " " + text_of(reported) + ", not " + text_of(wanted));
+}
+
+void ScenarioRunner::expect_calls(const std::string& name, const History& wanted) {
+    const History& finished = trace_.calls(name);
+    if (finished != wanted) throw Unmet(name + " finished " + text_of(finished) + ", not " + text_of(wanted));
 }
 
 const std::vector<std::string>& ScenarioRunner::counters() {

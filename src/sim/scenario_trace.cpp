@@ -25,6 +25,7 @@ std::vector<std::string> ScenarioTrace::lines() {
 
 void ScenarioTrace::on_action(HostId host, const endpoint::Action& action, BytesView) {
     if (const auto* announce = std::get_if<endpoint::Announce>(&action)) {
+        remember(world_.host(host).name, announce->event);
         std::string text = describe(world_.host(host).name, announce->event);
         if (!text.empty()) add(host, std::move(text));
         return;
@@ -33,6 +34,28 @@ void ScenarioTrace::on_action(HostId host, const endpoint::Action& action, Bytes
     if (finish == nullptr) return;
     const std::string& operation = operations_.at({host, finish->operation});
     add(host, operation + (finish->error.code ? " failed: " + finish->error.message() : " done"));
+    calls_[world_.host(host).name].push_back(operation.substr(0, operation.find(' ')) +
+                                             (finish->error.code ? "-failed" : ""));
+}
+
+void ScenarioTrace::remember(const std::string& observer, const Event& event) {
+    const auto note = [&](const Node& node, std::string word) {
+        reports_[{observer, node.name}].push_back(std::move(word));
+    };
+    std::visit(Overloaded{
+                   [&](const NodeJoined& joined) { note(joined.node, "joined"); },
+                   [&](const NodeLeft& left) { note(left.node, left.graceful ? "left" : "failed"); },
+                   [&](const NodeUpdated& updated) {
+                       note(updated.node, "updated=" + std::string(as_text(updated.node.meta)));
+                   },
+                   [&](const NodeSuspected& suspected) { note(suspected.node, "suspected"); },
+                   [&](const NodeUnreachable& gone) { note(gone.node, "unreachable"); },
+                   [&](const NodeRefuted& refuted) { note(refuted.node, "refuted"); },
+                   [&](const NameConflict& conflict) { note(conflict.existing, "conflict"); },
+                   [](const UserMessage&) {},
+                   [](const SeedsTried&) {},
+               },
+               event);
 }
 
 void ScenarioTrace::add(HostId host, std::string text) {

@@ -5,7 +5,7 @@
 // one node reports at one moment:
 //       0.003  a: b joined; c joined
 //       1.733  a, c, d: e suspected by b, until 1.934
-// Not thread-safe.
+// It also keeps each node's history without times, for expectations. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -15,6 +15,9 @@
 #include "sim/world.hpp"
 
 namespace memberlist::sim {
+
+// One word for each event or finished call, in order.
+using History = std::vector<std::string>;
 
 class ScenarioTrace final : public Observer {
 public:
@@ -28,6 +31,13 @@ public:
     // it.
     void name_next_operation(std::string text) { next_operation_ = std::move(text); }
     std::vector<std::string> lines();
+
+    // Joined, updated=META, suspected, refuted, unreachable, conflict, failed and left.
+    const History& reports(const std::string& observer, const std::string& subject) {
+        return reports_[{observer, subject}];
+    }
+    // Join, update and leave, or join-failed and so on.
+    const History& calls(const std::string& name) { return calls_[name]; }
 
     void on_operation(HostId host, OpId operation) override {
         operations_[{host, operation}] = next_operation_;
@@ -44,6 +54,7 @@ private:
     };
 
     void add(HostId host, std::string text);
+    void remember(const std::string& observer, const Event& event);
     void flush();
     std::string describe(const std::string& reporter, const Event& event) const;
     std::string stamp(TimePoint time) const;
@@ -54,6 +65,8 @@ private:
     std::string next_operation_;
     std::map<std::pair<HostId, OpId>, std::string> operations_;
     std::vector<std::string> lines_;
+    std::map<std::pair<std::string, std::string>, History> reports_;
+    std::map<std::string, History> calls_;
 };
 
 }  // namespace memberlist::sim

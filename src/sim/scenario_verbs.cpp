@@ -8,6 +8,17 @@ namespace memberlist::sim {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+// Takes all remaining words, of which there must be at least one.
+std::vector<std::string> rest_of(Words& words, const char* what) {
+    std::vector<std::string> rest{words.word(what)};
+    while (!words.is_over()) rest.push_back(words.word(what));
+    return rest;
+}
+
+}  // namespace
+
 // --- network -------------------------------------------------------------------------------------
 
 ScenarioParser::Step ScenarioParser::share(Words& words, std::uint32_t LinkProfile::*field) {
@@ -153,6 +164,8 @@ ScenarioParser::Step ScenarioParser::expect(Words& words) {
     const auto who = [observers](ScenarioRunner& runner) {
         return observers.empty() ? runner.cluster().running() : observers;
     };
+    if (words.take_if("reports") || words.take_if("report")) return expect_reports(words, who);
+    if (words.take_if("finished")) return expect_calls(words, who);
     if (!words.take_if("sees") && !words.take_if("see")) words.fail("expected 'sees' after the nodes");
     const std::string subject = words.word("a node or a number of members");
     if (subject.find_first_not_of("0123456789") == std::string::npos && subject.size() < 5) {
@@ -166,6 +179,25 @@ ScenarioParser::Step ScenarioParser::expect(Words& words) {
         for (const std::string& observer : who(runner)) {
             if (observer != subject) runner.expect_state(observer, subject, wanted);
         }
+    };
+}
+
+ScenarioParser::Step ScenarioParser::expect_reports(Words& words, Observers who) {
+    const Names subjects = nodes_of(words);
+    return [who = std::move(who), subjects, wanted = rest_of(words, "an event")](ScenarioRunner& runner) {
+        for (const std::string& observer : who(runner)) {
+            for (const std::string& subject : subjects) {
+                // A node reports on itself only if the statement names nobody else.
+                if (observer != subject || (subjects.size() == 1 && who(runner).size() == 1))
+                    runner.expect_reports(observer, subject, wanted);
+            }
+        }
+    };
+}
+
+ScenarioParser::Step ScenarioParser::expect_calls(Words& words, Observers who) {
+    return [who = std::move(who), wanted = rest_of(words, "a call")](ScenarioRunner& runner) {
+        for (const std::string& name : who(runner)) runner.expect_calls(name, wanted);
     };
 }
 

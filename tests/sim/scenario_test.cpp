@@ -85,6 +85,11 @@ TEST_CASE("a failed expectation is reported with its line, and keeps the trace f
         {"expect all see 3 members", "scenario.txt:6: a sees 2 members, not 3"},
         {"expect no failures", "scenario.txt:6: there were 2 failures"},
         {"expect some refutations", "scenario.txt:6: there were 0 refutations"},
+        {"expect all report c joined left", "scenario.txt:6: a reports c 'joined failed', not 'joined left'"},
+        {"expect a reports b joined suspected",
+         "scenario.txt:6: a reports b 'joined', not 'joined suspected'"},
+        {"expect b finished leave", "scenario.txt:6: b finished 'join', not 'leave'"},
+        {"with-luck expect a sees c alive", "scenario.txt:6: a sees c dead, not alive"},
         {"expect c sees a alive", "scenario.txt:6: c is not running"},
         {"leave c", "scenario.txt:6: c is not running"},
         {"restart a", "scenario.txt:6: a is already running"},
@@ -94,6 +99,22 @@ TEST_CASE("a failed expectation is reported with its line, and keeps the trace f
     const ScenarioResult result = run_scenario(parse_scenario("scenario.txt", crash + statement + "\n"));
     CHECK(result.failure == message);
     CHECK(result.is_broken);
+}
+
+TEST_CASE("only a statement that needs luck makes a scenario try further seeds", "[sim][scenario]") {
+    // Which member a deaf node probes first depends on the seed.
+    const auto passes = [](int seed, const std::string& prefix) {
+        const std::string text = "nodes 3\nseed " + std::to_string(seed) +
+                                 "\ntries 60\njoin all\nrun until mesh within 5s\nblock-inbound c\nrun 3s\n" +
+                                 prefix + "expect c sees a suspect\nexpect no leaves\n";
+        return run_scenario(parse_scenario("scenario.txt", text)).failure.empty();
+    };
+    int unlucky = 0;
+    for (int seed = 1; seed <= 30; ++seed) {
+        unlucky += passes(seed, "") ? 0 : 1;
+        CHECK(passes(seed, "with-luck "));
+    }
+    CHECK(unlucky > 0);
 }
 
 TEST_CASE("the faults of a seed, written as a scenario and parsed again, give the same run",

@@ -39,11 +39,14 @@ std::string read(const std::string& file) {
     return text.str();
 }
 
-// Returns the failure, or an empty string. Records a new trace only if no rule was broken and all
-// expectations were met.
+// Returns the failure, or an empty string. If a rule was broken or an expectation was not met, prints
+// the trace and never records it.
 std::string run_file(const std::string& file, bool rewrites) {
     const Scenario scenario = parse_scenario(file, read(file));
     const ScenarioResult result = run_scenario(scenario);
+    if (result.is_broken) {
+        for (const std::string& line : result.trace) std::cout << line << "\n";
+    }
     const bool differs = !trace_difference(scenario, result.trace).empty();
     if (!rewrites || result.is_broken || !differs) return result.failure;
     std::ofstream stream(file, std::ios::binary);
