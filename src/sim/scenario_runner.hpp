@@ -53,8 +53,8 @@ public:
     void expect_state(const std::string& observer, const std::string& subject,
                       std::optional<NodeState> state);
     void expect_members(const std::string& observer, std::size_t count);
-    // Compares all events that `observer` has reported about `subject`. Who suspects whom depends on
-    // luck, so suspicions and refutations count only if `wanted` has a suspicion.
+    // Compares all events that `observer` has reported about `subject`. Who suspects whom depends
+    // on luck, so suspicions and refutations count only if `wanted` has a suspicion.
     void expect_reports(const std::string& observer, const std::string& subject, const History& wanted);
     // Compares all calls that have ended on this node.
     void expect_calls(const std::string& name, const History& wanted);

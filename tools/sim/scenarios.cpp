@@ -39,8 +39,8 @@ std::string read(const std::string& file) {
     return text.str();
 }
 
-// Returns the failure, or an empty string. If a rule was broken or an expectation was not met, prints
-// the trace and never records it.
+// Returns the failure, or an empty string. If a rule was broken or an expectation was not met,
+// prints the trace and never records it.
 std::string run_file(const std::string& file, bool rewrites) {
     const Scenario scenario = parse_scenario(file, read(file));
     const ScenarioResult result = run_scenario(scenario);

@@ -45,7 +45,8 @@ GUIDE = PROJECT / "docs/guide"
 SHOWN = re.compile(r"(?<=^```console\n).*?(?=^```$)", re.MULTILINE | re.DOTALL)
 HIDDEN = re.compile(r"(^<!-- console\n(.*?)-->\n```text\n)(.*?)(?=^```$)", re.MULTILINE | re.DOTALL)
 LOOKS = re.compile(r"(cat|grep|tail|curl -s|memberlist-agent (members|stats|keys|doctor|compare) |memberlist-debug-members|serf members)")
-SENDS = re.compile(r"memberlist-agent send ")  # fails without effect until the agent lists the receiver
+# It fails without effect until the agent lists the receiver.
+SENDS = re.compile(r"memberlist-agent send ")
 SECONDS = 60
 VARIES = [(r"(?<=alive) +\d+\b", " INCARNATION"),  # higher after a refutation
           (r"\bmembers=\d+", "MEMBERS"),  # members come in any order
