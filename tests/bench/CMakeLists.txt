@@ -1,33 +1,52 @@
-# Programs that measure what the documentation promises and fail if it does not hold. They are short
-# enough for every run. They load the machine, so no timed test should run beside them.
-foreach(bench member_lookup members_under_churn node_under_churn)
-    add_executable(${bench} ${bench}.cpp)
-    target_link_libraries(${bench} PRIVATE memberlist::asio memberlist_warnings)
-    target_include_directories(${bench} PRIVATE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
-endforeach()
-add_test(NAME "bench: looking up a member by name" COMMAND member_lookup)
-add_test(NAME "bench: looking at 50,000 members under churn" COMMAND members_under_churn)
-add_test(NAME "bench: a node with 50,000 members under churn" COMMAND node_under_churn)
-set_tests_properties("bench: looking up a member by name" "bench: looking at 50,000 members under churn" "bench: a node with 50,000 members under churn"
-    PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE)
+# Benchmarks print their figures beside the documented limits and fail only if they malfunction
+# (label bench). With --check they also fail beyond a limit (label slow). They load the machine, so
+# no other test runs beside them.
+#
+# Only the target `benchmarks` builds them.
+add_custom_target(benchmarks)
+
+function(benchmark_program target)
+    add_executable(${target} EXCLUDE_FROM_ALL ${ARGN})
+    target_link_libraries(${target} PRIVATE memberlist_warnings)
+    target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
+    # The limits and the counts of instructions are for optimized code.
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1>)
+    add_dependencies(benchmarks ${target})
+endfunction()
+
+function(benchmark target subject)
+    benchmark_program(${target} ${target}.cpp)
+    target_link_libraries(${target} PRIVATE memberlist::asio)
+    add_test(NAME "bench: ${subject}" COMMAND ${target})
+    set_tests_properties("bench: ${subject}" PROPERTIES LABELS bench TIMEOUT 900 RUN_SERIAL TRUE)
+    add_test(NAME "bench: ${subject}, within its limits" COMMAND ${target} --check)
+    set_tests_properties("bench: ${subject}, within its limits" PROPERTIES LABELS slow TIMEOUT 300 RUN_SERIAL TRUE)
+endfunction()
+benchmark(member_lookup "looking up a member by name")
+benchmark(members_under_churn "looking at 50,000 members under churn")
+benchmark(node_under_churn "a node with 50,000 members under churn")
+
+# The same subjects as counts, for the default run. It is a program of its own, because it replaces
+# operator new.
+memberlist_test_program(unit_api_cost ../unit/api/cost/churn_cost_test.cpp)
+target_link_libraries(unit_api_cost PRIVATE memberlist::asio)
+catch_discover_tests(unit_api_cost TEST_PREFIX "api: " EXTRA_ARGS --warn NoTests PROPERTIES LABELS unit TIMEOUT 900)
 
 # scripts/bench --live with few nodes, to see that it works.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_executable(live_packets live/packets.cpp)
-target_link_libraries(live_packets PRIVATE memberlist_warnings)
+benchmark_program(live_packets live/packets.cpp)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
     add_test(NAME "bench: running nodes can be measured"
         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/live/measure.py --quick --bin ${CMAKE_BINARY_DIR}/bin)
     set_tests_properties("bench: running nodes can be measured" PROPERTIES
-        TIMEOUT 120 RUN_SERIAL TRUE SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "stopped at")
+        LABELS bench TIMEOUT 120 RUN_SERIAL TRUE SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "stopped at")
 endif()
 
 # The C++ side of scripts/bench.
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
     file(GLOB speed_sources CONFIGURE_DEPENDS speed/*.cpp)
-    add_executable(speed EXCLUDE_FROM_ALL ${speed_sources})
-    target_link_libraries(speed PRIVATE memberlist memberlist_warnings benchmark::benchmark)
+    benchmark_program(speed ${speed_sources})
+    target_link_libraries(speed PRIVATE memberlist benchmark::benchmark)
     set_source_files_properties(speed/allocations.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-    target_include_directories(speed PRIVATE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
 endif()

@@ -1,3 +1,5 @@
+// member_lookup [--check]
+//
 // Looks up members by name in the index of the member table, whose hash has a secret key, and in a
 // std::unordered_map with std::hash. The secret must cost little, because every message about a
 // member looks it up.
@@ -11,6 +13,7 @@
 
 #include "base/name_index.hpp"
 #include "base/rng.hpp"
+#include "bench/verdict.hpp"
 
 using namespace memberlist;
 
@@ -35,7 +38,8 @@ double time_of_lookup(const std::vector<std::string_view>& asked, const Find& fi
 
 }  // namespace
 
-int main() {
+int main(int argc, char** argv) {
+    bool works = true;
     bool is_good = true;
     for (const std::uint32_t members : {100U, 10'000U, 100'000U}) {
         std::vector<std::string> names;
@@ -60,8 +64,11 @@ int main() {
             theirs = std::min(
                 theirs, time_of_lookup(asked, [&](std::string_view name) { return plain.contains(name); }));
         }
-        std::printf("%u members: %.0f ns, with std::hash %.0f ns\n", members, ours, theirs);
-        is_good = is_good && ours < 2 * theirs + 20;
+        const double limit = 2 * theirs + 20;
+        std::printf("%u members: %.0f ns, with std::hash %.0f ns; the limit is %.0f ns\n", members, ours,
+                    theirs, limit);
+        works = works && std::max(ours, theirs) < std::numeric_limits<double>::max();
+        is_good = is_good && ours < limit;
     }
-    return is_good ? 0 : 1;
+    return bench::Verdict(argc, argv).exit_code(works, is_good);
 }

@@ -1,12 +1,14 @@
+// members_under_churn [--check]
+//
 // Readers and the protocol do not wait for each other while 50,000 members keep changing.
 //
 // The first part runs on one thread and compares the processor time of a change, made while a
 // reader holds the member list, with that of copying the list. The second part lasts one second:
 // one thread makes changes while two others take lists, look up members and count.
 //
-// The test fails if a change costs more than a tenth of a copy of the pointers, or if one side
-// makes no progress. It also fails if in each of ten seconds a single change or lookup takes half
-// as long as copying all members. Absolute limits would measure the machine.
+// With --check, it fails if a change costs more than a tenth of a copy of the pointers, or if one
+// side makes no progress. It also fails if in each of ten seconds a single change or lookup takes
+// half as long as copying all members. Absolute limits would measure the machine.
 #include <atomic>
 #include <cstdio>
 #include <string>
@@ -15,6 +17,7 @@
 
 #include "api/member_view.hpp"
 #include "bench/stalls.hpp"
+#include "bench/verdict.hpp"
 
 using namespace memberlist;
 using bench::name_of;
@@ -83,8 +86,10 @@ bool a_change_is_cheap(api::MemberView& view, Churn& churn) {
         const auto copied = pointers;
         if (copied.size() != member_count) std::puts("lost some");
     });
-    std::printf("alone: %.2f us per change while a reader holds the list, %.1f us per copy of all pointers\n",
-                change, copy);
+    std::printf(
+        "alone: %.2f us per change while a reader holds the list, %.1f us per copy of all pointers; "
+        "the limit is %.2f us\n",
+        change, copy, copy * share_of_a_copy_max);
     return change <= copy * share_of_a_copy_max;
 }
 
@@ -128,9 +133,10 @@ bool both_sides_get_on(api::MemberView& view, Churn& churn) {
         const Second second = together(view, churn);
         std::printf(
             "together, in one second: %llu changes, longest %.3f ms; %llu lookups, longest %.3f ms; "
-            "%.2f ms per copy of all members\n",
+            "%.2f ms per copy of all members; the limit is %.3f ms\n",
             static_cast<unsigned long long>(second.changes), second.longest_change,
-            static_cast<unsigned long long>(second.looks), second.longest_look, copy);
+            static_cast<unsigned long long>(second.looks), second.longest_look, copy,
+            copy * bench::share_of_a_copy_of_members_max);
         if (second.changes < turns_min || second.looks < turns_min) return false;
         if (std::max(second.longest_change, second.longest_look) <=
             copy * bench::share_of_a_copy_of_members_max)
@@ -141,10 +147,11 @@ bool both_sides_get_on(api::MemberView& view, Churn& churn) {
 
 }  // namespace
 
-int main() {
+int main(int argc, char** argv) {
     api::MemberView view;
     Churn churn(view);
     const bool is_cheap = a_change_is_cheap(view, churn);
     const bool is_fair = both_sides_get_on(view, churn);
-    return is_cheap && is_fair ? 0 : 1;
+    const bool works = view.member_count() > member_count / 2 && view.member_count() <= member_count;
+    return bench::Verdict(argc, argv).exit_code(works, is_cheap && is_fair);
 }

@@ -1,9 +1,9 @@
-// node_under_churn [MEMBERS]: a node whose members keep changing, 50,000 by default, and two
-// readers. No step of the node and no lookup may take long.
+// node_under_churn [MEMBERS] [--check]: a node whose members keep changing, 50,000 by default, and
+// two readers. No step of the node and no lookup may take long.
 //
 // The node is a real one on a transport that delivers the gossip of its peers. It runs on this
-// thread, so that every step can be timed, including timers. The test fails if, in every one of ten
-// seconds, some step takes at least half as long as copying all members.
+// thread, so that every step can be timed, including timers. With --check, it fails if, in every
+// one of ten seconds, some step takes at least half as long as copying all members.
 //
 // At the end, a peer exchanges the state of all members with the node, and then half of the members
 // die. The longest step of each is printed, but not judged.
@@ -13,13 +13,15 @@
 #include <cstdlib>
 #include <thread>
 
+#include "bench/churn.hpp"
 #include "bench/stalls.hpp"
+#include "bench/verdict.hpp"
 #include "memberlist/asio.hpp"
 #include "memberlist/memberlist.hpp"
-#include "memberlist/transport.hpp"
-#include "wire/encode.hpp"
 
 using namespace memberlist;
+using bench::Churn;
+using bench::Gossip;
 using bench::name_of;
 
 namespace {
@@ -28,114 +30,6 @@ constexpr std::size_t usual_members = 50'000;
 constexpr std::size_t packets_at_once = 8;
 constexpr std::size_t bytes_at_once = 64 * 1024;  // of a stream, as from a socket
 constexpr std::uint64_t turns_min = 100;
-
-// A stream on which the node answers. The answer is dropped.
-class Listener final : public TransportStream {
-public:
-    explicit Listener(bool& is_answered) : is_answered_(is_answered) {}
-    void write(Bytes) override {}
-    void finish() override { is_answered_ = true; }
-
-private:
-    bool& is_answered_;
-};
-
-// Reaches nobody. The test delivers packets and streams by hand.
-class Gossip final : public Transport {
-public:
-    Result<SocketAddress> start(const SocketAddress&, NodePort node) override {
-        node_.emplace(std::move(node));
-        return *SocketAddress::parse("10.255.0.1:7946");
-    }
-    std::error_code send_packet(const SocketAddress&, BytesView) override { return {}; }
-    std::unique_ptr<TransportStream> open_stream(const SocketAddress&, StreamPort) override {
-        return nullptr;
-    }
-    void stop() override {}
-
-    template <class Message>
-    void say(const Message& message) {
-        packet_.clear();
-        wire::encode(message, packet_);
-        node_->received(peer_, packet_);
-    }
-    StreamPort open_stream_to_node() {
-        return node_->accepted(peer_, std::make_unique<Listener>(is_answered_));
-    }
-    bool is_answered() const { return is_answered_; }
-
-private:
-    const SocketAddress peer_ = *SocketAddress::parse("10.255.0.2:7946");
-    std::optional<NodePort> node_;
-    Bytes packet_;
-    bool is_answered_ = false;
-};
-
-// Messages about members: alive, suspect, refuted, dead, rejoined.
-class Churn {
-public:
-    Churn(Gossip& gossip, std::size_t members) : gossip_(gossip), incarnations_(members, 0) {}
-    std::size_t members() const { return incarnations_.size(); }
-
-    void join(std::size_t i) {
-        const std::string name = name_of(i);
-        const Bytes ip = ip_of(i);
-        gossip_.say(wire::Alive{.incarnation = ++incarnations_[i],
-                                .node = name,
-                                .address = BytesView(ip),
-                                .port = 7946,
-                                .meta = BytesView(meta_),
-                                .versions = BytesView(versions_)});
-    }
-    void change() {
-        const std::size_t i = turn_ / 4 * 31 % members();
-        const std::string name = name_of(i);
-        switch (turn_++ % 4) {
-            case 0:
-                return gossip_.say(
-                    wire::Suspect{.incarnation = incarnations_[i], .node = name, .from = name_of(i + 1)});
-            case 2:
-                return gossip_.say(
-                    wire::Dead{.incarnation = incarnations_[i], .node = name, .from = name_of(i + 1)});
-            default: return join(i);
-        }
-    }
-    // After the push/pull of state().
-    void kill(std::size_t i) {
-        const std::string name = name_of(i);
-        gossip_.say(wire::Dead{.incarnation = incarnations_[i] + 1, .node = name, .from = name_of(i + 1)});
-    }
-    // A push/pull with news about each member.
-    Bytes state() const {
-        Bytes state;
-        wire::encode_push_pull_header(false, members(), 0, state);
-        for (std::size_t i = 0; i < members(); ++i) {
-            const std::string name = name_of(i);
-            const Bytes ip = ip_of(i);
-            wire::encode_push_node({.name = name,
-                                    .address = BytesView(ip),
-                                    .port = 7946,
-                                    .meta = BytesView(meta_),
-                                    .incarnation = incarnations_[i] + 1,
-                                    .versions = BytesView(versions_)},
-                                   state);
-        }
-        return state;
-    }
-
-private:
-    static Bytes ip_of(std::size_t i) {
-        const auto number = static_cast<std::uint32_t>(i);
-        return {10, static_cast<std::uint8_t>(number >> 16), static_cast<std::uint8_t>(number >> 8),
-                static_cast<std::uint8_t>(number)};
-    }
-
-    Gossip& gossip_;
-    const Bytes meta_ = bench::some_meta();
-    const Bytes versions_{1, 5, 2, 0, 0, 0};
-    std::vector<std::uint32_t> incarnations_;
-    std::size_t turn_ = 0;
-};
 
 struct Second {
     bench::Operations steps;
@@ -184,24 +78,26 @@ bool all_get_on(asio::io_context& context, const Memberlist& node, Churn& churn)
         std::printf(
             "in one second: %llu events in %llu steps, longest %.3f ms; %llu lookups, longest of all %.3f "
             "ms; "
-            "%.2f ms per copy of all members\n",
+            "%.2f ms per copy of all members; the limit is %.3f ms\n",
             static_cast<unsigned long long>(second.events),
             static_cast<unsigned long long>(second.steps.count()), second.steps.longest_milliseconds(),
-            static_cast<unsigned long long>(looks), second.longest(), copy);
+            static_cast<unsigned long long>(looks), second.longest(), copy,
+            copy * bench::share_of_a_copy_of_members_max);
         if (second.events < turns_min || looks < turns_min) return false;
         if (second.longest() <= copy * bench::share_of_a_copy_of_members_max) return true;
     }
     return false;
 }
 
-bool exchange_states(asio::io_context& context, const Memberlist& node, Gossip& gossip, const Churn& churn) {
+bool exchange_states(asio::io_context& context, const Memberlist& node, Gossip& gossip, const Churn& churn,
+                     std::chrono::seconds timeout) {
     const Bytes state = churn.state();
     const std::uint64_t merged_before = node.stats().states_merged;
     const auto is_over = [&] { return gossip.is_answered() && node.stats().states_merged > merged_before; };
     StreamPort stream = gossip.open_stream_to_node();
     bench::Operations steps;
     BytesView rest = state;
-    for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+    for (const auto end = std::chrono::steady_clock::now() + timeout;
          !is_over() && std::chrono::steady_clock::now() < end;) {
         const BytesView piece = rest.first(std::min(rest.size(), bytes_at_once));
         if (!piece.empty()) stream.received(piece);
@@ -231,7 +127,9 @@ bool lose_half(asio::io_context& context, const Memberlist& node, Churn& churn) 
 
 // NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the program, which is a failure.
 int main(int argc, char** argv) {
-    const std::size_t members = argc > 1 ? std::strtoul(argv[1], nullptr, 10) : usual_members;
+    const bench::Verdict verdict(argc, argv);
+    const std::size_t members =
+        argc > (verdict.checks() ? 2 : 1) ? std::strtoul(argv[1], nullptr, 10) : usual_members;
     asio::io_context context;
     const auto gossip = std::make_shared<Gossip>();
     Config config = Config::lan();
@@ -249,9 +147,10 @@ int main(int argc, char** argv) {
     if (node->member_count() != members + 1)
         return std::printf("the node lists only %zu members\n", node->member_count()), 1;
     const bool is_well = all_get_on(context, *node, churn);
-    const bool is_answered = exchange_states(context, *node, *gossip, churn);
+    const bool is_answered =
+        exchange_states(context, *node, *gossip, churn, std::chrono::seconds(verdict.checks() ? 30 : 300));
     const bool are_dead = lose_half(context, *node, churn);
     node->shutdown();
     context.poll();
-    return is_well && is_answered && are_dead ? 0 : 1;
+    return verdict.exit_code(is_answered && are_dead, is_well);
 }

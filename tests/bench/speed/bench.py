@@ -103,7 +103,7 @@ def check_instructions(options):
     known = json.loads(path.read_text()) if path.exists() else {"compiler": compiler, "rows": {}}
     if known["compiler"] != compiler and not options.update:
         print(f"SKIPPED: {path.name} was written with {known['compiler']}, and this is {compiler}")
-        return 77
+        return 77 if options.check else 0
     counts = {name: count_instructions(options, name) for name in ROWS if re.search(options.rows or "", name)}
     if options.update:
         path.write_text(json.dumps({"compiler": compiler, "rows": known["rows"] | counts}, indent=2) + "\n")
@@ -112,9 +112,9 @@ def check_instructions(options):
         before = known["rows"].get(name, count)
         print(f"{count:12,}  {name}{f'  ({count / before - 1:+.1%})' if count != before else ''}")
     if worse and not options.update:
-        print(f"FAIL: more than 5 % more instructions: {', '.join(worse)}. If that is worth it: scripts/bench --instructions --update")
-        return 1
-    print("PASS")
+        print(f"BEYOND THE LIMIT of 5 % more instructions: {', '.join(worse)}. If that is worth it: scripts/bench --instructions --update")
+        return 1 if options.check else 0
+    print("within the limit of 5 % more instructions")
     return 0
 
 
@@ -127,6 +127,7 @@ def main():
     parser.add_argument("--memory", action="store_true")
     parser.add_argument("--instructions", action="store_true")
     parser.add_argument("--update", action="store_true")
+    parser.add_argument("--check", action="store_true")
     options = parser.parse_args()
     if options.instructions:
         return check_instructions(options)
