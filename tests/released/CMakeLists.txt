@@ -11,8 +11,7 @@ target_compile_definitions(released_tests PRIVATE RELEASED_FOLDER="${CMAKE_CURRE
 target_compile_options(released_tests PRIVATE -Wno-deprecated-declarations)
 
 function(released_test label name)
-    add_test(NAME "released: ${name}" COMMAND ${ARGN})
-    set_tests_properties("released: ${name}" PROPERTIES LABELS ${label} TIMEOUT 600)
+    memberlist_test(${label} "released: ${name}" ${ARGN})
 endfunction()
 
 foreach(tag defaults ebb2364 metrics numbers snapshot)
