@@ -34,7 +34,8 @@ Result<Memberlist> start(std::string name) {
     config.name = std::move(name);
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;
-    config.tcp_timeout = 1min;  // enough even for a busy machine
+    config.tcp_timeout = 1min;    // enough even for a busy machine
+    config.retransmit_mult = 16;  // with local()'s 2, gossip sometimes misses a member
     return Memberlist::create(config);
 }
 
