@@ -95,8 +95,11 @@ serf::rpc::Socket create_deaf_follower(std::uint16_t port, const char* kind) {
     append(requests, serf::rpc::request(2, "stream", {{"Type", kind}}));
     REQUIRE(follower.send(requests));
     Bytes answers(2 * serf::rpc::message(1, "", nullptr).size());
-    REQUIRE(::recv(follower.descriptor(), answers.data(), answers.size(), MSG_WAITALL) ==
-            static_cast<ssize_t>(answers.size()));
+    for (std::span rest(answers); !rest.empty();) {
+        const ssize_t size = ::recv(follower.descriptor(), rest.data(), rest.size(), 0);
+        REQUIRE(size > 0);
+        rest = rest.subspan(static_cast<std::size_t>(size));
+    }
     return follower;
 }
 
