@@ -40,8 +40,8 @@ public:
         ring();
         return true;
     }
-    // For nodes on other threads: moves in small steps, by at most `limit` in total, and waits until
-    // `is_done`.
+    // For nodes on other threads: moves in small steps, by at most `limit` in total, and waits
+    // until `is_done`.
     bool advance_until(const std::function<bool()>& is_done, Duration limit) {
         const TimePoint end = now() + limit;
         return eventually([&] {

@@ -82,7 +82,8 @@ TEST_CASE("a join reports the outcome of each seed", "[net]") {
     config.push_pull_interval = 0s;  // only the join exchanges states
     LoopbackNode a(config);
     Joiner b({silent.address(), "name/" + a.address(), "[::1"}, 500ms);
-    REQUIRE(eventually([&] { return b.list().stats().states_merged == 2; }));  // the join, and its check
+    // The join, and its check.
+    REQUIRE(eventually([&] { return b.list().stats().states_merged == 2; }));
     const auto joined = b.reach_deadline();
     REQUIRE(joined.has_value());
     CHECK(joined->joined == 1);
