@@ -44,6 +44,10 @@ TEST_CASE("a cluster in trouble reports the released metrics", "[metrics]") {
     for (int i = 0; i < 5; ++i) REQUIRE(nodes.front().broadcast("without a handler", "text"));
     network.run_for(1min);
     network.partition({"a"});
+    REQUIRE(network.run_until([&] { return !nodes.back().is_alive("a"); }, 1min));
+    network.heal();
+    REQUIRE(network.run_until([&] { return nodes.front().stats().refutations > 0; }, 1min));
+    network.partition({"a"});
     network.run_for(2min);
     network.heal();
     network.run_for(2min);

@@ -33,11 +33,11 @@ TEST_CASE("a node with a stored snapshot continues its clocks and joins its memb
     serf::Config config;
     config.node.log = nullptr;
     config.node.name = "bert";
-    config.node.bind_host = "10.0.0.2";
+    config.node.advertise = SocketAddress::parse("10.0.0.2:7946").value();
     const serf::Serf bert = serf::create_in(network, config).value();
 
     config.node.name = "anna";
-    config.node.bind_host = "10.0.0.1";
+    config.node.advertise.reset();
     config.snapshot =
         std::filesystem::temp_directory_path() / ("released-snapshot-" + std::to_string(::getpid()));
     std::filesystem::copy_file(stored_snapshot, config.snapshot,
