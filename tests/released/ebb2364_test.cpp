@@ -116,6 +116,12 @@ TEST_CASE("a reference into Members lives as long as a copy of the list", "[ebb2
     CHECK(second == &*std::next(copy.begin()));
 }
 
+TEST_CASE("the result of find() can be compared with nullptr", "[ebb2364]") {
+    const Members members = Pair().anna.snapshot();
+    CHECK((members.find(anna_name) != nullptr));
+    CHECK((nullptr == members.find("nobody")));
+}
+
 TEST_CASE("the first member of a temporary list outlives it, as at de70a766", "[ebb2364]") {
     const Pair p;
     STATIC_REQUIRE(std::same_as<decltype(*p.anna.snapshot().begin()), Node>);
