@@ -31,7 +31,7 @@ foreach(name serf_events serf_queries serf_tags)
 endforeach()
 
 # The in-memory network needs the static library.
-foreach(name virtual_network detection_time)
+foreach(name virtual_network detection_time shared_state cancellation)
     example(${name} memberlist::testing)
     example_test(${name} example_${name})
 endforeach()
