@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """transcript.py --bin BIN [--old-serf PROGRAM]
 
-Runs Serf's commands against our agent and writes the output into docs/serf.md. The scenario `transcript` checks that a Go agent gives
+Runs Serf's commands against our agent and writes the output into docs/serf-transcript.txt. The scenario `transcript` checks that a Go agent gives
 the same answers. --old-serf: an older `serf` to compare with."""
 import argparse
 import pathlib
@@ -104,11 +104,8 @@ def main():
         for node in nodes:
             node.kill()
         shutil.rmtree(folder)
-    page = pathlib.Path(__file__).parents[3] / "docs/serf.md"
-    before, _, rest = page.read_text().partition("<!-- transcript -->\n")
-    after = rest.partition("<!-- end of transcript -->\n")[2]
-    text = "\n".join(line.rstrip() for line in lines).rstrip()
-    page.write_text(f"{before}<!-- transcript -->\n```text\n{text}\n```\n<!-- end of transcript -->\n{after}")
+    text = re.sub(r"\d{4}/\d\d/\d\d [\d:]{8}", "DATE TIME", "\n".join(line.rstrip() for line in lines).rstrip())
+    (pathlib.Path(__file__).parents[3] / "docs/serf-transcript.txt").write_text(text + "\n")
 
 
 if __name__ == "__main__":
