@@ -1,114 +1,100 @@
-"""Writes docs/papers/README.md from results.json and remarks.md."""
-import re
-
+"""Writes docs/papers/README.md from results.json. After a new run, check the remarks below against the tables."""
 import plots
 import published
 from experiments import OURS
 
 PAGE = """# The papers, repeated
 
-`scripts/papers` repeats three sets of published experiments in the [simulator](../../src/sim/README.md): those of the papers on SWIM (Das,
-Gupta, Motivala, DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018), and the convergence simulator on Serf's site. The simulated
-nodes run the same protocol code as real ones. These results are from {date}, commit {commit} and seed {seed}. The runs took {minutes} minutes
-while other programs ran.
+`scripts/papers` repeats, in the [simulator](../../src/sim/README.md) with seed {seed}, the experiments of the papers on SWIM (Das, Gupta,
+Motivala, DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018), and the convergence model on Serf's site. It takes a few hours on
+two cores. Published values are in parentheses.
 
-A cell such as "12.34 / 12.44 (−1 %)" shows the measured value, the published one and the deviation. A cell with one value has no published
-counterpart. The remarks on the results come from [remarks.md](remarks.md).
-
-## Summary
+- **Reproduced:** SWIM's message load and detection time; in the Lifeguard paper, SWIM's false positives, the median and 99 % detection
+  times, and the traffic within 20 %.
+- **Not reproduced:** the size of SWIM's group under packet loss; how far Lifeguard's parts reduce false positives; Serf's model.
 
 ## SWIM
 
-The paper's prototype was not memberlist, so memberlist is reduced to the paper's protocol: a period of two seconds, one helper (K = 1), and
-news that travels only with pings and acks. There are no streams, no push/pulls and no separate gossip. A message about a member is sent
-3⌈ln(N + 1)⌉ times, and a suspicion lasts that many periods. Both are rounded to what Go's formulas can express.
+Here, memberlist is reduced to the paper's protocol: a period of two seconds, one helper, and news that travels only with pings and acks.
+A message is sent 3⌈ln(N + 1)⌉ times, and a suspicion lasts that many periods, as nearly as Go's formulas allow.
 
 ![The figures of the SWIM paper](swim.svg)
 
-### Figure 2: message load
-
-How many packets a member sends per period while nothing happens.
+### Figure 2: packets per member and period
 
 {load}
 
-### Figure 3: detection and dissemination
+### Figure 3: periods until a crash is detected and known
 
-A member crashes. All times are in periods. "First detection" counts as the paper's model does: it is 1 if the first probe that fails begins
-within a period after the crash. memberlist suspects the member when that probe ends, which is the "time until suspected". The last two columns
-count from there. For "half have heard", the paper has a plot (figure 3b) but no numbers, so we compare with its model, ln(N − 1) / 2.
+"First detection" is 1 if the first probe that fails begins within a period after the crash. The last two columns count from the end of that
+probe. The paper gives no numbers for them, so we compare with its model, ln(N − 1) / 2. News is faster here, because the first member passes
+it on at once, with its next ping.
 
 {detection}
 
 ### Figure 4: joins under packet loss
 
-17 processes join one after the other, five seconds apart, while 10 % of the packets are lost. Once declared failed, a process stays out.
-The table shows the size of the group after 175 seconds. SWIM:Basic is left out: it needs multicast, which memberlist does not have.
+17 processes join five seconds apart, while 10 % of the packets are lost. The table shows how many remain after 175 seconds. The paper does
+not say how lost joins and refutations are repeated, which probably explains the difference. SWIM:Basic needs multicast, and is left out.
 
 {joins}
 
 ## Lifeguard
 
-The setup is the paper's: 128 members on one machine. C of them become slow at the same time, for D ms; the paper calls this an anomaly.
-"SWIM" is memberlist without Lifeguard's three parts. The rows "LHA-Probe", "LHA-Suspicion" and "Buddy System" have one part each, and
-"Lifeguard" has all three. α is 5 and β is 6, except where a table says otherwise.
+Of 128 members, C become slow for D ms, which the paper calls an anomaly: their sends and receives block, while their suspicions run out.
+Between anomalies, they need 30 µs to read a packet. "SWIM" has none of Lifeguard's three parts; the next three rows have one each. α is 5
+and β is 6, except in table VII and in "{ours}", where α is 4 and our extensions are on. Go's rules differ from the paper's:
 
-During an anomaly, a slow member's sends and receives block, while its suspicions run out as usual. In Go's memberlist, one goroutine sends all
-probes, so it stands still from its first blocked probe until the anomaly ends. By then every answer is too late, so the slow member suspects a
-healthy one. The simulator does the same. Between two anomalies, a slow member needs 30 µs to read a packet; Go would spend most of that on
-decompressing it ([benchmarks](../benchmarks.md)). If the next anomaly begins after a few milliseconds, some packets are still unread.
-
-Go's code differs from the paper in five points. The rows with the paper's names follow the paper:
-
-| | paper | Go's code |
+| | paper | Go |
 |---|---|---|
-| confirmations that shorten a suspicion to its minimum | 3 | α − 2 |
+| confirmations for the shortest suspicion | 3 | α − 2 |
 | timeout of the direct ping | grows with the health score | constant |
 | highest health score | 8 | 7 |
-| a failed probe costs | 1 point, and 1 more if a nack is missing | 1 point for each missing nack |
-| a helper sends its nack after | 80 % of the timeout | the whole timeout; by then, a healthy node's probe has ended |
-
-The rows "{ours}" use a default `Config`: α is 4, and the extensions of Go's protocol are on. These rows are from
-{origin_of_ours[date]}, commit {origin_of_ours[commit]} and seed {origin_of_ours[seed]}; `scripts/papers --ours` repeats only them.
+| a failed probe costs | 1 point, 2 if a nack is missing | 1 point per missing nack |
+| a helper sends its nack after | 80 % of the timeout | the whole timeout |
 
 ### Table IV: false positives
 
-FP counts how often any member declared a healthy one failed; FP− counts only healthy observers. The paper had {published_runs:,} runs of two minutes
-per row: ten for each of {cells} combinations of C, D and the time between two anomalies. We had {interval_runs}: one for each of {interval_runs} combinations,
-spread evenly.
+FP counts how often any member declared a healthy one failed; FP− counts only healthy observers. The paper has {published_runs:,} runs of two
+minutes per row, over {cells} combinations of C, D and the pause between anomalies. We run {interval_runs} combinations, once each.
 
 {false_positives}
 
-### Figures 2 and 3: false positives by the number of slow members
+Lifeguard is no better here than LHA-Suspicion alone, and LHA-Probe does not help. Judging by the code, almost all false positives occur in
+anomalies that outlast every probe. We do not know what LHA-Probe prevented in the paper, nor why LHA-Suspicion leaves more here. FP− is
+largely chance, because one false death can count 126 times.
 
-![False positives against the number of slow members](lifeguard.svg)
+### Figures 2 and 3: false positives by C
+
+The paper reports 50 to 100 times fewer FP with Lifeguard, and 10 to 100 times fewer FP−.
+
+![False positives by the number of slow members](lifeguard.svg)
 
 {by_slow}
 
 ### Table V: detection
 
-Seconds from the beginning of an anomaly until the first healthy member declares a slow one failed, and until all healthy members have. Each row
-has {samples:,} slow members, with D = 16,384 and 32,768 ms. Shorter anomalies end before a suspicion can run out.
+Seconds until the first healthy member, and until all, have declared a slow one failed. Each row has {samples:,} slow members, with D = 16,384
+and 32,768 ms, so the 99.9 % columns depend on one or two of them.
 
 {threshold}
 
 ### Table VI: message load
 
-Per run, in the runs of table IV. Bytes do not include the headers of UDP, TCP and IP. Packets are not compressed here; they were in the paper.
+Per run of table IV, without IP, UDP and TCP headers. The paper's packets were compressed; these are not.
 
 {messages}
 
 ### Table VII: tuning
 
-Percentages of SWIM's values (α = 5, β = 1) in the same runs. FP and FP− come from {tuning_runs} runs per row, except for "5, 6", which has {interval_runs}. The
-times come from {samples:,} slow members per row, as in table V.
+Percentages of SWIM's values (α = 5, β = 1). FP and FP− come from {tuning_runs} runs per row, or {interval_runs} for "5, 6".
 
 {tuning}
 
 ## Serf's convergence model
 
-The simulator on Serf's site has a formula for how fast gossip spreads. Here, a member leaves a cluster with Go's LAN settings, and the table
-shows how many seconds the news takes: the median of several leaves. Push/pulls are off, so gossip may miss some members. A leave that reached
-fewer than 99.99 % of them counts only in the column "half".
+Median seconds until a leave has spread by gossip alone, with LAN settings. Gossip is two to five times as fast as in the model, where all
+members gossip at the same moment and news waits a full interval at each step.
 
 ![Gossip in the simulator and in Serf's model](serf.svg)
 
@@ -122,11 +108,8 @@ def number(value, digits):
 
 def cell(measured, reference=None, digits=2):
     if measured is None:
-        return f"never / {number(reference, digits)}" if reference is not None else "never"
-    if reference is None:
-        return number(measured, digits)
-    deviation = round(100 * (measured / reference - 1))
-    return f"{number(measured, digits)} / {number(reference, digits)} ({deviation:+d} %)".replace("+0 ", "0 ").replace("-", "−")
+        return f"never ({number(reference, digits)})" if reference is not None else "never"
+    return number(measured, digits) + ("" if reference is None else f" ({number(reference, digits)})")
 
 
 def table(head, rows):
@@ -188,7 +171,7 @@ def by_slow(results):
     def fewer(swim, lifeguard):
         return "none left" if lifeguard == 0 and swim > 0 else "–" if lifeguard == 0 else f"{swim / lifeguard:,.0f} times"
     swim, lifeguard = (results["interval"][name]["by_slow"] for name in ("SWIM", "Lifeguard"))
-    return table(("C", "FP, SWIM", "FP, Lifeguard", "fewer (published: 50 to 100 times)", "FP−, SWIM", "FP−, Lifeguard", "fewer (published: 10 to 100 times)"),
+    return table(("C", "FP, SWIM", "FP, Lifeguard", "fewer", "FP−, SWIM", "FP−, Lifeguard", "fewer"),
                  [(slow, cell(swim[slow][0]), cell(lifeguard[slow][0]), fewer(swim[slow][0], lifeguard[slow][0]),
                    cell(swim[slow][1]), cell(lifeguard[slow][1]), fewer(swim[slow][1], lifeguard[slow][1])) for slow in swim])
 
@@ -231,31 +214,12 @@ def spread(results):
 TABLES = (load, detection, joins, false_positives, by_slow, threshold, messages, tuning, spread)
 
 
-def sections(text):
-    """What comes before the first heading below the title, then each heading and its text in turn."""
-    return re.split(r"^(##+ .*)$", text, flags=re.MULTILINE)
-
-
-def with_remarks(page, remarks):
-    """Appends each section of `remarks` to the section of the page that has the same heading."""
-    _, *parts = sections(remarks)
-    texts = dict(zip(parts[::2], parts[1::2]))
-    before, *parts = sections(page)
-    for heading, text in zip(parts[::2], parts[1::2]):
-        bodies = [body.strip() for body in (text, texts.pop(heading, "")) if body.strip()]
-        before = "\n\n".join([before.rstrip(), heading, *bodies])
-    if texts:
-        raise ValueError(f"remarks.md has headings that the page does not have: {', '.join(texts)}")
-    return before + "\n"
-
-
 def write(results, folder):
     plots.draw(results, folder)
     fields = {make.__name__: make(results) for make in TABLES}
     runs = results["interval"]["SWIM"]["runs"]
-    page = PAGE.format(**results["origin"], **fields, ours=OURS, origin_of_ours=results["origin_of_ours"],
+    page = PAGE.format(**results["origin"], **fields, ours=OURS,
                        interval_runs=runs, published_runs=published.RUNS, cells=published.CELLS,
                        # Table VII has half as many, except after scripts/papers --full.
                        tuning_runs=runs if runs == published.CELLS else runs // 2, samples=results["threshold"]["SWIM"]["samples"])
-    remarks = folder / "remarks.md"
-    (folder / "README.md").write_text(with_remarks(page, remarks.read_text()))
+    (folder / "README.md").write_text(page)

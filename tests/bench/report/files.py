@@ -8,6 +8,7 @@ import re
 import subprocess
 
 DOCS = pathlib.Path(__file__).parents[3] / "docs"
+PERFORMANCE = DOCS / "performance.md"
 
 
 def load(name):
@@ -34,7 +35,16 @@ def circumstances(go_peer):
 
 
 def described(circumstances):
-    return "on {date}, at commit {commit}: {machine}, ".format(**circumstances) + ", ".join(circumstances["versions"])
+    return ", ".join([circumstances["machine"], *circumstances["versions"]])
+
+
+def performance_with(parts: dict[str, str]) -> str:
+    """Returns docs/performance.md with new text between `<!-- NAME -->` and `<!-- end of NAME -->`, for each of the parts."""
+    page = PERFORMANCE.read_text()
+    for name, text in parts.items():
+        start, end = f"<!-- {name} -->\n", f"<!-- end of {name} -->\n"
+        page = f"{page[:page.index(start)]}{start}{text.strip()}\n\n{page[page.index(end):]}"
+    return page
 
 
 def pyplot():

@@ -1,7 +1,8 @@
 #!/usr/bin/python3 -B
-"""page.py [--check]: writes docs/benchmarks.md from the figures in docs/, which scripts/bench and scripts/bench --live measure.
+"""page.py [--check]: writes docs/benchmarks.md, and speed and memory in docs/performance.md, from the figures in docs/, which
+scripts/bench and scripts/bench --live measure.
 
---check only compares. Without figures, the part about them is missing.
+--check only compares.
 """
 import pathlib
 import sys
@@ -12,27 +13,35 @@ import running_nodes  # noqa: E402
 import single_operations  # noqa: E402
 
 PAGE = files.DOCS / "benchmarks.md"
+TITLE = "# More benchmarks\n\n[Performance](performance.md) has the main figures, the method and the machine.\n"
 PARTS = {"benchmarks": single_operations, "benchmarks-live": running_nodes}
 
 
-def text():
-    sections = [part.section(results) for name, part in PARTS.items() if (results := files.load(name))]
-    return "\n".join(["# Speed and memory compared with Go\n", *sections])
+def pages() -> dict[pathlib.Path, str]:
+    measured = [(part, results) for name, part in PARTS.items() if (results := files.load(name))]
+    machines = sorted({files.described(origin) for part, results in measured for origin in part.origins(results)})
+    parts = {"machine": f"Measured with release builds on: {'; '.join(machines)}."}
+    for part, results in measured:
+        parts |= part.summary(results)
+    return {files.PERFORMANCE: files.performance_with(parts),
+            PAGE: "\n".join([TITLE, *(part.reference(results) for part, results in measured)])}
 
 
 def write(name, results):
-    """Replaces the figures of one part, and with them its plots and the page."""
+    """Replaces the figures of one part, and with them its plots and the pages."""
     files.save(name, results)
-    PAGE.write_text(text())
+    for page, text in pages().items():
+        page.write_text(text)
     PARTS[name].plot(results)
 
 
 def main():
-    if sys.argv[1:] != ["--check"]:
-        PAGE.write_text(text())
-    elif PAGE.read_text() != text():
-        print("docs/benchmarks.md does not show the figures beside it; run tests/bench/report/page.py")
-        return 1
+    for page, text in pages().items():
+        if sys.argv[1:] != ["--check"]:
+            page.write_text(text)
+        elif page.read_text() != text:
+            print(f"docs/{page.name} does not show the figures beside it; run tests/bench/report/page.py")
+            return 1
     return 0
 
 
