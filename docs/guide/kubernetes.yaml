@@ -27,7 +27,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001}
       containers:
       - name: agent
-        image: registry.example.com/memberlist-agent:0.1
+        image: registry.example.com/memberlist-agent:0.2
         command: [memberlist-agent]
         args:
         - --name=$(POD_NAME)
