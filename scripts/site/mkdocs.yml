@@ -30,6 +30,7 @@ nav:
   - docs/guide/first-cluster.md
   - docs/guide/hash-ring.md
   - docs/guide/messages.md
+  - docs/guide/sharing-state.md
   - docs/guide/testing.md
   - docs/guide/keys.md
   - docs/guide/serf-and-consul.md
@@ -39,8 +40,11 @@ nav:
   - docs/guide/migrating.md
 - Reference:
   - API: api/index.html
+  - Events: docs/events.md
+  - Threads: docs/threads.md
   - Errors: docs/errors.md
   - Installing: docs/install.md
+  - Compatibility and upgrades: docs/compatibility.md
   - memberlist-agent: docs/agent.md
   - The doctor: docs/doctor.md
   - Status and metrics: docs/status.md
@@ -50,11 +54,14 @@ nav:
   - Go's settings: include/README.md
 - Background:
   - Design: docs/design.md
-  - Security: SECURITY.md
-  - Speed and memory: docs/benchmarks.md
-  - Large clusters: docs/scale.md
-  - Packet loss: docs/packet-loss.md
-  - The papers repeated: docs/papers/README.md
-  - Mixed clusters: docs/interop.md
+  - Security: docs/security.md
+  - Reporting a vulnerability: SECURITY.md
+  - Performance:
+    - docs/performance.md
+    - More benchmarks: docs/benchmarks.md
+    - Large clusters: docs/scale.md
+    - Packet loss: docs/packet-loss.md
+    - The papers repeated: docs/papers/README.md
+  - Tests with Go: docs/interop.md
   - Contributing: CONTRIBUTING.md
   - Changes: CHANGELOG.md
