@@ -1,10 +1,8 @@
-// The program at the top of README.md: joins a cluster and prints its members. Compiled but not run
-// by the tests, because it uses the default port.
+// Joins a cluster and prints its members. Compiled but not run by the tests, because it uses the
+// default port.
 #include <memberlist/memberlist.hpp>
 
 #include <iostream>
-
-// --- joining a cluster ---
 
 int main() {
     memberlist::Config config = memberlist::Config::lan();
