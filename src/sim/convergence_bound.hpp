@@ -1,8 +1,7 @@
 // How long a cluster may take to agree once nothing disturbs it any more, derived from its
 // configuration.
 //
-// README.md explains the formula. It is an upper bound, not an estimate: clusters usually agree in
-// a tenth of it.
+// It is an upper bound, not an estimate: clusters usually agree in a tenth of it.
 #pragma once
 
 #include <cstdint>
