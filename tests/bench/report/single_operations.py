@@ -8,7 +8,7 @@ MAIN_ROWS = ("ping answered", "ping answered, AES-256", "20 alives, known", "pus
 SPEED = """\
 `scripts/bench` gives both libraries the same input, in turns on one core, {pairs} times. These are medians of CPU time without sockets, and of
 the ratios, with their range. "20 alives" is a packet with news about 20 of 1,000 members; a push/pull has 10,000 members with 64 bytes of
-metadata. [benchmarks.md](benchmarks.md) has the other operations.
+metadata. With a key, OpenSSL takes most of the time. [benchmarks.md](benchmarks.md) has the other operations.
 
 {rows}
 """
