@@ -2,7 +2,7 @@
 // to Memberlist::create().
 //
 // Field names follow Go's Config, and the defaults are those of its DefaultLANConfig.
-// include/README.md maps every field of Go's Config to its counterpart here. The ranges in the
+// include/README.md maps the fields of Go's Config to their counterparts here. The ranges in the
 // comments are the ones that validate() enforces.
 #pragma once
 

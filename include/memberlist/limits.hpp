@@ -59,7 +59,7 @@ struct NodeLimits {
     /// The largest accepted jump of a member's incarnation, our own included; 0, or 1024 to
     /// 1073741824. We ignore a message that would raise a known member's incarnation by more.
     /// This keeps a single forged message from pushing it close to the highest number, 2^32-1,
-    /// beyond which the member could not refute. Zero: only the fixed limits in SECURITY.md
+    /// beyond which the member could not refute. Zero: only the fixed limits in docs/security.md
     /// apply. Go: no limit.
     ///
     /// Set it on all nodes or on none, and not in a cluster with Go nodes, which have no such

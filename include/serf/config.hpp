@@ -82,7 +82,7 @@ struct MEMBERLIST_API Config {
     /// gossip packet. Must be the same on all members. Go: UserEventSizeLimit.
     std::size_t user_event_bytes_max = 512;
     /// Whether to call a vote when another node uses our name, and to stop if we lose.
-    /// SECURITY.md explains who can abuse this vote. Go: EnableNameConflictResolution.
+    /// docs/security.md explains who can abuse this vote. Go: EnableNameConflictResolution.
     bool resolves_name_conflicts = true;
 
     // Checks every field. Serf::create() calls it first.

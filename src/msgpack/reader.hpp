@@ -3,9 +3,9 @@
 //
 // The first failure sticks, and every later read returns zero, so callers check once at the end.
 //
-// We do not use msgpack-c's visitor parser, because it is slower (src/wire/README.md has figures)
-// and allocates its stack on every parse. The exception is skipping unknown containers, which no
-// memberlist sends: that needs a stack, so msgpack-c does it.
+// We do not use msgpack-c's visitor parser, because it is slower and allocates its stack on every
+// parse. The exception is skipping unknown containers, which no memberlist sends: that needs a
+// stack, so msgpack-c does it.
 #pragma once
 
 #include <concepts>

@@ -5,8 +5,8 @@
 // packets are never lost. Members that it invents answer pings, half of them, until it falls silent
 // at the end of the chaos.
 //
-// It leaves out what SECURITY.md lists under "What a holder of the key can do", because that may
-// break the rules by design. It forges no leaves. It claims a name only from nodes that see its
+// It leaves out what docs/security.md lists under "What a holder of the key can do", because that
+// may break the rules by design. It forges no leaves. It claims a name only from nodes that see its
 // owner alive, so it takes none. It raises the incarnation of a member only a little at a time.
 //
 // It checks two rules itself, which the auditor cannot know:

@@ -29,8 +29,8 @@ double mean(const std::vector<double>& seconds) {
 
 }  // namespace
 
-// These tests compare with nodes of this library that behave like Go. docs/interop.md has figures
-// of real Go nodes.
+// These tests compare with nodes of this library that behave like Go. docs/performance.md has
+// figures of real Go nodes.
 TEST_CASE("when packets are lost, our extensions prevent three of four false deaths and delay no detection",
           "[sim]") {
     const auto kinds = main_cluster_kinds();

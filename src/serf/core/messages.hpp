@@ -1,5 +1,5 @@
 // Serf's messages as values. Text and bytes are views: into the message when decoded, into the
-// sender's data when encoding. docs/serf.md has the fields. Go: messages.go.
+// sender's data when encoding. schema.hpp has the fields. Go: messages.go.
 #pragma once
 
 #include <array>

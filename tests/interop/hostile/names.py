@@ -1,7 +1,7 @@
 """Taking the name of a live member. Without the key it is impossible. With the key it takes a forged leave.
 
 memberlist considers this outside its threat model (its issue 370), and a mixed cluster must agree on who owns a name. We only
-promise that the takeover ends with the thief (SECURITY.md).
+promise that the takeover ends with the thief (docs/security.md).
 """
 import time
 
@@ -64,7 +64,7 @@ def with_the_key(context):
             if live.becomes_true(lambda: all_have(deceived, thief.port), 2):
                 break
         else:
-            raise live.Failed("the thief is refused even after a forged leave, contrary to SECURITY.md")
+            raise live.Failed("the thief is refused even after a forged leave, contrary to docs/security.md")
         # It keeps the name as long as it answers probes.
         live.wait_until("the thief is one of them", lambda: thief.sees(context.cluster.names))
     finally:

@@ -1,7 +1,7 @@
 """Replays of a recorded join, byte for byte and without the key. Streams carry no time either.
 
 A replay has no effect while its node is known, as a member or as one that left. A node that was forgotten or moved since appears
-once more, until it fails to answer (SECURITY.md).
+once more, until it fails to answer (docs/security.md).
 """
 import live
 import seeds

@@ -12,7 +12,7 @@ import wire
 ARGUMENTS = ["--serf", "--profile", "lan", "--compression", "none", "--snapshot", "{folder}/{name}.snapshot",
              "--control", "{folder}/{name}.sock"]
 VERSIONS = bytes([1, 5, 2, 2, 5, 5])
-STATE, EVENT, QUERY, ANSWER, CONFLICT, RELAY = 2, 3, 4, 5, 6, 9  # docs/serf.md
+STATE, EVENT, QUERY, ANSWER, CONFLICT, RELAY = 2, 3, 4, 5, 6, 9  # src/serf/README.md
 WANTS_ACK, NOT_GOSSIPED = 1, 2
 ALIVE = 1
 SECOND = 10**9

@@ -2,7 +2,7 @@
 """bench.py --bin BIN [--members N] [--events N]
 
 Measures our agent and one of Go's, one after the other: the memory of an agent with N members, and what an event costs that a client
-sends and another receives. Prints a table for docs/serf.md. Nothing else should run on the machine.
+sends and another receives. Prints a table for docs/performance.md. Nothing else should run on the machine.
 """
 import argparse
 import contextlib
