@@ -19,11 +19,11 @@ Duration times(Duration interval, double count) {
 
 }  // namespace
 
-// Each observer probes each name within two rounds. A probe takes one interval, or up to `awareness`
-// intervals while the observer's health is reduced. Two rounds contain at most 2 * gone probes of
-// dead nodes. Each may be slow itself, and costs up to `indirect_checks` points of health; each lost
-// point slows one later probe, and up to `awareness` points may have been lost before. Then comes
-// the longest suspicion, which nobody confirms.
+// Each observer probes each name within two rounds. A probe takes one interval, or up to
+// `awareness` intervals while the observer's health is reduced. Two rounds contain at most 2 * gone
+// probes of dead nodes. Each may be slow itself, and costs up to `indirect_checks` points of
+// health; each lost point slows one later probe, and up to `awareness` points may have been lost
+// before. Then comes the longest suspicion, which nobody confirms.
 Duration detection_bound(const CalmFacts& facts) {
     const core::SwimConfig& swim = facts.swim;
     const auto nodes = static_cast<double>(facts.nodes);
