@@ -148,14 +148,14 @@ public:
     Result<void> remove_failed_node(std::string_view name);
 
     // Leaves the cluster. Waits, for at most `timeout` (zero: no limit), until the leave has been
-    // gossiped and at least one member has received it over a stream (Config::leave_streams). If no
-    // member can be reached over a stream, gossip is enough. Returns early once no other member is
+    // gossiped and a member has confirmed it, over a stream (Config::leave_streams) or by packet.
+    // If no member confirms it, gossip is enough. Returns early once no other member is
     // live. If another node has taken this node's name, this node leaves without announcing it:
     // the announcement carries only the name, so the members would believe that the other node
     // left. Once this node has left, the others ignore its messages on topics, so send the last
     // ones before you call leave(). The node keeps running and answering the others: call
     // shutdown() to stop it, or join() to come back. Leaving twice is allowed. Errors:
-    // - `timed_out`: `timeout` passed first. The node has left nevertheless.
+    // - `timed_out`: `timeout` passed before the leave was gossiped. The node has left anyway.
     // - `invalid_argument`: `timeout` is negative.
     //
     // Go: Leave.

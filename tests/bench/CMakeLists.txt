@@ -26,14 +26,7 @@ benchmark(member_lookup "looking up a member by name")
 benchmark(members_under_churn "looking at 50,000 members under churn")
 benchmark(node_under_churn "a node with 50,000 members under churn")
 
-# The same subjects as counts, for the default run. It is a program of its own, because it replaces
-# operator new.
-memberlist_test_program(unit_api_cost ../unit/api/cost/churn_cost_test.cpp)
-target_link_libraries(unit_api_cost PRIVATE memberlist::asio)
-catch_discover_tests(unit_api_cost TEST_PREFIX "api: " EXTRA_ARGS --warn NoTests PROPERTIES LABELS unit TIMEOUT 900)
-
 # scripts/bench --live with few nodes, to see that it works.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 benchmark_program(live_packets live/packets.cpp)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
     add_test(NAME "bench: running nodes can be measured"

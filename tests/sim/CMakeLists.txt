@@ -47,8 +47,7 @@ memberlist_test(sim "sim: clusters of 64 Serf nodes" serf_cluster ${serf_seeds})
 memberlist_test(sim "sim: every planted fault still fits the code" ${PROJECT_SOURCE_DIR}/scripts/sim mutants --check)
 memberlist_test(sim "sim: the command line of sim-run" ${CMAKE_CURRENT_SOURCE_DIR}/sim_run_cli.sh $<TARGET_FILE:sim-run>)
 
-# Each scenario must leave the trace that is recorded in its file. To record new ones, use
-# sim-run --scenario tests/scenarios --rewrite, and read the diff.
+# Each scenario must meet the expectations in its file.
 file(GLOB scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/scenarios/*.txt)
 foreach(scenario IN LISTS scenarios)
     get_filename_component(name ${scenario} NAME_WE)

@@ -28,6 +28,11 @@ if(TARGET memberlist_serf)
         MEMBERLIST_GO_METRICS="${CMAKE_CURRENT_SOURCE_DIR}/serf/go_metrics.txt")
 endif()
 
+# A program of its own, because it replaces operator new.
+memberlist_test_program(unit_api_cost api/cost/churn_cost_test.cpp)
+target_link_libraries(unit_api_cost PRIVATE memberlist::asio)
+memberlist_test_cases(unit_api_cost api unit)
+
 # memberlist/asio.hpp leaves it to its users to provide Asio.
 target_link_libraries(unit_testing PRIVATE
     memberlist::testing memberlist::status Asio::Asio nlohmann_json::nlohmann_json)

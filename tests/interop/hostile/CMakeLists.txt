@@ -11,12 +11,18 @@ function(hostile_test label name)
     set_tests_properties("hostile: ${name}" PROPERTIES ENVIRONMENT "ASAN_OPTIONS=quarantine_size_mb=16")
 endfunction()
 
-foreach(group lengths bombs streams floods members keys bounds places topics seeds names replays ghosts outsiders
-        merges lz4 crowds payloads ciphertexts text logs versions healing descriptors
-        serf)
+# --counts checks all but the bounds on memory, CPU time and silence.
+foreach(group lengths bombs streams floods members keys bounds places topics replays outsiders
+        merges lz4 crowds payloads ciphertexts text logs versions descriptors serf)
+    hostile_test(loopback "${group}, by counts" --group ${group} --counts)
+    hostile_test(slow "${group}" --group ${group})
+endforeach()
+# These wait for the agent's own timeouts.
+foreach(group seeds names ghosts)
     hostile_test(live "${group}, by counts" --group ${group} --counts)
     hostile_test(slow "${group}" --group ${group})
 endforeach()
+hostile_test(slow healing --group healing)
 # It waits most of the time, so other tests run beside it.
 set_tests_properties("hostile: healing" PROPERTIES PROCESSORS 1 COST 1000)
 # These keep the processors busy and measure how long the node is silent.

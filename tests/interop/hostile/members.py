@@ -75,7 +75,7 @@ def highest_about_other(context):
 
 
 def replayed_user_message(context):
-    """Packets carry no time, so the application receives each copy (SECURITY.md)."""
+    """Packets carry no time, so the application receives each copy (docs/security.md)."""
     before = sum(count for (kind, _), count in context.victim.events.copy().items() if kind == "user")
     for _ in range(20):
         context.packet(wire.user(b"once"))
