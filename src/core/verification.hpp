@@ -37,7 +37,7 @@ public:
 private:
     static constexpr std::size_t pings_per_member = 8;  // by all nodes together
     static constexpr int burst = 64;
-    static constexpr std::size_t introductions = 2;
+    static constexpr std::size_t introductions = 3;
 
     enum class Occasion : std::uint8_t { join, sample };
 

@@ -84,15 +84,15 @@ TEST_CASE("a node that joins us is pinged at once, and only a timely ack from it
     }
 }
 
-TEST_CASE("two other members are told of a joiner that has answered, because its ack used up gossip") {
+TEST_CASE("three other members are told of a joiner that has answered, because its ack used up gossip") {
     Verifier s;
-    for (const auto* name : {"n3", "n4", "n5"}) s.alive(name);
+    for (const auto* name : {"n3", "n4", "n5", "n6"}) s.alive(name);
     s.accept_join("n2", SwimScript::address_of("n2"));
     const Sent ping = s.pings().at(0);
     s.sent.clear();
     s.answer(ping, "10.0.0.2:7946");
     s.answer(ping, "10.0.0.2:7946");
-    REQUIRE(s.sent.size() == 2);
+    REQUIRE(s.sent.size() == 3);
     CHECK(s.sent[0].to != s.sent[1].to);
     for (const Sent& sent : s.sent) {
         CHECK(sent.as<wire::Alive>().node == "n2");
