@@ -16,11 +16,16 @@ public:
     // Sends queued broadcasts to a few random members.
     void on_tick(TimePoint now, Effects& out);
 
+    // Sends `message` to `to`, without gossip.
+    template <class Message>
+    void send_alone(const SocketAddress& to, const Message& message, Effects& out) {
+        out.begin_packet(to, understands_crc(to));
+        out.add_message(message);
+    }
     // Sends `message` to `to`, and fills the rest of the packet with gossip.
     template <class Message>
     void send(const SocketAddress& to, const Message& message, Effects& out) {
-        out.begin_packet(to, understands_crc(to));
-        out.add_message(message);
+        send_alone(to, message, out);
         fill_behind_first(out);
     }
 
@@ -31,8 +36,7 @@ public:
     template <class Message>
     void answer(const SocketAddress& to, const Message& message, Effects& out) {
         constexpr std::size_t filled_max = 2;
-        out.begin_packet(to, understands_crc(to));
-        out.add_message(message);
+        send_alone(to, message, out);
         if (answers_++ < filled_max) fill_behind_first(out);
     }
 

@@ -14,6 +14,20 @@ bool PingService::may_answer(const SocketAddress& from) {
     return false;
 }
 
+void PingService::expect_ping_from_seed(TimePoint now, const SocketAddress& seed) {
+    const auto is_older = [](const Seed& a, const Seed& b) { return a.expected_until < b.expected_until; };
+    *std::min_element(seeds_.begin(), seeds_.end(), is_older) = {seed, now + context_.config.probe_timeout};
+}
+
+bool PingService::take_expected_ping(TimePoint now, const SocketAddress& from) {
+    for (Seed& seed : seeds_) {
+        if (now >= seed.expected_until || seed.address != from) continue;
+        seed = {};
+        return true;
+    }
+    return false;
+}
+
 void PingService::on_ping(TimePoint now, const SocketAddress& from, const wire::Ping& ping, Effects& out) {
     if (!ping.node.empty() && !context_.is_self(ping.node)) {
         context_.peer_log.refuse(Errc::unknown_node, LogLevel::warn, "Got ping for unexpected node '{node}'",
@@ -25,10 +39,13 @@ void PingService::on_ping(TimePoint now, const SocketAddress& from, const wire::
     Bytes payload;
     if (context_.questions.ping != nullptr) payload = context_.questions.ping->ack_payload();
     const SocketAddress to = answer_address(ping.source, from);
-    gossip_.answer(to,
-                   wire::Ack{.seq_no = ping.seq_no,
-                             .payload = payload.empty() ? wire::NilableBytes{} : wire::NilableBytes{payload}},
-                   out);
+    const wire::Ack ack{.seq_no = ping.seq_no,
+                        .payload = payload.empty() ? wire::NilableBytes{} : wire::NilableBytes{payload}};
+    if (take_expected_ping(now, from)) {
+        gossip_.send_alone(to, ack, out);
+    } else {
+        gossip_.answer(to, ack, out);
+    }
     corrections_.correct_false_death(now, ping.source, out);
 }
 

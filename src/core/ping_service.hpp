@@ -6,6 +6,7 @@
 // full of them would flood a third party. Honest nodes send one. Not thread-safe.
 #pragma once
 
+#include <array>
 #include <unordered_map>
 
 #include "core/corrections.hpp"
@@ -25,6 +26,9 @@ public:
     void on_indirect_ping(TimePoint now, const SocketAddress& from, const wire::IndirectPing& request,
                           Effects& out);
     void on_ack(TimePoint now, const wire::Ack& ack, Effects& out);
+    // A C++ seed pings its joiner at once (verification.hpp). Our ack to that carries no gossip:
+    // the seed has all our news, and each piece is sent only a few times. Go always adds gossip.
+    void expect_ping_from_seed(TimePoint now, const SocketAddress& seed);
     void on_relay_timeout(std::uint32_t seq_no, Effects& out);
 
     void start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
@@ -51,9 +55,14 @@ private:
         TimePoint sent;
         TimerId timer;
     };
+    struct Seed {
+        SocketAddress address;
+        TimePoint expected_until = TimePoint::min();
+    };
     using UserPings = std::unordered_map<std::uint32_t, UserPing>;
 
     bool may_answer(const SocketAddress& from);
+    bool take_expected_ping(TimePoint now, const SocketAddress& from);
     void finish(UserPings::iterator ping, std::error_code error, Duration round_trip, Effects& out);
 
     NodeContext& context_;
@@ -62,7 +71,8 @@ private:
     // By our sequence number. For look-up only; iteration would depend on the hash.
     std::unordered_map<std::uint32_t, Relay> relays_;
     UserPings user_pings_;
-    int asked_ = 0;  // pings in this packet
+    std::array<Seed, 4> seeds_;  // of our latest joins
+    int asked_ = 0;              // pings in this packet
 };
 
 }  // namespace memberlist::core

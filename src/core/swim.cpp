@@ -53,8 +53,7 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
 }
 
 void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
-    if (prober_.on_ack(now, from, ack, out) || verification_.on_ack(now, from, ack, out) ||
-        waits_.on_ack(ack))
+    if (prober_.on_ack(now, from, ack, out) || verification_.on_ack(now, from, ack) || waits_.on_ack(ack))
         return;
     pings_.on_ack(now, ack, out);
 }

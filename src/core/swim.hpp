@@ -46,6 +46,8 @@ public:
     void on_stream_ack(TimePoint now, const SocketAddress& from, std::uint32_t seq_no, Effects& out) {
         if (!prober_.on_stream_ack(from, seq_no)) pings_.finish_user_ping(now, seq_no, out);
     }
+    // We are sending our state to `seed` to join it.
+    void on_join_sent(TimePoint now, const SocketAddress& seed) { pings_.expect_ping_from_seed(now, seed); }
     // The end of a StartLook, whatever came of it.
     void on_look(const SocketAddress& at, std::string_view name, LookVerdict verdict, Effects& out) {
         healing_.on_look(at, name, verdict, out);

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <span>
 #include <utility>
-#include <vector>
 
-#include "core/alive_message.hpp"
 #include "core/answer_address.hpp"
 #include "core/versions.hpp"
 
@@ -27,7 +25,7 @@ void Verification::on_new_member(MemberId id) {
 }
 
 void Verification::ping_join_partner(TimePoint now, MemberId id, Effects& out) {
-    if (is_pingable(now, id)) ping(now, id, Occasion::join, out);
+    if (is_pingable(now, id)) ping(now, id, burst, out);
 }
 
 // Each new member is pinged with a probability of `pings_per_member` in the number of our peers.
@@ -46,7 +44,7 @@ void Verification::ping_sample(TimePoint now, Effects& out) {
     for (const MemberId id : sample) {
         if (!is_pingable(now, id)) continue;
         const std::size_t peers = context_.members.live_count() - 1;
-        if (rng_.below(peers) < std::max(count, pings_per_member)) ping(now, id, Occasion::sample, out);
+        if (rng_.below(peers) < std::max(count, pings_per_member)) ping(now, id, burst / 2, out);
     }
 }
 
@@ -63,9 +61,8 @@ bool Verification::is_pingable(TimePoint now, MemberId id) const {
            std::none_of(pings_.begin(), pings_.end(), is_recent);
 }
 
-// Sends nothing if this occasion's part of the burst is used up.
-void Verification::ping(TimePoint now, MemberId id, Occasion occasion, Effects& out) {
-    const int budget = occasion == Occasion::join ? burst : burst / 2;
+// Sends nothing if `budget` pings of the burst are used up.
+void Verification::ping(TimePoint now, MemberId id, int budget, Effects& out) {
     const Duration interval = context_.config.probe_interval;
     const TimePoint refilled = std::max(now, refilled_) + interval;
     if (refilled - now > budget * interval) return;
@@ -73,12 +70,12 @@ void Verification::ping(TimePoint now, MemberId id, Occasion occasion, Effects& 
     const Member& member = context_.members[id];
     const std::uint32_t seq_no = context_.next_seq_no();
     pings_[ping_count_++ % pings_.size()] = {
-        .member = id, .to = member.address(), .sent = now, .seq_no = seq_no, .occasion = occasion};
+        .member = id, .to = member.address(), .sent = now, .seq_no = seq_no};
     out.begin_packet(member.address(), understands_crc(member.versions()));
     out.add_message(wire::Ping{.seq_no = seq_no, .node = member.name(), .source = source_of(context_)});
 }
 
-bool Verification::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
+bool Verification::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack) {
     // The member may have moved since. Only the address that got the ping can prove anything.
     const auto answered = std::find_if(pings_.begin(), pings_.end(), [&](const SentPing& sent) {
         return sent.seq_no == ack.seq_no && sent.to == from;
@@ -90,30 +87,10 @@ bool Verification::on_ack(TimePoint now, const SocketAddress& from, const wire::
     const bool is_in_time = round_trip <= context_.config.probe_timeout;
     if (!is_in_time || !context_.members.contains(id) || context_.members[id].address() != from) return true;
     context_.members.note_answer(id, from);
-    if (answered->occasion == Occasion::join) introduce(id, out);
     if (context_.questions.ping != nullptr)
         context_.questions.ping->on_ping_complete(context_.members[id].to_node(), round_trip,
                                                   ack.payload.bytes);
     return true;
-}
-
-// The joiner's ack has spent one of the few transmissions of its gossip on us, who knew it all. To
-// make up for that, we tell other members about the joiner.
-void Verification::introduce(MemberId id, Effects& out) {
-    const Member& joiner = context_.members[id];
-    const std::size_t bytes = AliveMessage::fixed_bytes_max + joiner.name().size() + joiner.meta().size();
-    if (!context_.is_alive_peer(joiner) || bytes > context_.budget.message_bytes_max()) return;
-    std::vector<MemberId> receivers;
-    pick_random(
-        context_.members, context_.members.live(), introductions, rng_,
-        [&](const Member& member) { return &member != &joiner && context_.is_alive_peer(member); },
-        receivers);
-    const AliveMessage alive(joiner);
-    for (const MemberId receiver : receivers) {
-        const Member& member = context_.members[receiver];
-        out.begin_packet(member.address(), understands_crc(member.versions()));
-        out.add_message(*alive);
-    }
 }
 
 }  // namespace memberlist::core

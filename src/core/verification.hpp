@@ -11,7 +11,7 @@
 //
 // The ping carries no gossip and is not repeated, and silence has no consequence. Bounds: a burst
 // of 64 pings, then one per probe interval; the sample leaves half of the burst to joins. Has no
-// timer. Not thread-safe.
+// timer and does not allocate. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -32,27 +32,22 @@ public:
     // Pings a sample of the members that are new since the last one, if it is time.
     void ping_sample(TimePoint now, Effects& out);
     // Returns false if the ack answers none of these pings.
-    bool on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
+    bool on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack);
 
 private:
     static constexpr std::size_t pings_per_member = 8;  // by all nodes together
     static constexpr int burst = 64;
-    static constexpr std::size_t introductions = 3;
-
-    enum class Occasion : std::uint8_t { join, sample };
 
     struct SentPing {
         MemberId member{};
         SocketAddress to;
         TimePoint sent{};
         std::optional<std::uint32_t> seq_no;  // absent once it is answered
-        Occasion occasion = Occasion::sample;
     };
 
     bool is_enabled() const;
     bool is_pingable(TimePoint now, MemberId id) const;
-    void ping(TimePoint now, MemberId id, Occasion occasion, Effects& out);
-    void introduce(MemberId id, Effects& out);
+    void ping(TimePoint now, MemberId id, int budget, Effects& out);
 
     NodeContext& context_;
     Rng rng_;  // of its own, so that a node makes all other choices as it would without us

@@ -12,6 +12,7 @@ Result<Next> JoinExchange::open(StreamHandle& stream) {
     if (attempt_.step == JoinStep::check) {
         stream.send_empty_state();
     } else {
+        swim_.on_join_sent(stream.now(), stream.peer());
         stream.send_local_state(true);
     }
     return Next::listen;

@@ -84,19 +84,23 @@ TEST_CASE("a node that joins us is pinged at once, and only a timely ack from it
     }
 }
 
-TEST_CASE("three other members are told of a joiner that has answered, because its ack used up gossip") {
+TEST_CASE("only the ack to the first ping of our seed, right after the join, carries no gossip") {
     Verifier s;
-    for (const auto* name : {"n3", "n4", "n5", "n6"}) s.alive(name);
-    s.accept_join("n2", SwimScript::address_of("n2"));
-    const Sent ping = s.pings().at(0);
-    s.sent.clear();
-    s.answer(ping, "10.0.0.2:7946");
-    s.answer(ping, "10.0.0.2:7946");
-    REQUIRE(s.sent.size() == 3);
-    CHECK(s.sent[0].to != s.sent[1].to);
-    for (const Sent& sent : s.sent) {
-        CHECK(sent.as<wire::Alive>().node == "n2");
-        CHECK(sent.to != ping.to);
+    const auto messages_in_answer = [&](std::string_view from) {
+        s.alive("n9", static_cast<std::uint32_t>(s.swim.state().counters.alive + 1));  // fresh gossip
+        s.sent.clear();
+        s.message(wire::Ping{.seq_no = 7, .node = {}, .source = {}}, from);
+        return s.sent.size();
+    };
+    s.swim.on_join_sent(s.now, at("10.0.0.2:7946"));
+    SECTION("in time") {
+        CHECK(messages_in_answer("10.0.0.3:7946") > 1);
+        CHECK(messages_in_answer("10.0.0.2:7946") == 1);
+        CHECK(messages_in_answer("10.0.0.2:7946") > 1);
+    }
+    SECTION("later") {
+        s.run_for(1s);
+        CHECK(messages_in_answer("10.0.0.2:7946") > 1);
     }
 }
 
