@@ -10,10 +10,10 @@ namespace {
 
 // Each client that follows events or waits for a list of members holds a thread. Some are always
 // left for commands and for monitoring.
-constexpr std::size_t threads = 24;
-constexpr int followers_max = 16;
+constexpr std::size_t tcp_threads = 24;
+constexpr int tcp_followers_max = 16;
 constexpr int listers_max = 6;
-static_assert(std::size_t{followers_max + listers_max} < threads);
+static_assert(std::size_t{tcp_followers_max + listers_max} < tcp_threads);
 
 // Listing the keys is one, too: with --serf, it asks all members.
 bool is_command(const HttpRequest& request) {
@@ -49,10 +49,10 @@ HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Con
       rules_{.hosts = options.hosts, .token = options.token, .is_loopback = address_.ip.is_loopback()},
       routes_(std::make_unique<Routes>(
           std::move(node),
-          Routes::Options{.followers_max = followers_max,
+          Routes::Options{.followers_max = tcp_followers_max,
                           .listers_max = listers_max,
                           .check = [this](const HttpRequest& request) { return check(rules_, request); }})),
-      listener_(std::move(socket), threads, *routes_, patience) {}
+      listener_(std::move(socket), tcp_threads, *routes_, patience) {}
 
 HttpServer::~HttpServer() = default;
 
