@@ -43,7 +43,8 @@ function(memberlist_join_sources_of target)
     endif()
 
     # The batches have the same size, so that all cores have something to do until the end.
-    math(EXPR batches "(${count} + ${MEMBERLIST_JOINED_FILES} - 1) / ${MEMBERLIST_JOINED_FILES}")
+    get_directory_property(most DIRECTORY ${source_folder} DEFINITION MEMBERLIST_JOINED_FILES)
+    math(EXPR batches "(${count} + ${most} - 1) / ${most}")
     foreach(batch RANGE 1 ${batches})
         math(EXPR begin "(${batch} - 1) * ${count} / ${batches}")
         math(EXPR size "${batch} * ${count} / ${batches} - ${begin}")
