@@ -5,6 +5,9 @@ include(Tests)
 # Optimizing the tests' own code takes longer than running it.
 add_compile_options($<$<CONFIG:Debug>:-O0>)
 
+# In larger batches, the names of the tests' helpers clash.
+set(MEMBERLIST_JOINED_FILES 12)
+
 # ThreadSanitizer is slow and finds nothing in a single thread. Its preset therefore leaves out the
 # tests of the sans-IO protocol, and the differential test, whose second thread only feeds Go's
 # side.

@@ -1,8 +1,5 @@
 find_package(nlohmann_json 3.11 REQUIRED)
 
-# In larger batches, the names of these tests' helpers clash.
-set(MEMBERLIST_JOINED_FILES 12)
-
 # unit_tests(MODULE LABEL): one program from MODULE/*_test.cpp.
 function(unit_tests module label)
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*_test.cpp)
