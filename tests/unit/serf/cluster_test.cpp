@@ -392,7 +392,7 @@ TEST_CASE("names and tags that are not UTF-8 are kept as they are") {
 }
 
 TEST_CASE("coordinates tell how far members are from each other") {
-    Network network;
+    Network network(2);
     network.set_quality({.delay = 25ms});
     auto nodes = cluster(network, 8);
     network.run_for(200s);  // 200 pings by each
