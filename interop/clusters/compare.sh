@@ -135,6 +135,7 @@ report_interrupted_run() {
     echo "FAIL: interrupted"
 }
 
+packages=bench
 [[ -n "$bin" ]] || build_programs "$preset" "$nodes" memberlist-agent
 need_program memberlist-agent
 dir=$(mktemp -d "${TMPDIR:-/tmp}/interop-compare.XXXXXX")

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """agent_http.py URL [--serf] [--timeout SECONDS]
 
 Sends every request that docs/openapi.json describes to a running agent called "a", the command `leave` last, and

@@ -13,7 +13,9 @@ Checks the programs in BIN against the lists of what has been released, in lists
 """
 import base64
 import hashlib
+import http.client
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -260,6 +262,15 @@ def check_stored(cluster: Cluster) -> None:
     expect("the keyring", [json.loads(line)["name"] for line in members.splitlines()], ["serf"])
     listed = cluster.start("listed", "--config", "serf.toml")
     expect("the configuration: a list", listed.get("/v1/tags")["tags"], {"rack": "1", "role": "db"})
+
+    address = f"127.141.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}:8946"  # no other test uses it
+    cluster.start("guarded", "--http", address, "--http-token-file", "token")
+    token = (HERE / "stored" / "token").read_text().strip()
+    for sent, status in ((token, 200), (token[:-1], 401)):
+        connection = http.client.HTTPConnection(address, timeout=PATIENCE_SECONDS)
+        connection.request("GET", "/v1/keys", headers={"Authorization": f"Bearer {sent}"})
+        expect("the token", connection.getresponse().status, status)
+        connection.close()
 
 
 def main() -> None:

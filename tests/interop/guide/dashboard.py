@@ -141,7 +141,7 @@ def main():
     parser.add_argument("part", choices=("metrics", "prometheus"))
     options = parser.parse_args()
     if options.part == "prometheus" and not (shutil.which("prometheus") and shutil.which("promtool")):
-        print("\n*** SKIPPED: there is no Prometheus; scripts/bootstrap installs it ***\n")
+        print("\n*** SKIPPED: there is no Prometheus; scripts/bootstrap guide installs it ***\n")
         return 77
     network.enter()
     with tempfile.TemporaryDirectory(prefix="dashboard.") as name:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """kubernetes.py --bin BIN
 
 Runs the pods of docs/guide/kubernetes.yaml without Kubernetes: each container in namespaces and on a network interface of its own, with the
@@ -179,7 +179,7 @@ def main():
     try:
         import yaml
     except ImportError:
-        print("\n*** SKIPPED: no PyYAML; scripts/bootstrap installs python3-yaml ***\n")
+        print("\n*** SKIPPED: no PyYAML; scripts/bootstrap guide installs python3-yaml ***\n")
         return 77
     network.enter()
     run_all("""

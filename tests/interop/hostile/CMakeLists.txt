@@ -11,18 +11,29 @@ function(hostile_test label name)
     set_tests_properties("hostile: ${name}" PROPERTIES ENVIRONMENT "ASAN_OPTIONS=quarantine_size_mb=16")
 endfunction()
 
-# --counts checks all but the bounds on memory, CPU time and silence.
-foreach(group lengths bombs streams floods members keys bounds places topics replays outsiders
-        merges lz4 crowds payloads ciphertexts text logs versions descriptors serf)
-    hostile_test(loopback "${group}, by counts" --group ${group} --counts)
-    hostile_test(slow "${group}" --group ${group})
-endforeach()
+set(groups lengths bombs streams floods members keys bounds places topics replays outsiders serf)
 # These wait for the agent's own timeouts.
-foreach(group seeds names ghosts)
+set(waiting_groups seeds names ghosts)
+# Their input is valid but costly, and what it costs says little under a sanitizer.
+set(costly_groups merges lz4 crowds payloads ciphertexts text logs versions descriptors)
+
+# --counts checks all but the bounds on memory, CPU time and silence.
+foreach(group IN LISTS groups costly_groups)
+    hostile_test(loopback "${group}, by counts" --group ${group} --counts)
+endforeach()
+foreach(group IN LISTS waiting_groups)
     hostile_test(live "${group}, by counts" --group ${group} --counts)
+endforeach()
+
+foreach(group IN LISTS groups waiting_groups)
     hostile_test(slow "${group}" --group ${group})
 endforeach()
-hostile_test(slow healing --group healing)
+if(sanitized)
+    return()
+endif()
+foreach(group IN LISTS costly_groups ITEMS healing)
+    hostile_test(slow "${group}" --group ${group})
+endforeach()
 # It waits most of the time, so other tests run beside it.
 set_tests_properties("hostile: healing" PROPERTIES PROCESSORS 1 COST 1000)
 # These keep the processors busy and measure how long the node is silent.

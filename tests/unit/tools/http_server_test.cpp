@@ -227,7 +227,7 @@ TEST_CASE("a client that never stops sending is cut off within eight seconds", "
     ::close(talker);
 }
 
-TEST_CASE("a slow client keeps its connection while there is room for others", "[tools][loopback]") {
+TEST_CASE("a slow client keeps its connection while there is room for others", "[tools][slow]") {
     const HttpAgent agent;
     const int client = agent.connect();
     test::send_text(client, "GET /v1/stats HTTP/1.1\r\n");
