@@ -19,6 +19,7 @@ const std::map<std::string, scale::Profile> profiles{
 
 std::vector<std::string> sizing_profiles() {
     std::vector<std::string> names;
+    names.reserve(std::size(profiles));
     for (const auto& entry : profiles) names.push_back(entry.first);
     return names;
 }
