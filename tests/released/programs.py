@@ -263,7 +263,8 @@ def check_stored(cluster: Cluster) -> None:
     listed = cluster.start("listed", "--config", "serf.toml")
     expect("the configuration: a list", listed.get("/v1/tags")["tags"], {"rack": "1", "role": "db"})
 
-    address = f"127.141.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}:8946"  # no other test uses it
+    # No other test uses this address.
+    address = f"127.141.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}:8946"
     cluster.start("guarded", "--http", address, "--http-token-file", "token")
     token = (HERE / "stored" / "token").read_text().strip()
     for sent, status in ((token, 200), (token[:-1], 401)):

@@ -154,8 +154,8 @@ TEST_CASE("about eight members verify a Go node that joins a Go node, however ma
     CHECK(verifiers <= 16);
 }
 
-// Gossip misses a node in about 5 % of such runs without these pings, and in 7 % with them. It would
-// be far more if the sample did not wait for the gossip.
+// Gossip misses a node in about 5 % of such runs without these pings, and in 7 % with them.
+// It would be far more if the sample did not wait for the gossip.
 TEST_CASE("the pings that verify new members leave most of the gossip about a burst of joins") {
     int incomplete = 0;
     for (std::uint64_t seed = 1; seed <= 150; ++seed) {
