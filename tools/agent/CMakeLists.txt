@@ -19,6 +19,11 @@ target_link_libraries(memberlist_tools_agent
     PRIVATE memberlist_tools_doctor memberlist_tools_exchange memberlist_warnings memberlist_status CLI11::CLI11
         Asio::Asio Boost::headers OpenSSL::Crypto Re2::Re2)
 
+# In joined files, clang takes another file's private names for shadowed ones.
+if(MEMBERLIST_JOIN_SOURCES AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
+    target_compile_options(memberlist_tools_agent PRIVATE -Wno-error=shadow)
+endif()
+
 # The status page. Its files are part of the program, so that it needs none at run time.
 file(GLOB page CONFIGURE_DEPENDS page/*.html page/*.css page/*.js page/*.svg)
 set(page_content ${CMAKE_CURRENT_BINARY_DIR}/page_content.inc)
