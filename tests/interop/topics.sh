@@ -58,6 +58,12 @@ hears() {
     within 60 has_heard_either "$1" "$text" "$other" $(($(count_of "$1" "$other") + 25)) && has_said "$1" "$text" 1
 }
 has_heard_either() { has_said "$1" "$2" 1 || has_said "$1" "$3" "$4"; }
+
+# heard_twice RECEIVER SENDER: the broadcasts of senders matching that pattern that it heard again.
+heard_twice() {
+    grep "\"node\":\"$2\",.*\"broadcast\":true" "$dir/$1.out" | grep -o '"payload":"[^"]*"' | sort | uniq -d || true
+}
+
 receivers=(cpp-1 go-1)
 
 common=(--bind 127.0.0.1:0 --events json --topics-every 200ms)
@@ -88,8 +94,11 @@ for receiver in "${receivers[@]}"; do
     report "$receiver ignores a number more than a day ahead" "$(grep 'from the future' "$dir/$receiver.out" || true)"
     report "$receiver ignores a number older than its window" "$(grep 'older' "$dir/$receiver.out" || true)"
 done
-# A broadcast that was still on its way when `quiet` left may arrive once more. Then the new one is
-# not heard, and another attempt is made.
+for name in "${names[@]}"; do
+    report "$name hears nothing of quiet twice" "$(heard_twice "$name" quiet)"
+done
+# A broadcast that was still on its way when `quiet` left may be delivered once more when it is
+# back. Then the new one is not heard, and another attempt is made.
 for receiver in "${receivers[@]}"; do
     problem="not heard"
     for ((absences = 1; absences <= 5; ++absences)); do
@@ -107,8 +116,7 @@ for name in "${names[@]}"; do
     report "$name exits with code 0" "$([[ $code == 0 ]] || echo "exit code $code")"
 done
 for name in "${names[@]}"; do
-    twice=$(grep '"broadcast":true' "$dir/$name.out" | grep -o '"payload":"[^"]*"' | sort | uniq -d)
-    report "$name hears nothing twice" "$twice"
+    report "$name hears nothing of the others twice" "$(heard_twice "$name" '[a-z]*-[12]')"
     raw=$(grep -c '"event":"user"' "$dir/$name.out" || true)
     report "$name reports none of them as plain user messages" "$([[ $raw == 0 ]] || echo "$raw of them")"
 done

@@ -12,6 +12,7 @@ cd "$work"
 cat >CTestTestfile.cmake <<'END'
 add_test(passes sh -c true)
 add_test(fails sh -c false)
+add_test(explains sh -c "echo 'ok      one' && echo 'FAILED  two: heard twice' && false")
 add_test(skips sh -c "echo '*** SKIPPED: needs root ***' && exit 77")
 add_test(lost ./no-such-program)
 set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77)
@@ -29,5 +30,6 @@ expect() {
 
 expect 'passes|skips' 0 $'SKIPPED: skips (needs root)\n1 passed, 0 failed, 1 skipped'
 expect 'passes|fails' 1 $'FAILED: fails\n1 passed, 1 failed, 0 skipped'
+expect explains 1 $'FAILED: explains\n    FAILED  two: heard twice\n0 passed, 1 failed, 0 skipped'
 expect 'passes|lost' 1 $'FAILED: lost\n1 passed, 1 failed, 0 skipped'
 expect nothing 1 '0 passed, 0 failed, 0 skipped'
