@@ -181,12 +181,23 @@ LamportTime Membership::send_leave(TimePoint now, const std::string& node, bool 
     on_leave_intent(now, intent);
     const bool is_secret = is_silent_ && context_.is_self(node);
     if (context_.has_company() && !is_secret) {
-        context_.broadcasts.queue_intent(encode_message(MessageType::leave_intent, intent), intent.time);
+        Bytes message = encode_message(MessageType::leave_intent, intent);
+        if (context_.is_self(node)) tell_small_cluster(message);
+        context_.broadcasts.queue_intent(std::move(message), intent.time);
         context_.schedule.emplace(now + context_.config.broadcast_timeout, EndIntent{intent.time});
     } else {
         context_.outputs.push_back(IntentSent{intent.time, true});
     }
     return intent.time;
+}
+
+// Below ten members, each repeats a message only four times, so gossip often misses one, which
+// would report that we failed. Go's Leave only gossips.
+void Membership::tell_small_cluster(const Bytes& message) {
+    constexpr std::size_t members_max = 9;
+    if (context_.members.present() > members_max) return;
+    for (const MemberRecord* const record : context_.members.list(MemberKind::alive))
+        context_.outputs.push_back(SendMessage{record->member.name, record->member.address, message});
 }
 
 // The shell ignores it if the intent has been sent.

@@ -58,6 +58,7 @@ private:
     std::string least_missed();
     void end_leaves(TimePoint now);
     LamportTime send_leave(TimePoint now, const std::string& node, bool prune);
+    void tell_small_cluster(const Bytes& message);
     void note_in_snapshot(const KnownMember& member);
 
     Context& context_;

@@ -38,6 +38,21 @@ TEST_CASE("a member that leaves has left, and one that stops has failed") {
     }
 }
 
+TEST_CASE("in a small cluster, nobody takes a leave for a failure, whomever gossip misses") {
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+        INFO(seed);
+        Network network(seed);
+        auto nodes = cluster(network, 9, 2min);
+        REQUIRE(nodes[1].serf.leave());
+        nodes[1].serf.shutdown();
+        network.run_for(5s);
+        for (const TestNode& node : nodes) {
+            const Names& told = node.notes->members;
+            CHECK(std::count(told.begin(), told.end(), "member-failed n1") == 0);
+        }
+    }
+}
+
 TEST_CASE("members come back under their names after they left or failed, and stay") {
     Network network;
     auto nodes = cluster(network, 4);

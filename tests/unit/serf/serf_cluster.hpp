@@ -56,7 +56,7 @@ inline TestNode create(Network& network, Config config) {
 }
 
 // Creates n0, n1, ..., which all know each other.
-inline std::vector<TestNode> cluster(Network& network, std::size_t count) {
+inline std::vector<TestNode> cluster(Network& network, std::size_t count, Duration patience = 10s) {
     std::vector<TestNode> nodes;
     for (std::size_t i = 0; i < count; ++i) {
         nodes.push_back(create(network, named("n" + std::to_string(i))));
@@ -67,7 +67,7 @@ inline std::vector<TestNode> cluster(Network& network, std::size_t count) {
             return std::all_of(nodes.begin(), nodes.end(),
                                [&](TestNode& node) { return node.serf.members().size() == count; });
         },
-        10s));
+        patience));
     network.run_for(5s);  // until no intent is on its way
     return nodes;
 }
