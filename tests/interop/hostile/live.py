@@ -169,10 +169,11 @@ class Agent:
 
     def unread(self):
         """Returns the bytes of packets that wait in its socket, as the kernel counts them."""
-        for line in pathlib.Path("/proc/net/udp").read_text().splitlines()[1:]:
-            fields = line.split()
-            if int(fields[1].rsplit(":", 1)[1], 16) == self.port:
-                return int(fields[4].split(":")[1], 16)
+        for _ in range(100):  # the kernel skips a line if another socket closes during the reading
+            for line in pathlib.Path("/proc/net/udp").read_text().splitlines()[1:]:
+                fields = line.split()
+                if int(fields[1].rsplit(":", 1)[1], 16) == self.port:
+                    return int(fields[4].split(":")[1], 16)
         raise Failed(f"{self.name} is gone: it has no socket for packets")
 
     def cpu(self):
