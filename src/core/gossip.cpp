@@ -26,6 +26,7 @@ PacketRoom Gossip::empty_packet_room() const {
 
 void Gossip::on_tick(TimePoint now, Effects& out) {
     ++context_.counters.gossip_ticks;
+    has_application_sent_ = false;
     const bool delegate_may_have_some = context_.questions.delegate != nullptr;
     if (context_.broadcasts.size() == 0 && !delegate_may_have_some) return;
 
@@ -93,6 +94,7 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
         room.bytes -= cost;
         --room.parts;
         out.add_message(wire::UserData{payload});
+        has_application_sent_ = true;
     }
 }
 

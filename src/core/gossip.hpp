@@ -15,6 +15,8 @@ public:
 
     // Sends queued broadcasts to a few random members.
     void on_tick(TimePoint now, Effects& out);
+    // Whether we have news queued, or the application has sent some since the last tick began.
+    bool is_spreading() const { return context_.broadcasts.size() > 0 || has_application_sent_; }
 
     // Sends `message` to `to`, without gossip.
     template <class Message>
@@ -51,8 +53,9 @@ private:
     void fill_from_delegate(PacketRoom& room, Effects& out);
 
     NodeContext& context_;
-    std::uint32_t packets_ = 0;        // packets in which the application could send
-    std::size_t answers_ = 0;          // since begin_answers()
+    std::uint32_t packets_ = 0;  // packets in which the application could send
+    std::size_t answers_ = 0;    // since begin_answers()
+    bool has_application_sent_ = false;
     std::vector<MemberId> receivers_;  // reused
 };
 

@@ -117,7 +117,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
 
 // These have no timer, so that they wake no node. Both ticks call this, as either may be off.
 void Swim::send_extra_pings(TimePoint now, Effects& out) {
-    verification_.ping_sample(now, out);
+    verification_.ping_sample(now, gossip_.is_spreading(), out);
     waits_.repeat_leave(out);
 }
 

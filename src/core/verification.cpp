@@ -32,14 +32,14 @@ void Verification::ping_join_partner(TimePoint now, MemberId id, Effects& out) {
 //
 // An ack carries its sender's queued gossip, and each piece of news is sent only a few times. Pings
 // during a join would use these up on nodes that have the news already, and others would miss it.
-// So we wait until our own queue is empty, but no longer than two probe intervals.
-void Verification::ping_sample(TimePoint now, Effects& out) {
+// So we wait until we and the application have no gossip, but no longer than two probe intervals.
+void Verification::ping_sample(TimePoint now, bool is_gossip_spreading, Effects& out) {
     const auto sample = std::span(sample_).first(std::min(new_members_, sample_.size()));
     const auto is_overdue = [&](MemberId id) {
         return context_.members.contains(id) &&
                now - context_.members[id].state_changed >= 2 * context_.config.probe_interval;
     };
-    if (context_.broadcasts.size() > 0 && std::none_of(sample.begin(), sample.end(), is_overdue)) return;
+    if (is_gossip_spreading && std::none_of(sample.begin(), sample.end(), is_overdue)) return;
     const std::size_t count = std::exchange(new_members_, 0);
     for (const MemberId id : sample) {
         if (!is_pingable(now, id)) continue;

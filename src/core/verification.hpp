@@ -30,7 +30,7 @@ public:
     // We have merged the table of a join, and `id` is probably the node at the other end.
     void ping_join_partner(TimePoint now, MemberId id, Effects& out);
     // Pings a sample of the members that are new since the last one, if it is time.
-    void ping_sample(TimePoint now, Effects& out);
+    void ping_sample(TimePoint now, bool is_gossip_spreading, Effects& out);
     // Returns false if the ack answers none of these pings.
     bool on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack);
 

@@ -119,6 +119,22 @@ TEST_CASE("a member known from gossip gets one ping after that gossip, and its s
     CHECK(s.member("n2").state == NodeState::alive);
 }
 
+TEST_CASE("the ping also waits for the application's gossip") {
+    struct Talker final : Delegate {
+        std::vector<Bytes> broadcasts(std::size_t /*overhead*/, std::size_t /*limit*/) override {
+            return queued;
+        }
+        std::vector<Bytes> queued{to_bytes("news")};
+    } talker;
+    SwimScript s(SwimScript::Verifying{}, slow_probes(), {.delegate = &talker});
+    s.alive("n2");
+    s.run_for(10s);
+    CHECK(s.sent_of(wire::MessageType::ping).empty());
+    talker.queued.clear();
+    s.run_for(1s);
+    CHECK(s.sent_of(wire::MessageType::ping).size() == 1);
+}
+
 TEST_CASE("gossip that never ends delays the ping by two probe intervals") {
     const auto pings_after = [](Duration time, bool verifies) {
         core::SwimConfig config;
