@@ -74,11 +74,19 @@ def returning(cluster):
     cpp_2.start("--join", old.address)
     for name in ("cpp-1", "cpp-2"):
         expect([go_1, old, cpp_1, cpp_2], name, "alive")
-    go_1.must("force-leave", "cpp-1")
-    cpp_1.must("force-leave", "go-1")
-    cpp_1.watch_probe_rounds(35)  # longer than the interval of push/pulls
-    for name in ("cpp-1", "cpp-2", "go-1"):
-        expect([go_1, old, cpp_1, cpp_2], name, "alive", 1)
+    cpp_1.watch_probe_rounds(2)  # a leave with the time of a join that is still on its way is never refuted
+
+    # If gossip misses the member or a Go agent, as it does now and then, that agent says "leaving" for good.
+    def leaves_are_refuted() -> None:
+        go_1.must("force-leave", "cpp-1")
+        cpp_1.must("force-leave", "go-1")
+        cpp_1.watch_probe_rounds(35)  # longer than the interval of push/pulls
+        for name in ("cpp-1", "cpp-2", "go-1"):
+            for node in (go_1, old, cpp_1, cpp_2):
+                if (status := node.status(name)) != "alive":
+                    raise Failed(f"{node.member} sees {name} {status}")
+
+    attempt(leaves_are_refuted)
     return ("cpp-2",)
 
 
@@ -189,7 +197,7 @@ def restart(cluster):
     expect([cpp_1, go_2], "go-1", "alive")
     expect([cpp_1], "go-2", "alive")
     go_1.must("event", "-coalesce=false", "before", "x")
-    wait_until("the event arrives", lambda: cpp_1.events()["before x"] == 1)
+    wait_until("the event arrives", lambda: cpp_1.events()["before x"] == go_2.events()["before x"] == 1)
     cpp_1.kill()
     go_2.process.terminate()  # if killed, Go loses the last lines of its snapshot
     go_2.process.wait(patience(20))
