@@ -43,6 +43,27 @@ TEST_CASE("the members say whom they reach, over UDP and over TCP", "[tools]") {
     CHECK(find_reachability(node, {{"node", {"a"}}}).error().code == Errc::invalid_argument);
 }
 
+TEST_CASE("the output of a Go agent's handler is not taken for a result", "[tools]") {
+    testing::Network network;
+    serf::Serf a = create(network, "a", true);
+    serf::Config config = serf::Config::lan();
+    config.on_event = [](serf::Serf& serf, const serf::Event& event) {
+        if (const auto* query = std::get_if<serf::Query>(&event))
+            CHECK(serf.respond(*query, as_bytes("0\n")));
+    };
+    serf::Serf go = create(network, "go", false, config);
+    REQUIRE(go.join({"a"}));
+    network.run_for(10s);
+    Controlled node{a.memberlist(), nullptr, a};
+    const auto answer = find_reachability(node, Json::object());
+    REQUIRE(answer);
+    CHECK(reachability_lines(answer->at("reachability")).back() == "All members can reach each other.");
+
+    // An agent of release 0.1.0 asks for no mark, and gets none.
+    const Bytes only_go{0x91, 0xa2, 'g', 'o'};
+    CHECK(as_text(go.query(reachability_question, only_go).value().answers.at("a")) == "3");
+}
+
 TEST_CASE("the table shows which direction between two members is blocked", "[tools]") {
     testing::Network network;
     std::vector<serf::Serf> nodes;

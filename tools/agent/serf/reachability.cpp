@@ -82,9 +82,13 @@ private:
         // An answer may not reach us directly: that is what we want to know.
         const serf::QueryOptions options{
             .nodes = askers_, .tags = {}, .relay_factor = 2, .timeout = std::chrono::seconds(4)};
-        const auto replies = serf_.query(reachability_question, Value::to_msgpack(targets), options);
+        Bytes question = Value::to_msgpack(targets);
+        question.push_back(asks_for_mark);
+        const auto replies = serf_.query(reachability_question, question, options);
         if (!replies) return replies.error();
-        for (const auto& [from, answer] : replies->answers) {
+        for (const auto& [from, marked] : replies->answers) {
+            if (!as_text(marked).starts_with(reachability_mark)) continue;
+            const std::string_view answer = as_text(marked).substr(reachability_mark.size());
             if (std::find(nodes.begin(), nodes.end(), from) == nodes.end() || answer.size() != targets.size())
                 continue;
             answered_.insert(from);
