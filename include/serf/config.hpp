@@ -84,6 +84,11 @@ struct MEMBERLIST_API Config {
     /// Whether to call a vote when another node uses our name, and to stop if we lose.
     /// docs/security.md explains who can abuse this vote. Go: EnableNameConflictResolution.
     bool resolves_name_conflicts = true;
+    /// Whether to follow the rules of a Consul client; consul_config() sets it. The node then
+    /// refuses members whose tag `dc`, `segment`, `ap` or `fips` differs from the one that it
+    /// started with, and members that share an `id`. It passes on, but does not report, events of
+    /// `consul event` that are for other nodes or for a service.
+    bool is_consul_client = false;
 
     // Checks every field. Serf::create() calls it first.
     // Errors:

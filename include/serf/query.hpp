@@ -36,6 +36,10 @@ struct QueryOptions {
     std::uint8_t relay_factor = 0;
     /// How long answers are accepted. Zero: 16 gossip intervals, more in large clusters.
     Duration timeout{};
+    /// Whether to send the query straight to the live members among `nodes`, in one packet each,
+    /// instead of gossiping it. It then costs other members nothing, but is not repeated if the
+    /// packet is lost. `nodes` must not be empty.
+    bool is_direct = false;
 };
 
 // One message about a query of ours.

@@ -96,7 +96,8 @@ public:
 
     // Asks all members, or some of them, and waits until the query's timeout has expired. Errors:
     // - `message_too_large`: the query takes more than 1024 bytes. Nothing was sent.
-    // - `invalid_argument`: the name begins with "_serf_", which is for Serf itself.
+    // - `invalid_argument`: the name begins with "_serf_", which is for Serf itself, or a
+    //   direct query names no nodes.
     //
     // Go: Query.
     Result<QueryReplies> query(std::string_view name, BytesView payload = {},
@@ -109,7 +110,8 @@ public:
     void cancel_query(QueryId query);
     // Asks other members whether they list this node; `options` can select which ones. Members
     // can ignore a node without telling it. Consul's members, for example, ignore a node whose `dc`
-    // tag names another datacenter. Blocks and fails like query().
+    // tag names another datacenter. If you ask regularly, set QueryOptions::is_direct; otherwise
+    // every member handles each question. Blocks and fails like query().
     Result<Recognition> recognition(const QueryOptions& options = {});
     // Answers a query that on_event received. Does not block. Errors:
     // - `timed_out`: the query is over, or was answered already.

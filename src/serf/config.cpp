@@ -103,6 +103,7 @@ CoreConfig core_config(const Config& config, Rng secret) {
     core.coalesce_period = config.coalesce_period;
     core.quiescent_period = config.quiescent_period;
     core.resolves_name_conflicts = config.resolves_name_conflicts;
+    core.is_consul_client = config.is_consul_client;
     core.keeps_snapshot = !config.snapshot.empty();
     core.has_metrics = config.node.metrics != nullptr;
     core.queue_check_interval = config.node.queue_check_interval;

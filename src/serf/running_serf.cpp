@@ -3,6 +3,7 @@
 #include <random>
 
 #include "base/overloaded.hpp"
+#include "serf/consul_admission.hpp"
 #include "serf/core_config.hpp"
 
 namespace memberlist::serf {
@@ -62,6 +63,8 @@ RunningSerf::RunningSerf(const Config& config, const Snapshot& snapshot, Snapsho
       previous_(snapshot, name_, Rng(random_seed(config.node))) {}
 
 ::memberlist::Config RunningSerf::node_config(Config config, const std::shared_ptr<RunningSerf>& serf) {
+    if (config.is_consul_client)
+        config.node.admission = std::make_shared<ConsulAdmission>(config, serf->log_);
     ::memberlist::Config node = std::move(config.node);
     constexpr std::uint8_t oldest = 2;
     constexpr std::uint8_t newest = 5;

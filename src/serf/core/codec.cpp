@@ -86,6 +86,11 @@ Bytes encode_tag_filter(const TagFilter& filter) {
     return out;
 }
 
+std::optional<ConsulEnvelope> decode_consul_envelope(std::string_view name, BytesView payload) {
+    if (!name.starts_with("consul:event:")) return std::nullopt;
+    return decode_body<ConsulEnvelope>(payload);
+}
+
 Bytes encode_tags(const Tags& tags) {
     Bytes out{tags_magic};
     msgpack::Writer writer(out);

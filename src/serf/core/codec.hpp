@@ -43,6 +43,9 @@ Bytes encode_relay(const RelayHeader& header, BytesView message);
 Bytes encode_node_filter(const std::vector<std::string>& nodes);
 Bytes encode_tag_filter(const TagFilter& filter);
 
+// nullopt: the user event of this name is not one of `consul event`, or is malformed.
+std::optional<ConsulEnvelope> decode_consul_envelope(std::string_view name, BytesView payload);
+
 // Tags as a member's metadata.
 Bytes encode_tags(const Tags& tags);
 // A member that does not speak Serf has its metadata as the tag "role". Malformed tags are none.

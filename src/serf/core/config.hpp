@@ -48,6 +48,7 @@ struct CoreConfig {
     Duration quiescent_period{};
 
     bool resolves_name_conflicts = true;
+    bool is_consul_client = false;
     bool keeps_snapshot = false;
     bool has_metrics = false;
     // How often the queues are measured, if there are metrics. Zero: never.
@@ -94,8 +95,8 @@ struct CoreLimits {
     // The most names of events and queries with a counter of their own.
     static constexpr std::size_t counted_names = 256;
     static constexpr std::size_t counted_name_bytes = 128;
-    // The estimated time for regular expressions in the filters of queries, in microseconds. One
-    // packet can use up a second's time at once.
+    // The estimated time for regular expressions in the filters of queries, in microseconds; the
+    // same again for Consul's events. One packet can use up a second's time at once.
     static constexpr std::size_t matching_time_per_second = 4'000;
 };
 

@@ -27,7 +27,7 @@ Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& l
       tags_(context_.config.tags),
       delivery_(context_),
       membership_(context_, delivery_),
-      events_(context_, delivery_),
+      events_(context_, delivery_, matcher),
       internal_queries_(context_),
       own_queries_(context_),
       received_queries_(context_, matcher, internal_queries_),
@@ -143,8 +143,25 @@ Result<StartedQuery> Core::ask(TimePoint now, std::string_view name, BytesView p
                                const QueryOptions& options) {
     auto asked = own_queries_.ask(now, name, payload, options);
     if (!asked) return asked.error();
-    gossip(now, *asked);
+    if (options.is_direct) {
+        send_directly(now, *asked, options.nodes);
+    } else {
+        gossip(now, *asked);
+    }
     return asked->query;
+}
+
+// Go's nodes honor the flag that stops the gossip, but never set it.
+void Core::send_directly(TimePoint now, const OwnQueries::Asked& asked,
+                         const std::vector<std::string>& nodes) {
+    for (const std::string& name : nodes) {
+        const MemberRecord* const to = context_.members.find(name);
+        if (context_.is_self(name)) {
+            handle(now, asked.message, context_.self().member.address);
+        } else if (to != nullptr && !is_gone(*to)) {
+            context_.outputs.push_back(SendMessage{name, to->member.address, asked.message});
+        }
+    }
 }
 
 // We may be asked as well.

@@ -99,6 +99,7 @@ private:
     template <class Message, class Handle>
     bool decode(BytesView message, const Handle& handle);
     void gossip(TimePoint now, const OwnQueries::Asked& asked);
+    void send_directly(TimePoint now, const OwnQueries::Asked& asked, const std::vector<std::string>& nodes);
     void relay(TimePoint now, BytesView message);
     void perform(TimePoint now, const Task& task);
     void measure_queues();

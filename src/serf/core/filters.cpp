@@ -17,11 +17,6 @@ bool lists(BytesView names, std::string_view name) {
                                                [&](const auto& item) { return as_text(item.bytes) == name; });
 }
 
-std::string_view value_of(const Tags& tags, std::string_view tag) {
-    const auto found = tags.find(tag);
-    return found == tags.end() ? std::string_view() : found->second;
-}
-
 bool matches(BytesView body, const Tags& tags, Matcher& matcher) {
     const auto filter = decode_body<TagFilter>(body);
     return filter && matcher.matches(filter->expression, value_of(tags, filter->tag));
@@ -41,7 +36,14 @@ std::size_t copies(std::string_view text) {
     return std::max(least, most);
 }
 
-// In microseconds. The constants were measured with RE2 and the worst expressions that a random
+}  // namespace
+
+std::string_view value_of(const Tags& tags, std::string_view tag) {
+    const auto found = tags.find(tag);
+    return found == tags.end() ? std::string_view() : found->second;
+}
+
+// The constants were measured with RE2 and the worst expressions that a random
 // search found. All but `base` are numbers of characters that take as long.
 std::size_t search_time(std::string_view expression, std::string_view text) {
     constexpr std::size_t base = 30;
@@ -64,8 +66,6 @@ std::size_t search_time(std::string_view expression, std::string_view text) {
     }
     return base + length * (2 + text.size() / text_per_step);
 }
-
-}  // namespace
 
 std::size_t matching_time(const ByteStrings& filters, const Tags& tags) {
     std::size_t time = 0;

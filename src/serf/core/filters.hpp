@@ -6,6 +6,12 @@
 
 namespace memberlist::serf {
 
+// The value of a tag; empty if there is none.
+std::string_view value_of(const Tags& tags, std::string_view tag);
+
+// The time that a search for `expression` in `text` may take, in microseconds.
+std::size_t search_time(std::string_view expression, std::string_view text);
+
 // The time that the regular expressions among `filters` may take for a member with these tags, in
 // microseconds. A rough upper estimate.
 std::size_t matching_time(const ByteStrings& filters, const Tags& tags);

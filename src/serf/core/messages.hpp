@@ -61,6 +61,16 @@ struct ByteStrings {
     void write_to(msgpack::Writer& writer) const;
 };
 
+// The payload of a user event that `consul event` has sent (Consul: user_event.go UserEvent).
+struct ConsulEnvelope {
+    std::string_view id;
+    std::string_view name;
+    NilableBytes payload;
+    std::string_view node_filter;
+    std::string_view service_filter;
+    std::string_view tag_filter;
+};
+
 struct QueryMessage {
     static constexpr std::uint32_t wants_ack = 1;
     static constexpr std::uint32_t is_not_gossiped = 2;

@@ -26,6 +26,8 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
                                           const QueryOptions& options) {
     if (open_.size() >= CoreLimits::open_queries)
         return Error{Errc::limit_exceeded, "too many queries are open; wait until some of them end"};
+    if (options.is_direct && options.nodes.empty())
+        return Error{Errc::invalid_argument, "a direct query must name its nodes"};
     const auto wire_id = static_cast<std::uint32_t>(context_.rng.next() >> 33);
     const Duration timeout =
         options.timeout > Duration::zero() ? std::min(options.timeout, timeout_max) : default_timeout();
@@ -49,7 +51,8 @@ Bytes OwnQueries::encode(std::uint32_t wire_id, Duration timeout, std::string_vi
                          .port = us.port,
                          .source = context_.config.name,
                          .filters = {},
-                         .flags = options.wants_acks ? QueryMessage::wants_ack : 0,
+                         .flags = (options.wants_acks ? QueryMessage::wants_ack : 0) |
+                                  (options.is_direct ? QueryMessage::is_not_gossiped : 0),
                          .relay_factor = options.relay_factor,
                          .timeout = timeout.count(),
                          .name = name,

@@ -35,6 +35,18 @@ struct Schema<serf::UserEventMessage> {
 };
 
 template <>
+struct Schema<serf::ConsulEnvelope> {
+    static constexpr std::tuple fields{
+        Field{"ID", 0, &serf::ConsulEnvelope::id},
+        Field{"n", 1, &serf::ConsulEnvelope::name},
+        Field{"nf", 3, &serf::ConsulEnvelope::node_filter},
+        Field{"p", 2, &serf::ConsulEnvelope::payload},
+        Field{"sf", 4, &serf::ConsulEnvelope::service_filter},
+        Field{"tf", 5, &serf::ConsulEnvelope::tag_filter},
+    };
+};
+
+template <>
 struct Schema<serf::QueryMessage> {
     static constexpr std::tuple fields{
         Field{"Addr", 2, &serf::QueryMessage::address},

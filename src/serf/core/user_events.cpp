@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "serf/core/codec.hpp"
+#include "serf/core/filters.hpp"
 
 namespace memberlist::serf {
 
@@ -51,11 +52,27 @@ bool UserEvents::on_event(TimePoint now, const UserEventMessage& message) {
         return false;
     last_time_ = std::max(last_time_, message.time);
     context_.count_by_name("serf.events", message.name);
+    if (!is_for_us(now, message)) return true;
     delivery_.add(now, UserEvent{.name = std::string(message.name),
                                  .payload = to_bytes(message.payload.bytes),
                                  .coalesce = message.coalesce,
                                  .time = message.time});
     return true;
+}
+
+// Consul: user_event.go shouldProcessUserEvent, for an agent without services.
+bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
+    if (!context_.config.is_consul_client) return true;
+    const auto envelope = decode_consul_envelope(message.name, message.payload.bytes);
+    if (!envelope) return true;
+    if (!envelope->service_filter.empty()) return false;
+    if (envelope->node_filter.empty()) return true;
+    if (matching_.take(now, search_time(envelope->node_filter, context_.config.name)))
+        return matcher_.matches(envelope->node_filter, context_.config.name);
+    ++context_.drops.over_limit;
+    context_.log(LogLevel::warn, "skipping the event " + shown(message.name) +
+                                     ": too many events with node filters have arrived in this second");
+    return false;
 }
 
 }  // namespace memberlist::serf

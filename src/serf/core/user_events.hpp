@@ -5,6 +5,7 @@
 #include "memberlist/result.hpp"
 #include "serf/core/event_delivery.hpp"
 #include "serf/core/history.hpp"
+#include "serf/core/matcher.hpp"
 #include "serf/core/messages.hpp"
 
 namespace memberlist::serf {
@@ -22,9 +23,9 @@ public:
         }
     };
 
-    // `context` and `delivery` outlive this object.
-    UserEvents(Context& context, EventDelivery& delivery)
-        : context_(context), delivery_(delivery), hash_(context.config.hash_key) {}
+    // The arguments outlive this object.
+    UserEvents(Context& context, EventDelivery& delivery, Matcher& matcher)
+        : context_(context), delivery_(delivery), matcher_(matcher), hash_(context.config.hash_key) {}
 
     // `message_too_large`: nothing was sent.
     Result<void> send(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
@@ -38,8 +39,12 @@ public:
     LamportTime last_time() const { return last_time_; }
 
 private:
+    bool is_for_us(TimePoint now, const UserEventMessage& message);
+
     Context& context_;
     EventDelivery& delivery_;
+    Matcher& matcher_;
+    RateLimit matching_{CoreLimits::matching_time_per_second};
     const KeyedHash hash_;
     History<Past> history_;
     LamportTime first_time_ = 0;

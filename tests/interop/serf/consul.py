@@ -77,8 +77,21 @@ def check(options, folder, nodes):
         server.must("keyring", change)
     if f"{NEW_KEY} [3/3]" not in (text := server.must("keyring", "-list")):
         raise Failed(f"not all have the new key: {text}")
+    if "consul keyring" not in (text := first.ask("keys", "rotate")[1]):
+        raise Failed(f"keys rotate was not refused: {text}")
+    server.must("event", "-name=only-second", "-node=^cpp-2$", "v0")
     server.must("event", "-name=deploy", "v1")
-    wait_until("our node hears of Consul's event", lambda: "consul:event:deploy" in first.log())
+    for client, payloads in ((second, ["v0", "v1"]), (first, ["v1"])):
+        wait_until(f"{client.member} reports the events {payloads}", lambda client=client, payloads=payloads: sorted(
+            record["consul_payload"] for record in client.records() if "consul_payload" in record) == payloads)
+
+    foreigner = Client(options, folder, "cpp-5", 6)
+    nodes.append(foreigner)
+    CppNode.start(foreigner, "--tag", "role=node", "--tag", "dc=dc2", "--encrypt", NEW_KEY, "--join", first.address)
+    wait_until("our node refuses a member of another datacenter", lambda: "'cpp-5' is in another Consul datacenter" in first.log())
+    if "cpp-5" in first.members():
+        raise Failed("our node lists a member of another datacenter")
+    foreigner.kill()
 
     twin = Client(options, folder, "cpp-4", 5)
     nodes.append(twin)

@@ -390,7 +390,6 @@ def datacenter(cluster):
     def client(name, *options):
         return cluster.cpp(name, "--consul", "--build", "1.14.11", "--join", server.address, *options)
 
-    # The other clients list the wrong one, too: only the server's word counts.
     right, neighbor = (client(name, "--node-id-file", str(cluster.folder / f"{name}.id")) for name in ("right", "neighbor"))
     wait_until("the clients know each other", lambda: "neighbor" in right.members() and "right" in neighbor.members())
     wrong = client("wrong", "--node-id-file", str(cluster.folder / "wrong.id"), "--datacenter", "dc2")
@@ -404,7 +403,8 @@ def datacenter(cluster):
     says(wrong, "not-listed")
     if server.has_seen("member-join", "wrong"):
         raise Failed("the server lists a node of another datacenter")
-    for command, reason in ((("tags", "set", "role=consul"), "cannot change"), (("join", "127.0.0.1:8302"), "only for servers")):
+    for command, reason in ((("tags", "set", "role=consul"), "cannot change"), (("join", "127.0.0.1:8302"), "only for servers"),
+                            (("keys", "use", "0" * 16), "consul keyring")):
         code, text = right.ask(*command)
         if code == 0 or reason not in text:
             raise Failed(f"{' '.join(command)} was not refused: {text}")

@@ -1,7 +1,8 @@
 // ConsulWatch: notices whether Consul's servers list this client.
 #include "agent/serf/consul_watch.hpp"
 
-#include "agent/error_output.hpp"
+#include <array>
+
 #include "captured_output.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
@@ -69,19 +70,48 @@ TEST_CASE("the agent warns once about another member with its id, whatever the c
     serf::Config config = config_of("twin", "node");
     config.tags["id"] = "CLIENT";
     const serf::Serf twin = serf::create_in(network, std::move(config)).value();
-    serf::Serf client = serf::create_in(network, config_of("client", "node")).value();
-    REQUIRE(client.join({"twin"}));
-    network.run_for(10s);
-    const test::Captured errors(STDERR_FILENO);
-    EventPrinter events({});
-    ConsulWatch watch(client, events);
-    watch.look();
-    watch.look();
-    finish_errors(memberlist::test::patience);
-    const std::string text = errors.text();
+    std::string text;
+    config = config_of("client", "node");
+    config.is_consul_client = true;
+    config.node.log = [&text](const LogRecord& record) { text += render(record) + '\n'; };
+    serf::Serf client = serf::create_in(network, std::move(config)).value();
+    CHECK_FALSE(client.join({"twin"}));
+    CHECK_FALSE(client.join({"twin"}));
     const auto warning = text.find("the member 'twin' has the same id");
     REQUIRE(warning != std::string::npos);
-    CHECK(text.find("has the same id", text.find('\n', warning)) == std::string::npos);
+    CHECK(text.find("the member 'twin'", text.find('\n', warning)) == std::string::npos);
+
+    const test::Captured output(STDOUT_FILENO);
+    EventPrinter events({});
+    CHECK(ConsulWatch(client, events).look() == 5s);
+    events.finish(memberlist::test::patience);
+    CHECK_THAT(output.text(), Catch::Contains(" not-listed"));
+}
+
+TEST_CASE("a listed agent asks one server at a time, and no client hears of it", "[tools][loopback]") {
+    testing::Network network;
+    serf::Serf client = serf::create_in(network, config_of("client", "node")).value();
+    const serf::Serf bystander = serf::create_in(network, config_of("bystander", "node")).value();
+    serf::Serf first = serf::create_in(network, config_of("first", "consul")).value();
+    const serf::Serf second = serf::create_in(network, config_of("second", "consul")).value();
+    REQUIRE(client.join({"bystander", "first", "second"}));
+    network.run_for(2min);
+    const test::Captured output(STDOUT_FILENO);
+    EventPrinter events({});
+    ConsulWatch watch(client, events);
+    const auto times = [&] {
+        return std::array{first.stats().query_time, second.stats().query_time, bystander.stats().query_time};
+    };
+    const auto before = times();
+    CHECK(watch.look() == 60s);
+    CHECK(times() == std::array{before[0] + 1, before[1] + 1, before[2]});
+    CHECK(watch.look() == 60s);
+    CHECK(times() == std::array{before[0] + 2, before[1] + 1, before[2]});
+    first.shutdown();
+    CHECK(watch.look() == 60s);
+    CHECK(watch.look() == 60s);
+    events.finish(memberlist::test::patience);
+    CHECK(output.text().find("not-listed") == std::string::npos);
 }
 
 TEST_CASE("without an answer from a server, the agent asks again soon and says nothing",

@@ -37,6 +37,7 @@ struct Cluster {
     Result<Json> call(const std::string& command, const Json& arguments) {
         if (command == before) std::exchange(then, [] {})();
         Controlled node{nodes[0].memberlist(), keyrings[0], nodes[0]};
+        node.is_in_consul = is_in_consul;
         return run(*find_command(command), node, arguments);
     }
     KeyRotation rotation(std::string key) {
@@ -58,6 +59,7 @@ struct Cluster {
     std::vector<std::shared_ptr<Keyring>> keyrings;
     std::vector<serf::Serf> nodes;
     std::vector<std::string> lines;
+    bool is_in_consul = false;
     std::string before;  // the command before which `then` is called
     std::function<void()> then = [] {};
 };
@@ -220,6 +222,21 @@ TEST_CASE("an agent without Serf refuses to rotate", "[tools]") {
         },
         [](const std::string&) {});
     CHECK(rotation.advance().error().code == Errc::invalid_argument);
+}
+
+TEST_CASE("in a Consul datacenter, keys are listed but not changed", "[tools]") {
+    Cluster cluster(2);
+    cluster.is_in_consul = true;
+    const auto rotated = cluster.rotation(to_base64(new_key)).advance();
+    REQUIRE_FALSE(rotated);
+    CHECK_THAT(rotated.error().message(), Catch::Contains("consul keyring"));
+    for (const char* const command : {"keys install", "keys use", "keys remove"}) {
+        const auto changed = cluster.call(command, {{"key", to_base64(new_key)}});
+        REQUIRE_FALSE(changed);
+        CHECK_THAT(changed.error().message(), Catch::Contains("consul keyring"));
+    }
+    CHECK(cluster.keyrings[1]->keys() == std::vector<Bytes>{old_key});
+    CHECK(cluster.call("keys", Json::object()).value().at("answers") == 2);
 }
 
 }  // namespace memberlist::agent

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/serf/consul_options.hpp"
 #include "agent/wiped.hpp"
 #include "common/text_fields.hpp"
 #include "status/name_text.hpp"
@@ -14,7 +15,8 @@ constexpr std::size_t fingerprint_digits = 16;
 
 using Keys = Wiped<std::vector<Bytes>>;
 
-Result<void> check_has_keys(const Controlled& node) {
+Result<void> check_may_change_keys(const Controlled& node) {
+    if (node.is_in_consul) return key_change_refused();
     if (node.keyring != nullptr) return {};
     return Error{Errc::invalid_argument,
                  "this node does not encrypt; start it with --encrypt or --keys-file to use keys"};
@@ -104,7 +106,7 @@ std::optional<Wiped<Bytes>> find_key(const Controlled& node, const std::string& 
 template <class Change, class ChangeEverywhere>
 Result<Json> change_key(Controlled& node, const Json& arguments, Change change,
                         ChangeEverywhere change_everywhere) {
-    if (auto checked = check_has_keys(node); !checked) return checked.error();
+    if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto key = find_key(node, arguments.at("key").get_ref<const std::string&>());
     if (!key) return Error{Errc::unknown_key, "no key has this fingerprint; 'keys' lists them"};
     if (node.serf) return reported(*node.serf, change_everywhere(*node.serf, **key), arguments);
@@ -117,14 +119,16 @@ Result<Json> list_keys(Controlled& node, const Json&) {
         const auto report = node.serf->list_keys();
         if (!report) return report.error();
         if (report->keys.empty()) return incomplete(*node.serf, *report);
-        return complete_list(*node.serf, *report);
+        Json list = complete_list(*node.serf, *report);
+        if (node.is_in_consul) list["of"] = consul_lan_pool;
+        return list;
     }
     if (node.keyring == nullptr) return Json{{"keys", Json::array()}};
     return listed(*node.keyring);
 }
 
 Result<Json> install_key(Controlled& node, const Json& arguments) {
-    if (auto checked = check_has_keys(node); !checked) return checked.error();
+    if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto& text = arguments.at("key").get_ref<const std::string&>();
     auto parsed = parse_key(text);
     if (!parsed && node.serf) {  // the fingerprint of a key that some members lack

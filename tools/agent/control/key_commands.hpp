@@ -6,6 +6,9 @@
 
 namespace memberlist::agent {
 
+// Whose keys the command `keys` lists with --consul, in the field `of`.
+constexpr const char* consul_lan_pool = "this datacenter's LAN pool only";
+
 std::vector<Command> key_commands();
 
 // The keys of a Serf cluster, by fingerprint, and how many members have each.

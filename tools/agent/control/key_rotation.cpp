@@ -4,6 +4,7 @@
 #include <set>
 
 #include "agent/control/key_commands.hpp"
+#include "agent/serf/consul_options.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {
@@ -34,6 +35,7 @@ Result<bool> KeyRotation::advance() {
         return Error{Errc::invalid_argument,
                      "only agents that run with --serf can rotate keys; without it, change the keys on each "
                      "agent"};
+    if (before->value("of", "") == consul_lan_pool) return key_change_refused();
     const bool is_new = fingerprint_ != *key_;
     if (!is_new && !lists(*before, fingerprint_))
         return Error{Errc::unknown_key, "no member has a key with this fingerprint"};

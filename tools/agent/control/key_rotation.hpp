@@ -36,7 +36,7 @@ public:
 
     // Runs as many steps as possible. Returns true when the rotation is complete, and false if a
     // member is missing or has refused: then call it again. Errors:
-    // - `invalid_argument`: the agent runs without --serf.
+    // - `invalid_argument`: the agent runs without --serf, or with --consul.
     // - `unknown_key`: no member has a key with this fingerprint.
     // - Any error of the command `keys`.
     Result<bool> advance();

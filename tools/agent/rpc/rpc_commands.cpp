@@ -93,6 +93,7 @@ std::size_t first_wrong_byte(std::string_view text) {
 
 template <Result<serf::KeyReport> (serf::Serf::*change)(BytesView)>
 RpcAnswer change_keys(RpcAgent& agent, const rpc::Value& request) {
+    if (agent.node.is_in_consul) return key_answer(key_change_refused());
     const std::string text = rpc::text_of(request, "Key");
     const auto key = parse_base64(text);
     if (key) return key_answer((*agent.node.serf.*change)(*key));

@@ -1,8 +1,5 @@
 #include "agent/serf/consul_options.hpp"
 
-#include <re2/re2.h>
-
-#include <cctype>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -14,19 +11,19 @@ namespace memberlist::agent {
 
 namespace {
 
-std::string in_lower_case(const std::string& text) {
-    std::string lower;
-    for (const char c : text) lower += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    return lower;
-}
+using Field = std::string serf::ConsulClient::*;
 
-// In lower case, because recent versions of Consul ignore the case of ids, and older ones do not.
-Result<std::string> parse_uuid(const std::string& text) {
-    if (!re2::RE2::FullMatch(text, "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}"))
-        return Error{Errc::invalid_argument,
-                     "'" + text + "' must be a UUID such as 8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11"};
-    return in_lower_case(text);
+// Checks a single field, so that the error can name its option.
+template <Field field>
+Result<std::string> parse_field(const std::string& text) {
+    serf::ConsulClient client{.node_id = "00000000-0000-0000-0000-000000000000", .build = "1.0.0"};
+    client.*field = text;
+    const auto config = serf::consul_config(client);
+    if (config) return text;
+    const std::string& detail = config.error().detail;
+    return Error{Errc::invalid_argument, detail.substr(detail.find(' ') + 1)};  // without the field
 }
+constexpr auto parse_uuid = parse_field<&serf::ConsulClient::node_id>;
 
 // A random one, of version 4.
 std::string new_uuid() {
@@ -57,20 +54,6 @@ Result<std::string> read_or_create_uuid(const std::string& path) {
     return uuid;
 }
 
-// Also as `consul version` prints it: v1.20.1+ent.
-Result<std::string> parse_build(const std::string& text) {
-    std::string numbers;
-    if (re2::RE2::FullMatch(text, "v?(\\d+\\.\\d+\\.\\d+)(?:\\+ent)?", &numbers)) return numbers;
-    return Error{Errc::invalid_argument,
-                 "'" + text + "' must be three numbers such as 1.20.1; 'consul version' prints them"};
-}
-
-// Consul's agents change the name to lower case, too.
-Result<std::string> parse_datacenter(const std::string& text) {
-    if (!text.empty()) return in_lower_case(text);
-    return Error{Errc::invalid_argument, "must be the name of a datacenter"};
-}
-
 Error refused(const std::string& text) { return {Errc::invalid_argument, "--consul: " + text}; }
 
 constexpr std::uint16_t lan_port = 8301;
@@ -84,18 +67,19 @@ void add_consul(Settings& settings) {
         [&settings] { settings.changes.emplace_back([](Options& to) { to.serf.consul.is_on = true; }); },
         "Join a Consul datacenter as a client: --serf with the tags that Consul expects. Also accepts the "
         "options for --serf. Addresses without a port get Consul's LAN port, 8301");
-    const auto into = [](std::string ConsulOptions::*field) {
-        return [field](Options& to, const std::string& text) { to.serf.consul.*field = text; };
+    using serf::ConsulClient;
+    const auto into = [](Field field) {
+        return [field](Options& to, const std::string& text) { to.serf.consul.client.*field = text; };
     };
-    add_setting(settings, "--datacenter", "NAME", parse_datacenter, into(&ConsulOptions::datacenter),
-                "With --consul: name of the datacenter (default dc1)");
-    add_setting(settings, "--build", "X.Y.Z", parse_build, into(&ConsulOptions::build),
+    add_setting(settings, "--datacenter", "NAME", parse_field<&ConsulClient::datacenter>,
+                into(&ConsulClient::datacenter), "With --consul: name of the datacenter (default dc1)");
+    add_setting(settings, "--build", "X.Y.Z", parse_field<&ConsulClient::build>, into(&ConsulClient::build),
                 "With --consul, required: Consul version to report; use the servers' version");
     add_setting(
-        settings, "--node-id", "UUID", parse_uuid, into(&ConsulOptions::node_id),
+        settings, "--node-id", "UUID", parse_uuid, into(&ConsulClient::node_id),
         "With --consul: id of this node, which no other member may have. Either this or --node-id-file is "
         "required");
-    add_setting(settings, "--node-id-file", "FILE", read_or_create_uuid, into(&ConsulOptions::node_id),
+    add_setting(settings, "--node-id-file", "FILE", read_or_create_uuid, into(&ConsulClient::node_id),
                 "With --consul: read the id from this file, or create the file with a new id")
         ->excludes("--node-id");
     for (const char* const name : {"--datacenter", "--build", "--node-id", "--node-id-file"})
@@ -103,7 +87,7 @@ void add_consul(Settings& settings) {
 }
 
 Result<void> apply_consul(Options& options) {
-    const ConsulOptions& consul = options.serf.consul;
+    const serf::ConsulClient& consul = options.serf.consul.client;
     if (consul.build.empty()) return refused("needs --build, the Consul version of the servers");
     if (consul.node_id.empty()) return refused("needs --node-id or --node-id-file");
     for (const std::string& seed : options.config.seeds) {
@@ -112,10 +96,9 @@ Result<void> apply_consul(Options& options) {
     if (options.config.bind_port == wan_port) return refused("--bind: port 8302 is only for servers");
     if (options.config.advertise && options.config.advertise->port == wan_port)
         return refused("--advertise: port 8302 is only for servers");
-    const serf::Tags tags{
-        {"role", "node"}, {"dc", consul.datacenter}, {"segment", ""},  {"id", consul.node_id},
-        {"vsn", "2"},     {"vsn_min", "2"},          {"vsn_max", "3"}, {"build", consul.build + ':'}};
-    for (const auto& [name, value] : tags) {
+    const auto preset = serf::consul_config(consul);
+    if (!preset) return refused(preset.error().detail);
+    for (const auto& [name, value] : preset->tags) {
         // --tags-file holds all tags that we had.
         if (options.serf.tags_file.empty() && options.serf.tags.contains(name))
             return refused("sets the tag '" + name + "' itself; leave it out");
@@ -134,13 +117,28 @@ Error wan_port_refused(const std::string& what) {
     return {Errc::invalid_argument, what + ": that port is only for servers; use the LAN port, 8301"};
 }
 
+Error key_change_refused() {
+    return {Errc::invalid_argument,
+            "with --consul, this would change only one datacenter's LAN pool and lock out new servers; "
+            "use 'consul keyring'"};
+}
+
 Result<void> check_consul_tags(const serf::Tags& before, const serf::Tags& after) {
+    const auto cannot_change = [](const std::string& name) {
+        return Error{Errc::invalid_argument,
+                     "the tag '" + name + "' cannot change while the agent runs with --consul"};
+    };
     for (const char* const name : {"role", "dc", "segment", "id", "vsn", "vsn_min", "vsn_max", "build"}) {
         const auto was = before.find(name);
         const auto now = after.find(name);
         if (now == after.end() || (was != before.end() && was->second != now->second))
-            return Error{Errc::invalid_argument, "the tag '" + std::string(name) +
-                                                     "' cannot change while the agent runs with --consul"};
+            return cannot_change(name);
+    }
+    // These are optional, but decide which members accept us.
+    for (const char* const name : {"ap", "fips"}) {
+        if (before.contains(name) != after.contains(name) ||
+            (before.contains(name) && before.at(name) != after.at(name)))
+            return cannot_change(name);
     }
     return {};
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "memberlist/result.hpp"
+#include "serf/consul.hpp"
 #include "serf/serf.hpp"
 
 namespace memberlist::agent {
@@ -14,9 +15,7 @@ struct Options;
 
 struct ConsulOptions {
     bool is_on = false;
-    std::string datacenter = "dc1";
-    std::string node_id;  ///< A UUID, which no other member may have.
-    std::string build;    ///< The version of Consul to name, such as "1.20.1".
+    serf::ConsulClient client;
 };
 
 void add_consul(Settings& settings);
@@ -31,6 +30,9 @@ std::uint16_t gossip_port(bool is_in_consul);
 // wan_port_refused() returns the error for such an address.
 bool is_consul_wan_address(std::string_view address);
 Error wan_port_refused(const std::string& what);
+
+// The error for a change of keys. A client cannot reach the WAN pool or other datacenters.
+Error key_change_refused();
 
 // Refuses to change or delete a tag that Consul needs to recognize a client. Error:
 // `invalid_argument`.

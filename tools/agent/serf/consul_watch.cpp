@@ -1,6 +1,6 @@
 #include "agent/serf/consul_watch.hpp"
 
-#include <strings.h>
+#include <algorithm>
 
 #include "agent/error_output.hpp"
 #include "agent/serf/member_filter.hpp"
@@ -13,33 +13,50 @@ namespace {
 // The pause between questions until the servers list us.
 constexpr std::chrono::seconds unlisted_pause{5};
 
-// Asks only the servers: other clients list a node that these refuse. nullopt: none has answered.
-std::optional<bool> is_listed(serf::Serf& serf) {
-    const auto recognition = serf.recognition({.nodes = {}, .tags = {{"role", "^consul$"}}});
+std::vector<std::string> live_servers(const serf::Serf& serf) {
+    constexpr std::size_t servers_max = 7;  // the most that Consul recommends; they fit a query
+    std::vector<std::string> servers;
+    visit_members(serf, [&](const serf::Member& member) {
+        const auto role = member.tags.find("role");
+        if (member.status == serf::MemberStatus::alive && role != member.tags.end() &&
+            role->second == "consul")
+            servers.push_back(member.name);
+        return servers.size() < servers_max;
+    });
+    return servers;
+}
+
+// Whether most of those that answer list us. nullopt: none has answered.
+std::optional<bool> ask_servers(serf::Serf& serf, std::vector<std::string> servers) {
+    const auto recognition = serf.recognition({.nodes = std::move(servers), .tags = {}, .is_direct = true});
     if (!recognition || (recognition->by.empty() && recognition->not_by.empty())) return std::nullopt;
     return recognition->by.size() > recognition->not_by.size();
 }
 
-// The other member with our id, or an empty text.
-std::string member_with_our_id(const serf::Serf& serf) {
-    const std::string us = serf.memberlist().local_node().name;
-    const std::string id = serf.tags()["id"];
-    std::string twin;
-    visit_members(serf, [&](const serf::Member& member) {
-        const auto theirs = member.tags.find("id");
-        if (member.name != us && member.status == serf::MemberStatus::alive && theirs != member.tags.end() &&
-            ::strcasecmp(theirs->second.c_str(), id.c_str()) == 0)
-            twin = member.name;
-        return twin.empty();
-    });
-    return twin;
+// We refuse the members of another datacenter, as they refuse us, so there is nobody to ask.
+bool has_refused_everybody(const Memberlist& list) {
+    const auto drops = list.stats().drops;
+    return list.member_count() == 1 && std::any_of(drops.begin(), drops.end(), [](const DropCount& drop) {
+               return drop.reason == errc_name(Errc::refused_by_policy) && drop.count > 0;
+           });
 }
 
 }  // namespace
 
+// Asks only servers, because other clients may list a node that these refuse. While we are listed,
+// one server's word is enough, and they take turns.
+std::optional<bool> ConsulWatch::is_listed() {
+    const auto servers = live_servers(serf_);
+    if (servers.empty())
+        return has_refused_everybody(serf_.memberlist()) ? std::optional(false) : std::nullopt;
+    const bool is_confirmed = was_listed_.value_or(false) && servers.size() > 1 &&
+                              ask_servers(serf_, {servers[turn_++ % servers.size()]}).value_or(false);
+    return is_confirmed ? true : ask_servers(serf_, servers);
+}
+
 Duration ConsulWatch::look(const std::stop_token& stop) {
     constexpr std::chrono::seconds later_pause{60};
-    const auto now_listed = is_listed(serf_);
+    const auto now_listed = is_listed();
     if (stop.stop_requested()) return later_pause;
     if (now_listed && now_listed != was_listed_) {
         was_listed_ = now_listed;
@@ -49,10 +66,6 @@ Duration ConsulWatch::look(const std::stop_token& stop) {
                 "the cluster does not list this node. If that does not change soon, check --datacenter: "
                 "Consul ignores nodes of other datacenters");
     }
-    const std::string twin = member_with_our_id(serf_);
-    if (twin != known_twin_ && !twin.empty())
-        complain("the member '" + twin + "' has the same id; give each node its own --node-id");
-    known_twin_ = twin;
     return was_listed_.value_or(false) ? later_pause : unlisted_pause;
 }
 

@@ -1,10 +1,8 @@
-// Warns a client in a Consul datacenter if the cluster refuses it, or if another member has its id.
-// Consul reports neither.
+// Warns a client in a Consul datacenter if the cluster refuses it, which Consul does not report.
 #pragma once
 
 #include <optional>
 #include <stop_token>
-#include <string>
 
 #include "agent/event_printer.hpp"
 #include "serf/serf.hpp"
@@ -16,15 +14,17 @@ public:
     // `events` outlives this object.
     ConsulWatch(serf::Serf serf, EventPrinter& events) : serf_(std::move(serf)), events_(events) {}
 
-    // Asks the other members, and reports what has changed, unless `stop` is requested meanwhile.
+    // Asks the servers, and reports what has changed, unless `stop` is requested meanwhile.
     // Returns how long to wait until the next look.
     Duration look(const std::stop_token& stop = {});
 
 private:
+    std::optional<bool> is_listed();
+
     serf::Serf serf_;
     EventPrinter& events_;
     std::optional<bool> was_listed_;
-    std::string known_twin_;
+    std::size_t turn_ = 0;
 };
 
 // Looks once a minute, or more often while the servers do not list us. Returns when `stop` is

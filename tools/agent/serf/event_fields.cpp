@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "common/text_fields.hpp"
+#include "serf/consul.hpp"
 
 namespace memberlist::agent {
 
@@ -50,6 +51,12 @@ struct LinesOf {
         tools::add_name("name", event.name, style.bare(), fields);
         tools::add_payload(event.payload, style.payload_bytes, style.free(), fields);
         fields["ltime"] = event.time;
+        if (const auto opened = serf::decode_consul_event(event)) {
+            Json inner;
+            tools::add_name("id", opened->id, style.bare(), inner);
+            tools::add_payload(opened->payload, style.payload_bytes, style.free(), inner);
+            for (const auto& [name, value] : inner.items()) fields["consul_" + name] = value;
+        }
         return {{"user", std::move(fields)}};
     }
     Lines operator()(const serf::Query& query) const {

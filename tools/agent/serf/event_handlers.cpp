@@ -6,6 +6,7 @@
 
 #include "agent/error_output.hpp"
 #include "base/overloaded.hpp"
+#include "serf/consul.hpp"
 
 namespace memberlist::agent {
 
@@ -77,6 +78,10 @@ ShellCommand shell_command_for(const serf::Event& event, const std::string& ours
                        set("SERF_USER_EVENT", user.name);
                        set("SERF_USER_LTIME", std::to_string(user.time));
                        command.input = with_line_end(as_text(user.payload));
+                       if (const auto opened = serf::decode_consul_event(user)) {
+                           set("CONSUL_EVENT_ID", opened->id);
+                           set("CONSUL_EVENT_PAYLOAD", as_text(opened->payload));
+                       }
                    },
                    [&](const serf::Query& query) {
                        set("SERF_EVENT", "query");

@@ -1,0 +1,48 @@
+// Clients of a Consul datacenter: their settings, and the events of `consul event`.
+//
+//   auto config = memberlist::serf::consul_config({.node_id = uuid, .build = "1.20.1"});
+//   config->node.name = "cpp-1";
+//   auto serf = memberlist::serf::Serf::create(*config);
+//
+// docs/consul.md says what such a node can do.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "memberlist/result.hpp"
+#include "serf/config.hpp"
+#include "serf/event.hpp"
+
+namespace memberlist::serf {
+
+// What a client says about itself.
+struct ConsulClient {
+    /// The datacenter's name. It is changed to lower case, as Consul does.
+    std::string datacenter = "dc1";
+    /// A UUID that no other member has. Keep it across restarts.
+    std::string node_id;
+    /// The servers' version, as "1.20.1" or as `consul version` prints it.
+    std::string build;
+};
+
+// Returns Config::lan() with Consul's LAN port, protocol and tags, and Config::is_consul_client.
+// You may add tags of your own. Errors:
+// - `invalid_argument`: the detail names the field and says what is allowed.
+MEMBERLIST_API Result<Config> consul_config(const ConsulClient& client);
+
+// An event that was sent with `consul event`. Go: agent.UserEvent.
+struct ConsulEvent {
+    std::string id;              ///< The UUID that the command printed.
+    std::string name;            ///< Its option -name.
+    Bytes payload;               ///< Its argument.
+    std::string node_filter;     ///< Its option -node, a regular expression; empty: none.
+    std::string service_filter;  ///< Its option -service, likewise.
+    std::string tag_filter;      ///< Its option -tag, likewise.
+};
+
+// Opens the envelope in which Consul sends an event. Returns nullopt for any other user event, and
+// for a malformed one.
+MEMBERLIST_API std::optional<ConsulEvent> decode_consul_event(const UserEvent& event);
+
+}  // namespace memberlist::serf

@@ -1,0 +1,111 @@
+#include "serf/consul_admission.hpp"
+
+#include <re2/re2.h>
+
+#include <array>
+#include <set>
+#include <utility>
+
+#include "serf/core/codec.hpp"
+#include "serf/core/filters.hpp"
+
+namespace memberlist::serf {
+
+namespace {
+
+enum class Refusal : std::uint8_t { datacenter = 1, segment, partition, fips, our_id, shared_id };
+
+const char* reason_of(Refusal refusal) {
+    switch (refusal) {
+        case Refusal::datacenter: return "is in another Consul datacenter than this node (tag dc)";
+        case Refusal::segment: return "is in another network segment than this node (tag segment)";
+        case Refusal::partition: return "is in another admin partition than this node (tag ap)";
+        case Refusal::fips: return "has another FIPS mode than this node (tag fips)";
+        case Refusal::our_id: return "has the same id as this node; give each node its own";
+        case Refusal::shared_id: return "has the same id as another member";
+    }
+    return "is refused";
+}
+
+std::error_code code_of(Refusal refusal) {
+    static const struct : std::error_category {
+        const char* name() const noexcept override { return "consul"; }
+        std::string message(int code) const override {
+            return std::string("a member ") + reason_of(static_cast<Refusal>(code));
+        }
+    } category{};
+    return {static_cast<int>(refusal), category};
+}
+
+// Before 0.8.5, Consul derived ids from the host, and agents shared them.
+bool promises_unique_id(const Tags& tags) {
+    std::array<int, 3> version{};
+    auto& [first, second, third] = version;
+    static const re2::RE2 numbers(R"(^(\d+)\.(\d+)\.(\d+))");
+    return re2::RE2::PartialMatch(std::string(value_of(tags, "build")), numbers, &first, &second, &third) &&
+           version >= std::array{0, 8, 5};
+}
+
+// The id and the other tags of such a member no longer matter.
+bool has_left_with_id(const Node& peer, const Tags& tags) {
+    return peer.state == NodeState::left && !value_of(tags, "id").empty();
+}
+
+}  // namespace
+
+std::string lower_case(std::string_view text) {
+    std::string lower(text);
+    for (char& letter : lower) {
+        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+    }
+    return lower;
+}
+
+ConsulAdmission::ConsulAdmission(const Config& config, Logger log)
+    : name_(lower_case(config.node.name)),
+      tags_(config.tags),
+      next_(config.node.admission),
+      log_(std::move(log)) {}
+
+std::error_code ConsulAdmission::on_alive(const Node& peer) {
+    if (const auto refusal = judge(peer, decode_tags(peer.meta))) return refusal;
+    return next_ == nullptr ? std::error_code() : next_->on_alive(peer);
+}
+
+std::error_code ConsulAdmission::on_merge(std::span<const Node> peers) {
+    std::set<std::string, std::less<>> ids;
+    for (const Node& peer : peers) {
+        const Tags tags = decode_tags(peer.meta);
+        if (has_left_with_id(peer, tags)) continue;
+        if (const auto refusal = judge(peer, tags)) return refuse_merge(peer, refusal);
+        const std::string_view id = value_of(tags, "id");
+        if (ids.contains(id)) return refuse_merge(peer, code_of(Refusal::shared_id));
+        if (!id.empty() && promises_unique_id(tags)) ids.emplace(id);
+    }
+    return next_ == nullptr ? std::error_code() : next_->on_merge(peers);
+}
+
+// The free edition of Consul refuses any segment, partition and FIPS mode. Here they must equal
+// ours, which is the same unless the application sets these tags.
+std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const {
+    const auto differs = [&](std::string_view tag) { return value_of(tags, tag) != value_of(tags_, tag); };
+    const std::string_view id = value_of(tags, "id");
+    if (!id.empty() && lower_case(id) == value_of(tags_, "id") && lower_case(peer.name) != name_)
+        return code_of(Refusal::our_id);
+    const std::string_view role = value_of(tags, "role");
+    if ((role == "node" || role == "consul") && differs("dc")) return code_of(Refusal::datacenter);
+    if (differs("segment")) return code_of(Refusal::segment);
+    if (differs("ap")) return code_of(Refusal::partition);
+    return differs("fips") ? code_of(Refusal::fips) : std::error_code();
+}
+
+// The error of the merge cannot name the member. Peers decide how many joins there are, so a line
+// is not repeated.
+std::error_code ConsulAdmission::refuse_merge(const Node& peer, std::error_code reason) {
+    const std::string why = reason_of(static_cast<Refusal>(reason.value()));
+    if (std::exchange(last_logged_, reason) != reason)
+        log_.warn("refusing a join: the member '{node}' " + why, {{"node", peer.name}});
+    return reason;
+}
+
+}  // namespace memberlist::serf
