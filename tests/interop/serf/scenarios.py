@@ -74,9 +74,10 @@ def returning(cluster):
     cpp_2.start("--join", old.address)
     for name in ("cpp-1", "cpp-2"):
         expect([go_1, old, cpp_1, cpp_2], name, "alive")
-    cpp_1.watch_probe_rounds(2)  # a leave with the time of a join that is still on its way is never refuted
+    # A leave with the time of a join that is still on its way is never refuted.
+    cpp_1.watch_probe_rounds(2)
 
-    # If gossip misses the member or a Go agent, as it does now and then, that agent says "leaving" for good.
+    # If gossip misses the member or a Go agent, that agent says "leaving" for good.
     def leaves_are_refuted() -> None:
         go_1.must("force-leave", "cpp-1")
         cpp_1.must("force-leave", "go-1")
