@@ -47,9 +47,10 @@ TEST_CASE("the output of a Go agent's handler is not taken for a result", "[tool
     testing::Network network;
     serf::Serf a = create(network, "a", true);
     serf::Config config = serf::Config::lan();
-    config.on_event = [](serf::Serf& serf, const serf::Event& event) {
+    const std::string output = GENERATE("0\n", "00", "x?");
+    config.on_event = [&output](serf::Serf& serf, const serf::Event& event) {
         if (const auto* query = std::get_if<serf::Query>(&event))
-            CHECK(serf.respond(*query, as_bytes("0\n")));
+            CHECK(serf.respond(*query, as_bytes(output)));
     };
     serf::Serf go = create(network, "go", false, config);
     REQUIRE(go.join({"a"}));
@@ -58,10 +59,6 @@ TEST_CASE("the output of a Go agent's handler is not taken for a result", "[tool
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
     CHECK(reachability_lines(answer->at("reachability")).back() == "All members can reach each other.");
-
-    // An agent of release 0.1.0 asks for no mark, and gets none.
-    const Bytes only_go{0x91, 0xa2, 'g', 'o'};
-    CHECK(as_text(go.query(reachability_question, only_go).value().answers.at("a")) == "3");
 }
 
 TEST_CASE("the table shows which direction between two members is blocked", "[tools]") {

@@ -32,6 +32,16 @@ std::size_t names_that_fit(const std::vector<std::string>& names, std::size_t fi
     return last - first;
 }
 
+// A Go agent answers with whatever its handler for all queries prints. Ours mark their own place
+// with '?', and send nothing but these characters.
+bool is_our_answer(std::string_view answer, const std::string& from,
+                   const std::vector<std::string>& targets) {
+    if (answer.size() != targets.size() || answer.find_first_not_of("01234567?") != std::string_view::npos)
+        return false;
+    const auto own = std::find(targets.begin(), targets.end(), from);
+    return own == targets.end() || answer[static_cast<std::size_t>(own - targets.begin())] == '?';
+}
+
 class Inquiry {
 public:
     explicit Inquiry(Controlled& node) : serf_(*node.serf), list_(node.list) {}
@@ -82,14 +92,11 @@ private:
         // An answer may not reach us directly: that is what we want to know.
         const serf::QueryOptions options{
             .nodes = askers_, .tags = {}, .relay_factor = 2, .timeout = std::chrono::seconds(4)};
-        Bytes question = Value::to_msgpack(targets);
-        question.push_back(asks_for_mark);
-        const auto replies = serf_.query(reachability_question, question, options);
+        const auto replies = serf_.query(reachability_question, Value::to_msgpack(targets), options);
         if (!replies) return replies.error();
-        for (const auto& [from, marked] : replies->answers) {
-            if (!as_text(marked).starts_with(reachability_mark)) continue;
-            const std::string_view answer = as_text(marked).substr(reachability_mark.size());
-            if (std::find(nodes.begin(), nodes.end(), from) == nodes.end() || answer.size() != targets.size())
+        for (const auto& [from, answer] : replies->answers) {
+            if (std::find(nodes.begin(), nodes.end(), from) == nodes.end() ||
+                !is_our_answer(as_text(answer), from, targets))
                 continue;
             answered_.insert(from);
             for (std::size_t i = 0; i < targets.size(); ++i) {

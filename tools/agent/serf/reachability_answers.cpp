@@ -44,8 +44,6 @@ public:
     }
     ~Round() {
         --*running_;
-        const bool is_marked = !query_.payload.empty() && query_.payload.back() == asks_for_mark;
-        if (is_marked) answer.insert(0, reachability_mark);
         std::ignore = serf_.respond(query_, as_bytes(answer));
     }
     Round(const Round&) = delete;

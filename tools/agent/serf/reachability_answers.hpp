@@ -13,13 +13,7 @@ namespace memberlist::agent {
 // members to ping. The answer has one character for each, or '?' if it was not pinged: the sum of 1
 // (answered over UDP), 2 (answered over TCP) and 4 (gave no answer over UDP, but its own packets
 // arrive).
-//
-// A Go agent answers with whatever its handler for all queries prints. So if `true` follows the
-// array, the answer begins with `reachability_mark`. Agents of release 0.1.0 neither ask for the
-// mark nor send it.
 constexpr std::string_view reachability_question = "memberlist-reachability";
-constexpr std::string_view reachability_mark = "memberlist-reaches:";
-constexpr std::uint8_t asks_for_mark = 0xc3;  // msgpack's true; no text in UTF-8 ends with it
 constexpr std::size_t reachability_members_max = 64;
 constexpr char answers_packets = 1;
 constexpr char answers_streams = 2;
