@@ -65,7 +65,10 @@ def membership(cluster):
 
 def returning(cluster):
     """members that left or failed return under their names, and stay; a late leave is refuted"""
-    go_1, _, old, cpp_1, cpp_2 = five(cluster)
+    go_1, go_2, old, cpp_1, cpp_2 = five(cluster)
+    # Among four, gossip misses nobody. A Go agent that missed a refutation says "leaving" for good.
+    go_2.leave()
+    expect([go_1, old, cpp_1, cpp_2], "go-2", "left")
     cpp_1.leave()
     cpp_2.kill()
     expect([go_1, old], "cpp-1", "left")
@@ -76,18 +79,11 @@ def returning(cluster):
         expect([go_1, old, cpp_1, cpp_2], name, "alive")
     # A leave with the time of a join that is still on its way is never refuted.
     cpp_1.watch_probe_rounds(2)
-
-    # If gossip misses the member or a Go agent, that agent says "leaving" for good.
-    def leaves_are_refuted() -> None:
-        go_1.must("force-leave", "cpp-1")
-        cpp_1.must("force-leave", "go-1")
-        cpp_1.watch_probe_rounds(35)  # longer than the interval of push/pulls
-        for name in ("cpp-1", "cpp-2", "go-1"):
-            for node in (go_1, old, cpp_1, cpp_2):
-                if (status := node.status(name)) != "alive":
-                    raise Failed(f"{node.member} sees {name} {status}")
-
-    attempt(leaves_are_refuted)
+    go_1.must("force-leave", "cpp-1")
+    cpp_1.must("force-leave", "go-1")
+    cpp_1.watch_probe_rounds(35)  # longer than the interval of push/pulls
+    for name in ("cpp-1", "cpp-2", "go-1"):
+        expect([go_1, old, cpp_1, cpp_2], name, "alive", 1)
     return ("cpp-2",)
 
 
