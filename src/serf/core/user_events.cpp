@@ -1,5 +1,6 @@
 #include "serf/core/user_events.hpp"
 
+#include <algorithm>
 #include <bit>
 
 #include "serf/core/codec.hpp"
@@ -67,7 +68,9 @@ bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
     if (!envelope) return true;
     if (!envelope->service_filter.empty()) return false;
     if (envelope->node_filter.empty()) return true;
-    if (matching_.take(now, search_time(envelope->node_filter, context_.config.name)))
+    // The first filter of a second is always tried. The matcher bounds its cost.
+    const std::size_t time = search_time(envelope->node_filter, context_.config.name);
+    if (matching_.take(now, std::min(time, CoreLimits::matching_time_per_second)))
         return matcher_.matches(envelope->node_filter, context_.config.name);
     ++context_.drops.over_limit;
     context_.log(LogLevel::warn, "skipping the event " + shown(message.name) +

@@ -150,6 +150,7 @@ TEST_CASE("a Consul client reports the events that are for it, unchanged, and pa
     const auto [fields, is_for_us] = GENERATE(table<std::map<std::string, std::string>, bool>({
         {{{"p", "v1"}}, true},
         {{{"nf", "eb-[0-9]"}}, true},
+        {{{"nf", "^(w{1,99}e{1,99}b{1,99}-{1,99}1{1,99}x{0,99}y{0,99})$"}}, true},
         {{{"nf", "^db"}}, false},
         {{{"nf", "("}}, false},
         {{{"sf", ".*"}}, false},

@@ -63,8 +63,8 @@ Duration ConsulWatch::look(const std::stop_token& stop) {
         events_.print_listed(*now_listed);
         if (!*now_listed)
             complain(
-                "the cluster does not list this node. If that does not change soon, check --datacenter: "
-                "Consul ignores nodes of other datacenters");
+                "the cluster does not list this node. If that does not change soon, check --datacenter and "
+                "the node's id; the log says whom this node has refused");
     }
     return was_listed_.value_or(false) ? later_pause : unlisted_pause;
 }
