@@ -285,6 +285,20 @@ struct MEMBERLIST_API Config {
     /// Handlers of messages on topics; see Memberlist::on_message(). They are in place before the
     /// first message can arrive. Released by shutdown().
     std::map<std::string, MessageHandler, std::less<>> on_message;
+    /// Returns whether to relay a user message: to gossip it on, unchanged. Null: none is relayed.
+    ///
+    /// Set it when you join the cluster of a program that gossips messages of its own, such as
+    /// Alertmanager, and do not repeat them yourself. Such programs send a message only a few times
+    /// and rely on its receivers to repeat it, so a member that does not makes the others miss it.
+    /// A packet meant for this node alone looks the same as gossip; return false for those. Do not
+    /// relay in a Serf cluster: use serf::Serf, which repeats Serf's messages itself.
+    ///
+    /// Called for each user message that arrives in a packet, under the rules for Delegate
+    /// functions; never for one from a stream or, if `topics` is set, on a topic. The message is
+    /// reported as a UserMessage in any case. It is relayed once, within ten seconds. The same
+    /// bytes are relayed again only after a minute in which they did not arrive. See
+    /// Limits::broadcasts for the memory. Released by shutdown(). Go has no counterpart.
+    std::function<bool(BytesView message)> relay;
     /// Supplies metadata, state and broadcasts. Null: there are none.
     std::shared_ptr<Delegate> delegate;
     /// Decides which nodes may become members. Null: any.

@@ -26,7 +26,8 @@ struct NodeLimits {
     /// When the queue is full, the message that would be sent last is dropped, but never news
     /// about this node. Broadcasts on topics have a queue of their own with the same limits.
     /// This number also limits how many broadcast keys are remembered (the `key` of
-    /// Memberlist::broadcast()).
+    /// Memberlist::broadcast()). Relayed messages (Config::relay) have a third such queue, and this
+    /// many of them are remembered; beyond that, new ones are not relayed.
     std::size_t broadcasts = 65'536;
     /// Pings in flight on behalf of other members; 1 to 1048576.
     std::size_t relays = 4'096;

@@ -266,6 +266,11 @@ public:
         std::string_view topic, const Text& text, std::string_view key = {}) {
         return broadcast(topic, as_bytes(text), key);
     }
+    // Stops all sending on topics for good, for a node that finds itself among programs that
+    // complain about such messages. send() and broadcast() then fail with `invalid_argument`, and
+    // the broadcasts of this node and of others are no longer gossiped. Handlers still receive
+    // messages. Does not block or fail. If you know in advance, use Config::topics.
+    void mute_topics();
     // Registers `handler` for `topic`, replacing any previous one. A null handler unregisters it.
     // An empty topic stands for all topics without a handler of their own. Does not block or fail;
     // callbacks may call it. The previous handler may still be running on the node's thread when

@@ -45,6 +45,8 @@
 //   memberlist.queue.dropped     counter  broadcasts displaced from the full queue
 //   memberlist.topics.queue      gauge    queued broadcasts on topics; reported when their number
 //                                         changes
+//   memberlist.relay.messages    counter  user messages queued for relaying (Config::relay)
+//   memberlist.relay.dropped     counter  see Stats::relayed_messages_dropped
 //   memberlist.topics.dropped    counter  broadcasts on topics that were displaced from the full
 //                                         queue, or not passed on because they are too large for
 //                                         our packets (Config::udp_buffer_size)

@@ -88,6 +88,12 @@ struct Stats {
     /// because the queue was full (Config::limits.broadcasts) or because they are too large for our
     /// packets (Config::udp_buffer_size).
     std::uint64_t topic_broadcasts_dropped = 0;
+    /// User messages queued for relaying (Config::relay), each counted once.
+    std::uint64_t relayed_messages = 0;
+    /// User messages that were not relayed, or fewer times than intended, because of
+    /// Config::limits.broadcasts, because they waited too long, or because they are too large for
+    /// our packets. A message that was not queued may count each time it arrives.
+    std::uint64_t relayed_messages_dropped = 0;
 
     // --- the network, since the start ---
     /// Datagrams received from the socket or from Config::transport, including dropped ones.

@@ -27,9 +27,9 @@ struct MEMBERLIST_API Config {
 
     /// The node's name, its addresses, seeds, keys and timing. Serf itself sets `delegate`,
     /// `ping_delegate`, `metadata`, `topics`, `heal_interval` and the delegate versions; leave them
-    /// as they are. It caps `limits.members_bytes` at 8 MiB minus 64 KiB. `node.on_event` receives
-    /// memberlist's own events, such as suspicions, which Serf does not report. Most of the events
-    /// that it receives merely carry Serf's own messages.
+    /// and `relay` as they are. It caps `limits.members_bytes` at 8 MiB minus 64 KiB.
+    /// `node.on_event` receives memberlist's own events, such as suspicions, which Serf does not
+    /// report. Most of the events that it receives merely carry Serf's own messages.
     ::memberlist::Config node;
     /// Names and values that all members see. Serf::set_tags() changes them. Together at most 512
     /// bytes on the wire.

@@ -161,6 +161,8 @@ Result<void> Memberlist::broadcast(std::string_view topic, BytesView payload, st
     return node().broadcast(topic, payload, key);
 }
 
+void Memberlist::mute_topics() { node().topics().mute(); }
+
 void Memberlist::on_message(std::string topic, MessageHandler handler) {
     node().topics().set_handler(std::move(topic), std::move(handler));
 }

@@ -41,6 +41,7 @@ Result<std::shared_ptr<RunningNode>> RunningNode::create(Config config, const En
     std::shared_ptr<RunningNode> node(new RunningNode(*engine_config, std::move(config)));
     engine_config->questions = questions_of(node->application_);
     engine_config->questions.delegate = &node->topics_;
+    if (node->application_.relay) engine_config->questions.on_user_packet = &node->on_user_packet_;
     auto engine = factory.make(std::move(*engine_config), *node);
     if (!engine) return engine.error();
     node->engine_ = std::move(*engine);
@@ -165,6 +166,7 @@ OpId RunningNode::remove_failed_node(OpId id, std::string_view name, Done done) 
 // The others ignore messages on topics from a node that has left.
 Result<void> RunningNode::check_may_use_topics() const {
     if (!uses_topics_) return Error{Errc::invalid_argument, "this node does not use topics (Config::topics)"};
+    if (topics_.is_muted()) return Error{Errc::invalid_argument, "this node has muted its topics"};
     if (view_.has_left()) return Error{Errc::shutting_down, "this node has left the cluster"};
     return {};
 }
@@ -212,6 +214,11 @@ void RunningNode::shutdown() {
 void RunningNode::on_step(const core::NodeContext& state, const net::NetCounters& counters) {
     view_.publish(state, counters);
     topics_.expire(engine_->now());
+}
+
+void RunningNode::offer_to_relay(TimePoint now, BytesView message) {
+    if (uses_topics_ && has_topic_envelope(message)) return;
+    if (application_.relay(message)) topics_.relay(now, message);
 }
 
 // Streams receive the event before the callback, so their readers need not wait for it.
@@ -271,6 +278,8 @@ Stats RunningNode::stats() const {
     const Topics::Queue queue = topics_.queue();
     stats.queued_topic_broadcasts = queue.size;
     stats.topic_broadcasts_dropped = queue.dropped;
+    stats.relayed_messages = queue.relayed;
+    stats.relayed_messages_dropped = queue.relayed_dropped;
     const DropCounters drops = topics_.drops();
     for (std::size_t i = 0; i < DropCounters::reasons; ++i) add_drops(stats, static_cast<Errc>(i), drops);
     return stats;

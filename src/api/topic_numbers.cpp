@@ -52,7 +52,7 @@ void TopicNumbers::on_joined(Memberlist& node, TimePoint now, const std::string&
 }
 
 void TopicNumbers::ask(Memberlist& node, TimePoint now) {
-    if (to_ask_.empty()) return;
+    if (to_ask_.empty() || is_muted_) return;
     answers_due_ = now + longest_wait;
     for (const std::string& member : std::exchange(to_ask_, {})) {
         const auto to = view_.find(member);
@@ -81,7 +81,7 @@ bool TopicNumbers::on_message(Memberlist& node, const NumberMessage& message) {
 // questions.
 bool TopicNumbers::answer(Memberlist& node, std::string_view member) {
     const auto to = view_.find(member);
-    if (!to) return true;
+    if (!to || is_muted_) return true;
     if (answered_.size() == answers_per_second || !answered_.emplace(member).second) return false;
     std::ignore = node.send_best_effort(
         to->to_node(),

@@ -7,7 +7,7 @@
 // wait for the answers. Go nodes do not answer. So a member that drops a broadcast as old also
 // sends its answer without being asked. docs/topics.md has the messages.
 //
-// For the engine's thread, except note_use().
+// For the engine's thread, except note_use(), mute() and is_muted().
 #pragma once
 
 #include <atomic>
@@ -45,6 +45,9 @@ public:
 
     // Any thread. From the first call on, members are asked when they join.
     void note_use() { is_used_ = true; }
+    // From now on, neither questions nor answers are sent.
+    void mute() { is_muted_ = true; }
+    bool is_muted() const { return is_muted_; }
     // The number of our next broadcast. `node`, here and below, sends the questions and answers.
     std::uint64_t next(Memberlist& node, TimePoint now);
     // Whether queued broadcasts may go out. Before that, our own may still get other numbers.
@@ -73,6 +76,7 @@ private:
     TopicBroadcasts& broadcasts_;
     const Telemetry telemetry_;
     std::atomic<bool> is_used_{false};
+    std::atomic<bool> is_muted_{false};
     bool has_broadcast_ = false;
     std::uint64_t last_;
     // Several, because Go nodes do not answer.

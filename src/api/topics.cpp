@@ -14,6 +14,7 @@ Topics::Topics(const Config& config, std::size_t gossip_bytes_max, const HashKey
       telemetry_(std::move(telemetry)),
       broadcasts_(config.limits.broadcasts, gossip_bytes_max, hash_key),
       numbers_(config.name, config.clock, view, broadcasts_, telemetry_),
+      relay_(config.limits.broadcasts, gossip_bytes_max, hash_key),
       metadata_(config.metadata) {
     for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
 }
@@ -160,6 +161,16 @@ void Topics::deliver(Memberlist& node, const core::CompactNode& sender, const To
     (*handler)(node, opened);
 }
 
+void Topics::relay(TimePoint now, BytesView message) {
+    const Relay::Outcome outcome = relay_.add(now, message);
+    if (outcome == Relay::Outcome::memory_full)
+        peer_log_.write(LogLevel::warn, "a user message is not relayed: limits.broadcasts is reached");
+    if (outcome == Relay::Outcome::too_large)
+        peer_log_.write(LogLevel::warn, "a user message of {bytes} bytes is not relayed: see udp_buffer_size",
+                        {{"bytes", message.size()}});
+    report_queue();
+}
+
 void Topics::on_joined(Memberlist& node, TimePoint now, std::string_view member) {
     numbers_.on_joined(node, now, std::string(member));
     for (UserMessage& message : early_.take(member)) on_message(node, now, message);
@@ -168,6 +179,9 @@ void Topics::on_joined(Memberlist& node, TimePoint now, std::string_view member)
 void Topics::expire(TimePoint now) {
     peer_log_.renew_if_due(now);
     numbers_.expire(now);
+    const std::uint64_t dropped = relay_.dropped();
+    relay_.expire(now);
+    if (relay_.dropped() != dropped) report_queue();
     for (EarlyMessages::Entry& entry : early_.expire(now))
         drop({Errc::unknown_sender, std::move(entry.sender)}, entry.message.from);
 }
@@ -184,7 +198,7 @@ void Topics::drop(const Error& error, const SocketAddress& from) {
 // Call whenever the queue may have changed. Calls the metrics sink without the lock, because the
 // sink may call us.
 void Topics::report_queue() {
-    const Queue now{broadcasts_.size(), broadcasts_.dropped()};
+    const Queue now{broadcasts_.size(), broadcasts_.dropped(), relay_.relayed(), relay_.dropped()};
     Queue before;
     {
         const std::lock_guard lock(mutex_);
@@ -194,6 +208,10 @@ void Topics::report_queue() {
         telemetry_.metrics.gauge("memberlist.topics.queue", static_cast<double>(now.size));
     if (now.dropped != before.dropped)
         telemetry_.metrics.count("memberlist.topics.dropped", now.dropped - before.dropped);
+    if (now.relayed != before.relayed)
+        telemetry_.metrics.count("memberlist.relay.messages", now.relayed - before.relayed);
+    if (now.relayed_dropped != before.relayed_dropped)
+        telemetry_.metrics.count("memberlist.relay.dropped", now.relayed_dropped - before.relayed_dropped);
 }
 
 // --- between the core and the application --------------------------------------------------------
@@ -218,17 +236,24 @@ void Topics::merge_remote_state(BytesView state, bool join) {
     if (delegate_ != nullptr) delegate_->merge_remote_state(state, join);
 }
 
-// Our queue and the delegate take turns at being asked first, so neither starves the other.
+// Our queue, the delegate and the relay take turns at being asked first, so none starves another.
 std::vector<Bytes> Topics::broadcasts(std::size_t overhead, std::size_t limit) {
     std::vector<Bytes> taken;
     std::size_t left = limit;
-    const auto take_ours = [&] {
-        if (!numbers_.are_settled()) return;
+    const auto take_from = [&](auto& queue, std::uint32_t extra_transmits) {
         const std::size_t before = taken.size();
         const auto transmits = core::retransmit_limit(retransmit_mult_, view_.member_count());
-        broadcasts_.take(overhead, left, transmits, taken);
+        queue.take(overhead, left, transmits + extra_transmits, taken);
         for (std::size_t i = before; i < taken.size(); ++i) left -= taken[i].size() + overhead;
     };
+    const auto take_ours = [&] {
+        if (numbers_.are_settled() && !is_muted()) take_from(broadcasts_, 0);
+    };
+    // More often than other gossip: a member that knows the application would repair a miss in its
+    // next push/pull, and we cannot.
+    const auto take_relayed = [&] { take_from(relay_, retransmit_mult_); };
+    const bool is_relays_turn = ++packets_ % 3 == 0;
+    if (is_relays_turn) take_relayed();
     is_our_turn_ = !is_our_turn_;
     if (is_our_turn_) take_ours();
     if (delegate_ != nullptr && left > overhead) {
@@ -238,6 +263,7 @@ std::vector<Bytes> Topics::broadcasts(std::size_t overhead, std::size_t limit) {
         }
     }
     if (!is_our_turn_) take_ours();
+    if (!is_relays_turn) take_relayed();
     report_queue();
     return taken;
 }

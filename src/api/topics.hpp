@@ -1,9 +1,9 @@
 // Topics: sends and receives topic messages, which travel as user messages.
 //
-// A Delegate between the core and the application's Delegate: adds our broadcasts to the
-// application's and forwards everything else. set_handler(), forget_handlers(), drops(), queue(),
-// address() and address_to_all() may be called from any thread; all other functions run on the
-// engine's thread, which also calls the handlers.
+// A Delegate between the core and the application's Delegate: adds our broadcasts and relayed
+// messages to the application's and forwards everything else. set_handler(), forget_handlers(),
+// mute(), is_muted(), drops(), queue(), address() and address_to_all() may be called from any
+// thread; all other functions run on the engine's thread, which also calls the handlers.
 #pragma once
 
 #include <map>
@@ -13,6 +13,7 @@
 
 #include "api/early_messages.hpp"
 #include "api/member_view.hpp"
+#include "api/relay.hpp"
 #include "api/topic_broadcasts.hpp"
 #include "api/topic_numbers.hpp"
 #include "base/log_limit.hpp"
@@ -33,11 +34,16 @@ public:
     // The empty topic receives messages on topics without a handler of their own. Any thread.
     void set_handler(std::string topic, MessageHandler handler);
     void forget_handlers();
+    // See Memberlist::mute_topics().
+    void mute() { numbers_.mute(); }
+    bool is_muted() const { return numbers_.is_muted(); }
     DropCounters drops() const;
-    // The broadcast queue: our own broadcasts and those that we relay.
+    // The queue of broadcasts on topics, our own and those of others, and the Relay's counters.
     struct Queue {
         std::size_t size = 0;
         std::uint64_t dropped = 0;  // see TopicBroadcasts::dropped()
+        std::uint64_t relayed = 0;
+        std::uint64_t relayed_dropped = 0;
     };
     Queue queue() const;
 
@@ -51,6 +57,8 @@ public:
     // Handles a topic message and may take its payload. Returns false, and leaves `message`
     // unchanged, if it is an ordinary user message.
     bool on_message(Memberlist& node, TimePoint now, UserMessage& message);
+    // Gossips an ordinary user message on, unless it was seen recently.
+    void relay(TimePoint now, BytesView message);
     // The node is a member now. Handles what it sent before we knew.
     void on_joined(Memberlist& node, TimePoint now, std::string_view member);
     // Call it after each step: drops messages whose sender did not become a member in time, and
@@ -92,7 +100,9 @@ private:
     TopicNumbers numbers_;
     std::set<std::string, std::less<>> stale_senders_;  // for which the log has a warning
     EarlyMessages early_;
+    Relay relay_;
     bool is_our_turn_ = false;
+    unsigned packets_ = 0;
 
     mutable std::mutex mutex_;  // guards the members below
     Bytes metadata_;            // unless there is a delegate

@@ -46,6 +46,7 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
             [&](const wire::Dead& dead) { failure_rules_.on_dead(now, dead, out); },
             [&](const wire::UserData& user) {
                 out.push(Announce{UserMessage{to_bytes(user.payload), from}});
+                if (const auto* const see = context_.questions.on_user_packet) (*see)(now, user.payload);
             },
         },
         message);

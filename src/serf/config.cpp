@@ -20,6 +20,7 @@ Result<void> check_untouched(const ::memberlist::Config& node) {
     if (node.delegate != nullptr) return wrong("node.delegate", "must be null; Serf sets it");
     if (node.ping_delegate != nullptr) return wrong("node.ping_delegate", "must be null; Serf sets it");
     if (!node.on_message.empty()) return wrong("node.on_message", "must be empty; Serf has no topics");
+    if (node.relay) return wrong("node.relay", "must be null; Serf repeats its messages itself");
     if (!node.metadata.empty()) return wrong("node.metadata", "must be empty; use tags");
     return {};
 }

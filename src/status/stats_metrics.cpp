@@ -73,6 +73,9 @@ void add_protocol(const Stats& stats, Families& out) {
                 stats.broadcasts_dropped);
     out.counter("memberlist_topics_dropped", "Broadcasts on topics that were not passed on.",
                 stats.topic_broadcasts_dropped);
+    out.counter("memberlist_relay_messages", "User messages queued for relaying.", stats.relayed_messages);
+    out.counter("memberlist_relay_dropped", "User messages that were not relayed often enough.",
+                stats.relayed_messages_dropped);
     out.metric("memberlist_accusations", MetricType::Counter, "Accusations, by the node that made them.");
     for (const AccuserCount& accuser : stats.top_accusers)
         out.value(accuser.count, {{"accuser", name_text(accuser.name)}});

@@ -73,6 +73,8 @@ Json to_json(const Stats& stats) {
         {"events", stats.events},
         {"events_dropped", stats.events_dropped},
         {"topic_broadcasts_dropped", stats.topic_broadcasts_dropped},
+        {"relayed_messages", stats.relayed_messages},
+        {"relayed_messages_dropped", stats.relayed_messages_dropped},
         {"datagrams_received", stats.datagrams_received},
         {"datagrams_sent", stats.datagrams_sent},
         {"datagrams_dropped", stats.datagrams_dropped},
