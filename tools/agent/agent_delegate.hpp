@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <mutex>
 #include <string>
 
@@ -25,6 +26,12 @@ public:
     // other members.
     Result<void> queue_broadcasts(const std::string& name, std::uint32_t count);
 
+    // Call it before the node starts. `handler` sees the application state of each push/pull.
+    void on_state(std::function<void(BytesView)> handler) { on_state_ = std::move(handler); }
+
+    void merge_remote_state(BytesView state, bool /*join*/) override {
+        if (on_state_) on_state_(state);
+    }
     Bytes node_meta(std::size_t limit) override;
     std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override;
 
@@ -33,6 +40,7 @@ private:
     Bytes meta_;
     std::atomic<std::size_t> members_ = 1;
     BroadcastQueue broadcasts_;
+    std::function<void(BytesView)> on_state_;
 };
 
 // Refuses nodes that join us, nodes that we join, and members that gossip announces. Without the

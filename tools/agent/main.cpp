@@ -7,6 +7,7 @@
 #include "agent/control/control_client.hpp"
 #include "agent/doctor/doctor_command.hpp"
 #include "agent/error_output.hpp"
+#include "agent/guest.hpp"
 #include "agent/message_sender.hpp"
 #include "agent/meta_file.hpp"
 #include "agent/options.hpp"
@@ -84,9 +85,15 @@ ExitCode run(Options options) {
     // Events can arrive before create() returns. Printing waits for the Memberlist, whose members
     // are counted, and for the `listening` line.
     std::promise<const Memberlist*> ready;
-    options.config.on_event = [&process, delegate, node = ready.get_future().share(),
+    const auto started = ready.get_future().share();
+    const auto guest =
+        std::make_shared<Guest>(options.relays, options.config, [started] { return started.get(); });
+    options.config.relay = [guest](BytesView message) { return guest->should_relay(message); };
+    delegate->on_state([guest](BytesView state) { guest->on_state(state); });
+    options.config.on_event = [&process, delegate, guest, node = started,
                                shows_user_messages = options.shows_user_messages](const Event& event) {
         if (node.get() == nullptr) return;
+        guest->on_event(event);
         if (!shows_user_messages && std::holds_alternative<UserMessage>(event)) return;
         const std::size_t members = node.get()->member_count();
         delegate->set_members(members);
@@ -108,7 +115,8 @@ ExitCode run(Options options) {
                           .peers = process.peers.get(),
                           .peer_list = &process.peer_list,
                           .metrics = process.metrics.get(),
-                          .why_not_ready = [&process] { return process.readiness.obstacle(); }};
+                          .why_not_ready = [&process] { return process.readiness.obstacle(); },
+                          .why_no_topics = [guest] { return guest->why_no_topics(); }};
     const auto control = open_control(options, node);
     if (!control) return refuse(control.error(), options);
     const auto http = open_http(options, node);

@@ -214,6 +214,10 @@ void add_timing(Settings& settings) {
                 into(&Config::seed_rejoin_interval),
                 "How often an agent that already has other members looks up its seeds again, to join those "
                 "that are not members yet; 0 means never (default 5m)");
+    add_setting(settings, "--push-pull-interval", "DURATION", tools::parse_duration,
+                into(&Config::push_pull_interval),
+                "Time between exchanges of the full state with a random member. Use that of the other "
+                "members, such as 60s for Alertmanager (default: that of the profile, 30s for lan)");
     add_setting(settings, "--heal-interval", "DURATION", parse_duration_or_zero, into(&Config::heal_interval),
                 "Time between attempts to reach a failed member; 0 means never, as in Go (default 15s)");
     add_setting(settings, "--heal-retention", "DURATION", parse_duration_or_zero,
@@ -279,6 +283,18 @@ void add_test_traffic(Settings& settings) {
         "For tests: number of user messages to gossip to all members, 1 to 10000");
 }
 
+// Call it after add_serf(). Serf repeats its messages itself.
+void add_relay(Settings& settings) {
+    add_setting(
+        settings, "--relay", "BOOL", parse_bool, [](Options& to, bool yes) { to.relays = yes; },
+        "Gossip on the user messages that arrive in packets, as programs such as Alertmanager expect of "
+        "every member: true or false. With true, a packet meant for this node alone reaches all members "
+        "(default: relay only Alertmanager's messages). Unless it is false, the agent sends nothing on "
+        "topics in an Alertmanager cluster")
+        ->excludes("--serf")
+        ->excludes("--consul");
+}
+
 void add_all(Settings& settings) {
     add_addresses(settings);
     add_encryption(settings);
@@ -292,6 +308,7 @@ void add_all(Settings& settings) {
     add_config_file(settings.app);
     add_test_traffic(settings);
     add_serf(settings);
+    add_relay(settings);
 }
 
 // Go: config.go DefaultLANConfig. Returns an empty name, which Config::validate() refuses, if the

@@ -29,6 +29,7 @@ struct Options {
     HttpOptions http;
     std::size_t payload_bytes = payload_bytes_shown;  ///< Bytes of a payload that an event shows.
     bool shows_user_messages = true;
+    std::optional<bool> relays;  ///< Absent: only in an Alertmanager cluster.
     std::optional<Duration> send_every;
     std::optional<Duration> topics_every;
     std::string meta_file;     ///< Source of `meta`; empty: `meta` comes from the command line.

@@ -55,6 +55,19 @@ private:
 
 }  // namespace
 
+TEST_CASE("--push-pull-interval overrides the profile", "[tools][options]") {
+    CHECK(parsed({"--push-pull-interval", "60s", "--profile", "local"}).config.push_pull_interval ==
+          std::chrono::seconds(60));
+}
+
+TEST_CASE("--relay has no default, and is not for Serf", "[tools][options]") {
+    CHECK_FALSE(parsed({}).relays.has_value());
+    CHECK(parsed({"--relay", "true"}).relays == true);
+    CHECK(parsed({"--relay", "false"}).relays == false);
+    CHECK(is_refused({"--relay", "true", "--serf"}));
+    CHECK(is_refused({"--relay", "true", "--consul"}));
+}
+
 TEST_CASE("without --name, an agent has the name of its host", "[tools]") {
     const char* const program = "memberlist-agent";
     const auto options = parse_command_line(1, &program);

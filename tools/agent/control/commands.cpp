@@ -77,7 +77,14 @@ Result<Json> force_leave(Controlled& node, const Json& arguments) {
     return Json{{"declared_left", name}};
 }
 
+Result<void> check_topics(const Controlled& node) {
+    std::string reason = node.why_no_topics ? node.why_no_topics() : std::string();
+    if (reason.empty()) return {};
+    return Error{Errc::invalid_argument, std::move(reason)};
+}
+
 Result<Json> send(Controlled& node, const Json& arguments) {
+    if (auto may = check_topics(node); !may) return may.error();
     const auto sent =
         node.list.send(member_name(arguments, "node"), text(arguments, "topic"), text(arguments, "text"));
     if (!sent) return sent.error();
@@ -85,6 +92,7 @@ Result<Json> send(Controlled& node, const Json& arguments) {
 }
 
 Result<Json> broadcast(Controlled& node, const Json& arguments) {
+    if (auto may = check_topics(node); !may) return may.error();
     const auto queued =
         node.list.broadcast(text(arguments, "topic"), text(arguments, "text"), text(arguments, "replaces"));
     if (!queued) return queued.error();

@@ -38,6 +38,8 @@ struct Controlled {
     CollectedMetrics* metrics = nullptr;      ///< For GET /metrics, besides those of `list`.
     /// Returns why the node does not take part in its cluster, or an empty text. Null: it does.
     std::function<std::string()> why_not_ready = {};
+    /// Returns why the node sends nothing on topics, or an empty text. Null: it may send.
+    std::function<std::string()> why_no_topics = {};
 };
 
 // Joins the cluster of these nodes, given as for --join. `with_replay`: see serf::Serf::join(). The

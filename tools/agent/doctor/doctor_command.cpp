@@ -31,7 +31,7 @@ tools::Manual doctor_manual() {
             "and what to do. It finds members that do not answer, packets that get lost in one direction or "
             "because of their size, members that disagree about who is alive, duplicate names, odd "
             "incarnations, mixed versions, keys and labels that differ, members that often suspect healthy "
-            "ones, and full buffers.\n"
+            "ones, full buffers, and names that delay an Alertmanager's notifications.\n"
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
             "does not join the cluster or change anything in it. If the cluster may have split, pass one "

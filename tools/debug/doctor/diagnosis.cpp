@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "common/alertmanager.hpp"
 #include "debug/doctor/finding_text.hpp"
 #include "debug/doctor/reach_diagnosis.hpp"
 #include "debug/doctor/view_diagnosis.hpp"
@@ -87,6 +88,25 @@ void diagnose_sizes_and_buffers(const Observations& seen, std::vector<Finding>& 
     }
 }
 
+// A member counts as another program only if it sent its state and that is no Alertmanager's.
+void diagnose_alertmanager_names(const Observations& seen, std::vector<Finding>& findings) {
+    std::string last;
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_alertmanager) last = std::max(last, member.name);
+    }
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_alertmanager || !member.first_view || member.name >= last) continue;
+        findings.push_back({.severity = Severity::warning,
+                            .kind = "delays-alertmanager",
+                            .members = {member.name},
+                            .problem = "The name of " + shown(member) +
+                                       " sorts before that of Alertmanager " + shown(last) +
+                                       ", which therefore delays its notifications by 15 s.",
+                            .advice = "Restart the member with a name that sorts last, such as '" +
+                                      shown(name_sorting_after(last, member.name)) + "'."});
+    }
+}
+
 // Members that suspect others although these answer. The fault is then usually their own.
 void diagnose_accusers(const Observations& seen, std::vector<Finding>& findings) {
     std::set<std::string, std::less<>> answering;
@@ -145,6 +165,7 @@ std::vector<Finding> diagnose(const Observations& seen) {
     diagnose_sizes_and_buffers(seen, findings);
     diagnose_accusers(seen, findings);
     diagnose_views(seen, findings);
+    diagnose_alertmanager_names(seen, findings);
     sort_by_importance(findings);
     limit_each_kind(findings);
     return findings;

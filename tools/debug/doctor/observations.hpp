@@ -65,6 +65,7 @@ struct ObservedMember {
     /// Packets that its system dropped because its socket's buffer was full; absent if its agent
     /// was not asked.
     std::optional<std::uint64_t> buffer_drops = {};
+    bool is_alertmanager = false;  ///< Its application state is that of an Alertmanager.
 };
 
 // How packets pass between two members, given by their positions in Observations::members.

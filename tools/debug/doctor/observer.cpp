@@ -135,6 +135,7 @@ private:
         }
         member.stream = reply.answer;
         member.stream_error = std::move(reply.error);
+        member.is_alertmanager = reply.is_alertmanager;
         member.first_view = std::move(reply.view);
     }
 

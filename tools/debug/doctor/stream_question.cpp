@@ -4,6 +4,7 @@
 #include <asio/redirect_error.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include "common/alertmanager.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {
@@ -59,6 +60,7 @@ bool take_members(const wire::StreamMessage& answer, StreamReply& reply) {
     const auto* const state = std::get_if<wire::PushPull>(&answer);
     if (state == nullptr) return false;
     reply.view.emplace();
+    reply.is_alertmanager = is_alertmanager_state(state->user_state);
     reply.view_bytes = state->user_state.size();
     for (const wire::PushNodeState& node : state->nodes) {
         reply.view_bytes += field_bytes + node.name.size() + node.meta.bytes.size();

@@ -10,9 +10,10 @@ namespace memberlist::tools {
 
 struct StreamReply {
     StreamAnswer answer = StreamAnswer::none;
-    std::string error;           ///< Why there was no proper answer.
-    std::optional<View> view;    ///< The node's list of members.
-    std::size_t view_bytes = 0;  ///< About the size of that list on the wire.
+    std::string error;             ///< Why there was no proper answer.
+    std::optional<View> view;      ///< The node's list of members.
+    std::size_t view_bytes = 0;    ///< About the size of that list on the wire.
+    bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.
 };
 
 // Sends a push/pull without members, to which the node answers with its own list.

@@ -1,0 +1,48 @@
+// Guest: keeps the agent from harming the cluster of another program. It decides what to relay
+// (--relay), recognizes a cluster of Alertmanagers, and says each thing once in the log.
+//
+// For the node's thread, except why_no_topics().
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/logger.hpp"
+#include "memberlist/memberlist.hpp"
+
+namespace memberlist::agent {
+
+class Guest : public std::enable_shared_from_this<Guest> {
+public:
+    // `relays`: the value of --relay, if it was given. `node` returns the node, or null if the
+    // agent gave up while starting.
+    Guest(std::optional<bool> relays, const Config& config, std::function<const Memberlist*()> node);
+
+    // For Config::relay.
+    bool should_relay(BytesView message);
+    // For Delegate::merge_remote_state().
+    void on_state(BytesView state);
+    void on_event(const Event& event);
+
+    // Returns why the agent sends nothing on topics, or an empty text if it may.
+    std::string why_no_topics() const;
+
+private:
+    void on_alertmanager();
+    void check_name_soon();
+    void check_name(const Memberlist& list);
+
+    const std::optional<bool> relays_;
+    const std::string name_;
+    const Logger log_;
+    const std::function<const Memberlist*()> node_;
+    std::atomic<bool> is_in_alertmanager_{false};
+    bool has_named_option_ = false;
+    bool is_name_check_due_ = false;
+    bool has_warned_of_name_ = false;
+};
+
+}  // namespace memberlist::agent
