@@ -1,0 +1,217 @@
+"""The part of guest.sh about Alertmanager."""
+
+import json
+import math
+import re
+import subprocess
+import threading
+import time
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from typing import Any
+
+from harness import Figure, Run, SentBytes
+
+PROGRAM = "prometheus-alertmanager"
+ADDED = 6
+SILENCES = 30
+ALERTS = 10
+LATE_SECONDS = 1.5
+PEER_TIMEOUT_SECONDS = 15  # Alertmanager's wait for each member that sorts before it
+# It logs memberlist's own warnings at debug level.
+WARNING = re.compile(r"level=(warn|error)|\[(WARN|ERR)")
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+class Webhook:
+    """Receives notifications, and notes when each alert came."""
+
+    def __init__(self) -> None:
+        arrivals: dict[str, list[float]] = {}
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                arrivals.setdefault(body["groupLabels"]["alertname"], []).append(time.monotonic())
+                self.send_response(200)
+                self.end_headers()
+
+            def log_message(self, format: str, *args: Any) -> None:
+                pass
+
+        server = HTTPServer(("127.0.0.1", 0), Handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.arrivals = arrivals
+        self.url = f"http://127.0.0.1:{server.server_port}/"
+
+
+class Alertmanager:
+    """Its name is a ULID, so it sorts after those that were started earlier."""
+
+    def __init__(self, run: Run, port: int, seed: int | None, webhook: Webhook) -> None:
+        self.port = port
+        self._api = f"http://127.0.0.1:{port + 1000}/api/v2/"
+        config = run.folder / f"{port}.yml"
+        route = {"receiver": "hook", "group_by": ["alertname"], "group_wait": "0s"}
+        receiver = {"name": "hook", "webhook_configs": [{"url": webhook.url}]}
+        config.write_text(json.dumps({"route": route, "receivers": [receiver]}))
+        command = [
+            PROGRAM,
+            f"--config.file={config}",
+            f"--storage.path={run.folder}/{port}.data",
+            f"--cluster.listen-address=127.0.0.1:{port}",
+            f"--web.listen-address=127.0.0.1:{port + 1000}",
+            "--log.level=debug",
+        ]
+        if seed is not None:
+            command.append(f"--cluster.peer=127.0.0.1:{seed}")
+        self._log = run.start(f"alertmanager-{port}", command)
+        run.wait_until(f"Alertmanager {port} runs", lambda: bool(self.call("status")))
+
+    def call(self, path: str, body: object = None) -> Any:
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(self._api + path, data, {"Content-Type": "application/json"})
+        with HTTP.open(request, timeout=10) as answer:
+            return json.loads(answer.read() or "null")
+
+    def is_ready(self) -> bool:
+        cluster = self.call("status")["cluster"]
+        return bool(cluster["status"] == "ready" and len(cluster["peers"]) == 2 + ADDED)
+
+    def add_silence(self, number: int) -> str:
+        now = datetime.now(UTC)
+        silence = {
+            "matchers": [{"name": "host", "value": f"db-{number}", "isRegex": False}],
+            "startsAt": now.isoformat(),
+            "endsAt": (now + timedelta(hours=3)).isoformat(),
+            "createdBy": "guest",
+            "comment": "maintenance",
+        }
+        return str(self.call("silences", silence)["silenceID"])
+
+    def silences(self) -> set[str]:
+        return {silence["id"] for silence in self.call("silences")}
+
+    def warnings(self) -> int:
+        lines = self._log.read_text(errors="replace").splitlines()
+        return sum(1 for line in lines if WARNING.search(line))
+
+
+@dataclass
+class Outcome:
+    late: int
+    delay: float
+    duplicates: int
+    packet_bytes: int
+    stream_bytes: int
+    warnings: int
+    state_wait: float
+
+
+def add_agents(run: Run, ports: range, seed: int) -> None:
+    for port in ports:
+        command = [run.agent, "--name", f"~cpp-{port}", "--bind", f"127.0.0.1:{port}"]
+        command += ["--join", f"127.0.0.1:{seed}", "--control", f"{run.folder}/{port}.sock"]
+        command += ["--push-pull-interval", "60s"]  # as docs/guide/joining.md advises
+        run.start(f"agent-{port}", command + run.agent_flags)
+
+
+def try_broadcast(run: Run, port: int) -> None:
+    """The agent should refuse. If it does not, the Alertmanagers log warnings."""
+    command = [run.agent, "broadcast", "--control", f"{run.folder}/{port}.sock", "news", "hello"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    if done.returncode != 0 and "Alertmanager" not in done.stderr:
+        raise OSError(f"broadcast failed for another reason: {done.stderr.strip()}")
+
+
+def count_late_silences(run: Run, source: Alertmanager, target: Alertmanager) -> int:
+    def is_late(number: int) -> bool:
+        run.pause(number * 0.7)
+        silence = source.add_silence(number)
+        run.pause(LATE_SECONDS)
+        return silence not in target.silences()
+
+    with ThreadPoolExecutor(SILENCES) as pool:
+        return sum(pool.map(is_late, range(SILENCES)))
+
+
+def fire_alerts(run: Run, targets: list[Alertmanager]) -> dict[str, float]:
+    """Sends each alert to all targets, as Prometheus does. Returns when each was sent."""
+    fired = {}
+    for number in range(ALERTS):
+        name = f"alert-{number}"
+        fired[name] = time.monotonic()
+        for target in targets:
+            target.call("alerts", [{"labels": {"alertname": name}}])
+        run.pause(0.5)
+    return fired
+
+
+def wait_for_state(run: Run, port: int, seed: int, webhook: Webhook) -> float:
+    """Returns the seconds until a new Alertmanager has silences, or infinity."""
+    newcomer = Alertmanager(run, port, seed, webhook)
+    began = time.monotonic()
+    try:
+        run.wait_until("it has them", lambda: bool(newcomer.silences()), run.state_seconds)
+    except TimeoutError:
+        return math.inf
+    return round(time.monotonic() - began, 1)
+
+
+def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> Outcome:
+    webhook = Webhook()
+    first = Alertmanager(run, port, None, webhook)
+    second = Alertmanager(run, port + 1, port, webhook)
+    added = range(port + 2, port + 2 + ADDED)
+    if has_agents:
+        add_agents(run, added, port)
+    else:
+        for other in added:
+            Alertmanager(run, other, port, webhook)
+    run.wait_until("the cluster has settled", lambda: first.is_ready() and second.is_ready())
+    before = sent.of(port)
+    if has_agents:
+        try_broadcast(run, added[0])
+    fired = fire_alerts(run, [first, second])
+    second_is_done = time.monotonic() + PEER_TIMEOUT_SECONDS + 2
+    late = count_late_silences(run, first, second)
+    run.pause(second_is_done - time.monotonic())
+    after = sent.of(port)
+    arrivals = webhook.arrivals
+    delay = max(arrivals.get(name, [math.inf])[0] - began for name, began in fired.items())
+    duplicates = sum(len(times) - 1 for times in arrivals.values())
+    warnings = first.warnings() + second.warnings()
+    end = time.monotonic() + run.state_seconds
+    state_wait = wait_for_state(run, added.stop, added[0], webhook)
+    run.pause(end - time.monotonic())
+    return Outcome(
+        late=late,
+        delay=round(delay, 2),
+        duplicates=duplicates,
+        packet_bytes=after[0] - before[0],
+        stream_bytes=sent.of(port)[1] - before[1],
+        warnings=warnings,
+        state_wait=state_wait,
+    )
+
+
+def measure(run: Run) -> list[Figure]:
+    sent = SentBytes()
+    pool = ThreadPoolExecutor(2)  # Run.stop() ends its threads
+    with_go = pool.submit(measure_cluster, run, sent, 9100, False)
+    with_cpp = pool.submit(measure_cluster, run, sent, 9200, True)
+    go, cpp = with_go.result(), with_cpp.result()
+    if go.packet_bytes == 0 or go.delay == math.inf:
+        raise OSError("the Go cluster sent no packets or lost a notification")
+    return [
+        Figure(f"late silences, of {SILENCES}", go.late, cpp.late, 0),
+        Figure("longest notification delay in s", go.delay, cpp.delay, go.delay + 1),
+        Figure(f"duplicate notifications, of {ALERTS}", go.duplicates, cpp.duplicates, go.duplicates),
+        Figure("bytes sent in packets", go.packet_bytes, cpp.packet_bytes, go.packet_bytes * 11 // 10),
+        Figure("warnings", go.warnings, cpp.warnings, go.warnings),
+        Figure("bytes answered on streams", go.stream_bytes, cpp.stream_bytes),
+        Figure("s until a newcomer has silences (inf: not yet)", go.state_wait, cpp.state_wait),
+    ]
