@@ -38,6 +38,7 @@ nav:
   - docs/guide/troubleshooting.md
   - docs/guide/kubernetes.md
   - docs/guide/migrating.md
+  - docs/guide/joining.md
 - Reference:
   - API: api/index.html
   - Events: docs/events.md
