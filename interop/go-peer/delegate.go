@@ -17,6 +17,7 @@ import (
 type delegate struct {
 	name       string
 	meta       atomic.Pointer[string]
+	state      []byte
 	events     *eventPrinter
 	counted    *counters
 	showsUser  bool                // print user messages
@@ -30,7 +31,7 @@ type delegate struct {
 func newDelegate(o *options, retransmitMult int, events *eventPrinter, counted *counters) *delegate {
 	d := &delegate{
 		name: o.name, events: events, counted: counted, showsUser: o.showMessages, refusal: o.refuseMerge,
-		listing: map[string]struct{}{},
+		listing: map[string]struct{}{}, state: []byte(o.state),
 	}
 	d.meta.Store(&o.meta)
 	d.broadcasts = queueBroadcasts(o.name, o.broadcasts, retransmitMult, d.members)
@@ -103,7 +104,7 @@ func (d *delegate) NotifyAlive(peer *memberlist.Node) error {
 }
 
 func (d *delegate) NodeMeta(int) []byte                   { return []byte(*d.meta.Load()) }
-func (d *delegate) LocalState(join bool) []byte           { return nil }
+func (d *delegate) LocalState(join bool) []byte           { return d.state }
 func (d *delegate) MergeRemoteState(state []byte, _ bool) {}
 func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {
 	return d.broadcasts.GetBroadcasts(overhead, limit)

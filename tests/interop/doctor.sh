@@ -141,6 +141,17 @@ check_forged_incarnation() {
     finds "an incarnation that leaves no room for refutations" 1 "incarnation" "close to the highest" "${address[victim]}"
 }
 
+# The Go node's state is that of an Alertmanager without silences.
+check_alertmanager() {
+    start_node manager go-peer --state $'\n\x05\n\x03sil'
+    start_node guest memberlist-agent --join "${address[manager]}"
+    await guest "our name sorts before manager" log
+    finds "a name that delays an Alertmanager" 1 "delays-alertmanager" "^The name of guest .*sorts before" \
+        "${address[manager]}"
+    stop guest TERM
+    stop manager TERM
+}
+
 check_targets() {
     start_node sealed go-peer --encrypt "$key" --label blue
     finds "no key" 2 "target" "does not share our key" --label blue "${address[sealed]}"
@@ -235,6 +246,7 @@ case "$part" in
         check_busy_member
         check_replaced_members
         check_forged_incarnation
+        check_alertmanager
         check_targets
         ;;
     network)

@@ -55,12 +55,12 @@ private:
 
 }  // namespace
 
-TEST_CASE("--push-pull-interval overrides the profile", "[tools][options]") {
+TEST_CASE("the option --push-pull-interval overrides the profile", "[tools][options]") {
     CHECK(parsed({"--push-pull-interval", "60s", "--profile", "local"}).config.push_pull_interval ==
           std::chrono::seconds(60));
 }
 
-TEST_CASE("--relay has no default, and is not for Serf", "[tools][options]") {
+TEST_CASE("the option --relay has no default, and is not for Serf", "[tools][options]") {
     CHECK_FALSE(parsed({}).relays.has_value());
     CHECK(parsed({"--relay", "true"}).relays == true);
     CHECK(parsed({"--relay", "false"}).relays == false);
