@@ -79,6 +79,7 @@ void BroadcastQueue::replace(std::uint32_t item, TimePoint now, BytesView messag
     queued.waiter = waiter;
     queued.transmits = 0;
     queued.urgency = urgency;
+    queued.rounds = 1;
     queued.newer = none;
     link_newest(item);
     try {
@@ -138,7 +139,7 @@ void BroadcastQueue::take(PacketRoom& room, std::uint32_t transmit_limit,
         room.bytes -= room.part_overhead + place.size;
         --room.parts;
         order_.erase(next);
-        if (++item.transmits >= transmit_limit) {
+        if (++item.transmits >= std::uint64_t{transmit_limit} * item.rounds) {
             finish(item);
             erase(place.item);
         } else {

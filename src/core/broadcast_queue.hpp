@@ -61,6 +61,10 @@ public:
              std::optional<OpId> waiter);
     HashedName hashed(std::string_view name) const { return by_name_.hashed(name); }
 
+    // Doubles the transmit limit of the message queued under `name`, if any.
+    void send_twice_as_often(std::string_view name) {
+        if (const auto item = find(hashed(name))) items_[*item].rounds = 2;
+    }
     // Removes the message queued under `name`, if any, and reports its waiter.
     void remove(std::string_view name);
     // Removes the message that would be sent last and reports its waiter. The queue must not be
@@ -112,6 +116,7 @@ private:
         std::optional<OpId> waiter;
         std::uint32_t transmits;
         Urgency urgency;
+        std::uint8_t rounds = 1;  // multiplies the transmit limit
         // The items before and after it by age.
         std::uint32_t older = none;
         std::uint32_t newer = none;

@@ -35,6 +35,16 @@ public:
                                {{"node", name.text}, {"bytes", encoded_.size()}});
     }
 
+    // The message queued about `name` refutes a suspicion. A node that misses it declares a running
+    // member dead, because Go refutes only once. So we make up for lost packets, unless the repeats
+    // would take the room of other news.
+    void mark_refutation(std::string_view name) {
+        constexpr double notable_loss = 0.05;
+        if (context_.config.resilience.repeats_refutations && context_.answers.loss() > notable_loss &&
+            context_.broadcasts.bytes() <= context_.budget.packet_bytes())
+            context_.broadcasts.send_twice_as_often(name);
+    }
+
 private:
     void add(TimePoint now, const HashedName& name, Urgency urgency, std::optional<OpId> waiter) {
         const std::uint64_t dropped_before = context_.broadcasts.dropped();

@@ -5,14 +5,6 @@
 
 namespace memberlist::core {
 
-namespace {
-
-// A push/pull between two halves of a cluster may list hundreds of members. Gossip corrects the
-// rest.
-constexpr std::size_t corrections_per_interval = 32;
-
-}  // namespace
-
 void Corrections::correct_restarted(TimePoint now, Member& gone, Effects& out) {
     if (gone.is_gone() && may_correct(now, gone)) tell(gone, gone, out);
 }
@@ -83,13 +75,7 @@ bool Corrections::fits_a_packet(const wire::Alive& alive) const {
 
 bool Corrections::may_correct(TimePoint now, Member& member) {
     if (!context_.config.corrects_the_outdated || context_.is_self(member.name())) return false;
-    if (now < member.next_correction) return false;
-    if (now >= renewed_) {
-        left_ = corrections_per_interval;
-        renewed_ = now + context_.config.probe_interval;
-    }
-    if (left_ == 0) return false;
-    --left_;
+    if (now < member.next_correction || !subjects_.take(now, context_.config.probe_interval)) return false;
     member.next_correction = now + context_.config.probe_interval;
     return true;
 }

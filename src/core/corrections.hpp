@@ -8,6 +8,7 @@
 
 #include <string_view>
 
+#include "core/allowance.hpp"
 #include "core/node_context.hpp"
 
 namespace memberlist::core {
@@ -51,8 +52,9 @@ private:
     void tell(const Member& gone, const Member& receiver, Effects& out);
 
     NodeContext& context_;
-    TimePoint renewed_{};
-    std::size_t left_ = 0;  // until `renewed_`
+    // A push/pull between two halves of a cluster may list hundreds of members. Gossip corrects the
+    // rest.
+    Allowance subjects_{32};
 };
 
 }  // namespace memberlist::core

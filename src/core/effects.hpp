@@ -56,6 +56,13 @@ struct StartLook {
     std::string name;
 };
 
+// Look at the record that a suspect keeps of itself: a push/pull that carries only our record of it
+// (Swim::encode_record). Its own record comes back through Swim::merge.
+struct StartSuspectLook {
+    SocketAddress to;
+    std::string name;
+};
+
 // Send our leave to a member over a stream (Swim::encode_leave). The result comes back through
 // Swim::on_leave_stream.
 struct StartLeaveStream {
@@ -75,8 +82,8 @@ struct Finish {
     Duration round_trip{};  ///< Of a ping.
 };
 
-using Effect =
-    std::variant<SendPacket, StartPushPull, StartStreamPing, StartLook, StartLeaveStream, Announce, Finish>;
+using Effect = std::variant<SendPacket, StartPushPull, StartStreamPing, StartLook, StartSuspectLook,
+                            StartLeaveStream, Announce, Finish>;
 
 class Effects {
 public:

@@ -108,10 +108,31 @@ void FailureRules::start_suspicion(TimePoint now, MemberId id, std::uint32_t inc
     context_.members.set_state(id, NodeState::suspect, now);
     context_.count(context_.counters.suspect, "memberlist.msg.suspect");
     out.push(Announce{NodeSuspected{member.to_node(), std::string(accuser.value_or(""))}});
+    plan_look(now, id);
+}
+
+// A Go node refutes a suspicion once. If that gossip dies out, only a push/pull with the node
+// itself brings the refutation back. Each look costs the suspect a copy of its state, so only a few
+// nodes take one, whatever the size of the cluster; they gossip what they find.
+void FailureRules::plan_look(TimePoint now, MemberId id) {
+    constexpr std::size_t looks_per_suspicion = 5;  // by all nodes together
+    const SwimConfig& config = context_.config;
+    if (!config.resilience.looks_at_suspects || config.push_pull_interval == 0s) return;
+    if (context_.rng.below(context_.members.live_count()) >= looks_per_suspicion) return;
+    context_.members[id].suspicion->look_timer = context_.timers.schedule(
+        now + timeouts().min / 3, {TimerKind::suspect_look, static_cast<std::uint64_t>(id)});
+}
+
+void FailureRules::on_look_due(TimePoint now, MemberId id, Effects& out) {
+    if (context_.is_leaving || !looks_.take(now, context_.config.probe_interval)) return;
+    const Member& member = context_.members[id];
+    ++context_.counters.suspect_looks;
+    out.push(StartSuspectLook{member.address(), std::string(member.name())});
 }
 
 void FailureRules::end_suspicion(Member& member) {
     context_.timers.cancel(member.suspicion_timer);
+    if (member.suspicion) context_.timers.cancel(member.suspicion->look_timer);
     member.suspicion.reset();
     member.is_unreachable = false;
 }

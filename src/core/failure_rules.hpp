@@ -9,6 +9,7 @@
 
 #include <optional>
 
+#include "core/allowance.hpp"
 #include "core/broadcaster.hpp"
 #include "core/corrections.hpp"
 #include "core/node_context.hpp"
@@ -37,6 +38,8 @@ public:
 
     // The member's suspicion has run out: it becomes dead, or unreachable if so configured.
     void on_suspicion_timeout(TimePoint now, MemberId id, Effects& out);
+    // The member's suspicion has lasted so long that we may have missed its refutation.
+    void on_look_due(TimePoint now, MemberId id, Effects& out);
     // The application declares an unreachable member dead. Ignored for any other member.
     void confirm_dead(TimePoint now, std::string_view name, Effects& out);
     // The application declares that a failed or unreachable member has left for good. Returns false
@@ -53,6 +56,7 @@ private:
     // `accuser` is absent if unknown.
     void start_suspicion(TimePoint now, MemberId id, std::uint32_t incarnation,
                          std::optional<std::string_view> accuser, Effects& out);
+    void plan_look(TimePoint now, MemberId id);
     void note_accuser(std::string_view accuser);
     void remember(LostMembers& list, TimePoint now, const Member& member);
     void stop_looking_for(TimePoint now, const wire::Dead& leave, bool is_gone);
@@ -62,6 +66,7 @@ private:
     Broadcaster& broadcaster_;
     Refutation& refutation_;
     Corrections& corrections_;
+    Allowance looks_{2};
 };
 
 }  // namespace memberlist::core

@@ -285,6 +285,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::opti
     const auto held_versions = version_bytes(member.versions());
     if (!claim.versions) passed_on.versions = BytesView(held_versions);
     broadcaster_.broadcast(now, HashedName{member.name(), claim.name_hash}, passed_on, waiter);
+    if (member.state == NodeState::suspect) broadcaster_.mark_refutation(member.name());
 
     // Reported before the table changes, so that both agree if memory runs out.
     const bool meta_changed = as_text(member.meta()) != as_text(claim.message.meta.bytes);

@@ -14,7 +14,7 @@ constexpr std::size_t members_without_scaling = 32;
 
 // The shortest time between two exchanges that catch up.
 constexpr Duration catch_up_pause = std::chrono::seconds(1);
-// How many times as many bytes as gossip these exchanges may send.
+// How many times as many bytes as gossip these exchanges may send, in either direction.
 constexpr int catch_up_share = 4;
 
 }  // namespace
@@ -31,6 +31,18 @@ Duration PushPull::interval() const {
 }
 
 void PushPull::on_tick(Effects& out) {
+    peer_state_bytes_ -= peer_state_bytes_ / 8;
+    exchange(out);
+}
+
+void PushPull::on_merged(const wire::PushPull& remote, bool had_news) {
+    peer_state_bytes_ = std::max(peer_state_bytes_, remote.user_state.size());
+    // A table with less than half of our members does not show that we have caught up.
+    if (!had_news && remote.nodes.size() >= context_.members.size() / 2)
+        news_when_caught_up_ = context_.counters.news();
+}
+
+void PushPull::exchange(Effects& out) {
     std::vector<MemberId> partner;
     pick_random(
         context_.members, context_.members.live(), 1, context_.rng,
@@ -44,7 +56,9 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     if (!context_.config.catches_up || context_.config.push_pull_interval == 0s) return;
     // As long as the queue roughly fits a packet, all news travels in every one.
     const bool is_slow = context_.broadcasts.bytes() > context_.budget.packet_bytes();
-    const Duration pause = gossip_time(expected_bytes()) / catch_up_share;
+    // The reply may hold the state of an application that we do not run.
+    const std::size_t bytes = context_.members.bytes() + std::max(user_state_bytes_, peer_state_bytes_);
+    const Duration pause = gossip_time(bytes) / catch_up_share * jitter_ / 1'000;
     const Duration between = std::max(catch_up_pause, pause);
     const bool has_news = context_.counters.news() != news_when_caught_up_;
     if (!is_slow || !has_news) next_catch_up_ = std::max(next_catch_up_, now + pause);
@@ -52,7 +66,8 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     if (!is_slow || now < (has_news ? next_catch_up_ : next_check_)) return;
     next_catch_up_ = now + between;
     next_check_ = now + catch_up_share * between;
-    on_tick(out);
+    jitter_ = draw_jitter();
+    exchange(out);
 }
 
 Duration PushPull::gossip_time(std::size_t bytes) const {
@@ -117,6 +132,12 @@ void PushPull::encode_leave(Bytes& out) {
     wire::encode_push_pull_header(false, 1, user_state.size(), out);
     encode_member(context_.self_member(), out);
     append(out, user_state);
+}
+
+void PushPull::encode_record(std::string_view name, Bytes& out) const {
+    const auto id = context_.members.find(name);
+    wire::encode_push_pull_header(false, id ? 1 : 0, 0, out);
+    if (id) encode_member(context_.members[*id], out);
 }
 
 void encode_member(const Member& member, Bytes& out) {

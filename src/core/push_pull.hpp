@@ -10,7 +10,7 @@ namespace memberlist::core {
 
 class PushPull {
 public:
-    explicit PushPull(NodeContext& context) : context_(context) {}
+    explicit PushPull(NodeContext& context) : context_(context), rng_(Rng(context.rng).next()) {}
 
     // Starts the periodic exchange with one random member.
     void on_tick(Effects& out);
@@ -21,11 +21,8 @@ public:
     // news is queued than fits into a packet, and a quarter as often once a peer's table has told
     // us nothing new. That peer may have missed the same news as we have.
     void catch_up(TimePoint now, Effects& out);
-    // Call after merging a table of this many members that told us nothing new. One with less than
-    // half of ours does not show that we have caught up.
-    void on_nothing_new(std::size_t members) {
-        if (members >= context_.members.size() / 2) news_when_caught_up_ = context_.counters.news();
-    }
+    // Call after merging a peer's state.
+    void on_merged(const wire::PushPull& remote, bool had_news);
 
     // Encodes the next slice of a PUSH_PULL message with all members and the application's state,
     // at most SwimConfig::members_encoded_per_step members. Returns true when `state.message` is
@@ -38,8 +35,12 @@ public:
     // Appends a PUSH_PULL message with our own record and the application's state. To a Go peer it
     // is an exchange like any other.
     void encode_leave(Bytes& out);
+    // Appends a PUSH_PULL message with nothing but our record of `name`, if we have one.
+    void encode_record(std::string_view name, Bytes& out) const;
 
 private:
+    void exchange(Effects& out);
+    std::int64_t draw_jitter() { return 500 + static_cast<std::int64_t>(rng_.below(1'000)); }
     void measure_local_state(std::size_t bytes) const;
     void begin(LocalState& state);
     static void correct_header(LocalState& state);
@@ -47,7 +48,12 @@ private:
     Duration gossip_time(std::size_t bytes) const;
 
     NodeContext& context_;
-    std::size_t user_state_bytes_ = 0;       // of the last state
+    Rng rng_;  // for the jitter
+    /// The pause before the next extra exchange, in thousandths of the mean. Nodes fall behind
+    /// together, and must not catch up in step.
+    std::int64_t jitter_ = draw_jitter();
+    std::size_t user_state_bytes_ = 0;       // of our last state
+    std::size_t peer_state_bytes_ = 0;       // of the largest that a peer has sent lately
     std::uint64_t news_when_caught_up_ = 0;  // SwimCounters::news() at that time
     TimePoint next_catch_up_{};
     TimePoint next_check_{};  // of an exchange although there has been no news

@@ -1,7 +1,7 @@
 // RecentAnswers: who answered our latest probes, and how often the first ping was lost.
 //
 // Probes that got no answer at all are left out: they say more about the member than about the
-// network. Only the options of Resilience that are off by default read this.
+// network.
 #pragma once
 
 #include <algorithm>

@@ -20,6 +20,7 @@ void Refutation::refute(TimePoint now, std::uint32_t accused) {
     // Go keys this broadcast by our IP, so it does not replace our older alive message. Ours is
     // keyed by name and does.
     broadcaster_.broadcast(now, self.name(), answer);
+    broadcaster_.mark_refutation(self.name());
     // Not before: if there was no memory for the answer, the next accusation must still count.
     self.incarnation = answer.incarnation;
     context_.adjust_health(+1);
@@ -27,16 +28,9 @@ void Refutation::refute(TimePoint now, std::uint32_t accused) {
 }
 
 void Refutation::answer(TimePoint now, std::string_view accuser, Effects& out) {
-    constexpr int answers_per_interval = 2;
     if (!context_.config.resilience.answers_accusers || context_.is_leaving) return;
     const auto id = context_.members.find(accuser);
-    if (!id || *id == context_.self) return;
-    if (now >= renewed_) {
-        answers_left_ = answers_per_interval;
-        renewed_ = now + context_.config.probe_interval;
-    }
-    if (answers_left_ == 0) return;
-    --answers_left_;
+    if (!id || *id == context_.self || !answers_.take(now, context_.config.probe_interval)) return;
     ++context_.counters.direct_answers;
     const Member& receiver = context_.members[*id];
     out.begin_packet(receiver.address(), understands_crc(receiver.versions()));

@@ -2,6 +2,7 @@
 // refute).
 #pragma once
 
+#include "core/allowance.hpp"
 #include "core/broadcaster.hpp"
 
 namespace memberlist::core {
@@ -29,8 +30,7 @@ public:
 private:
     NodeContext& context_;
     Broadcaster& broadcaster_;
-    TimePoint renewed_{};
-    int answers_left_ = 0;  // until `renewed_`
+    Allowance answers_{2};
 };
 
 }  // namespace memberlist::core

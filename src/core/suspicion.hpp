@@ -1,8 +1,8 @@
 // Suspicion: decides when a suspected member is declared dead.
 //
 // Its timeout starts at `max` and shrinks toward `min` with each independent confirmation
-// (Lifeguard: LHA-Suspicion; Go: suspicion.go). Owns no timer: ask deadline() again after each
-// confirm(). Not thread-safe.
+// (Lifeguard: LHA-Suspicion; Go: suspicion.go). Ask deadline() again after each confirm().
+// Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/keyed_hash.hpp"
+#include "core/deadline_index.hpp"
 #include "memberlist/time.hpp"
 
 namespace memberlist::core {
@@ -43,6 +44,8 @@ public:
         return accusers_.empty() ? 0 : static_cast<std::uint32_t>(accusers_.size() - 1);
     }
     std::uint32_t confirmations_wanted() const { return confirmations_wanted_; }
+
+    TimerId look_timer;  ///< Until we look at the member's own record, if we do.
 
 private:
     SuspicionTimeouts timeouts_;

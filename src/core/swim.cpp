@@ -64,7 +64,7 @@ Result<bool> Swim::merge(TimePoint now, const SocketAddress& from, const wire::P
     const PeerLog::Handling handling(context_.peer_log, from);
     auto merged = merger_.advance(now, remote, merge, out);
     if (merged && *merged) {
-        if (!merge.had_news()) push_pull_.on_nothing_new(remote.nodes.size());
+        push_pull_.on_merged(remote, merge.had_news());
         if (const auto partner = merge.join_partner()) verification_.ping_join_partner(now, *partner, out);
     }
     waits_.finish_broadcasts(out);
@@ -107,6 +107,8 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
         case TimerKind::probe_verdict: return prober_.on_verdict_due(now, out);
         case TimerKind::suspicion:
             return failure_rules_.on_suspicion_timeout(now, static_cast<MemberId>(timer.key), out);
+        case TimerKind::suspect_look:
+            return failure_rules_.on_look_due(now, static_cast<MemberId>(timer.key), out);
         case TimerKind::relay: return pings_.on_relay_timeout(seq_no, out);
         case TimerKind::user_ping: return pings_.on_user_ping_timeout(now, seq_no, out);
         case TimerKind::forget: return prober_.forget_the_long_gone(now);

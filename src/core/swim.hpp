@@ -73,6 +73,8 @@ public:
     std::size_t expected_state_bytes() const { return push_pull_.expected_bytes(); }
     // Appends the message for a StartLeaveStream.
     void encode_leave(Bytes& out) { push_pull_.encode_leave(out); }
+    // Appends the message for a StartSuspectLook.
+    void encode_record(std::string_view name, Bytes& out) const { push_pull_.encode_record(name, out); }
     // Merges the next slice of the table that another node sent in an exchange with `from`. True:
     // everything is merged. For errors see TableMerger.
     Result<bool> merge(TimePoint now, const SocketAddress& from, const wire::PushPull& remote,

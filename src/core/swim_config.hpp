@@ -144,7 +144,7 @@ inline void drop_extensions(SwimConfig& config) {
     config.leave_streams = 0;
     config.heal_interval = Duration(0);
     config.verifies_new_members = false;
-    config.resilience = {.pings_per_probe = 1, .answers_accusers = false};
+    config.resilience = no_resilience;
 }
 
 }  // namespace memberlist::core

@@ -139,7 +139,9 @@ bool TableMerger::apply(TimePoint now, const wire::PushPull& remote, TableMerge&
         const std::uint64_t news = context_.counters.news();
         apply_entry(now, node, name, known, out);
         note_answer(node, merge);
-        if (out.list().size() == effects && context_.counters.news() == news) continue;
+        const bool is_news = context_.counters.news() != news;
+        merge.had_news_ = merge.had_news_ || is_news;
+        if (!is_news && out.list().size() == effects) continue;
         if (const auto id = known ? known : context_.members.find(name)) mark_changed(*id, merge);
     }
     return merge.next_ == remote.nodes.size();

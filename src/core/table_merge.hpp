@@ -31,8 +31,8 @@ public:
     const std::optional<OwnRecord>& own_record() const { return own_record_; }
     // Whether the peer's table holds anybody but us. Complete when the merge is.
     bool lists_others() const { return lists_others_; }
-    // Whether any entry changed a member or had an effect. Complete when the merge is.
-    bool had_news() const { return !marks_.empty(); }
+    // Whether any entry changed a member or made us refute. Complete when the merge is.
+    bool had_news() const { return had_news_; }
     // In a join, the member at the other end of the stream. If it dialed us, this is a guess: the
     // first member at its IP address that has not answered us. Complete when the merge is.
     std::optional<MemberId> join_partner() const { return join_ ? partner_ : std::nullopt; }
@@ -49,6 +49,7 @@ private:
     std::size_t next_ = 0;  // the entry, or in the last stage the member, to look at next
     std::optional<OwnRecord> own_record_;
     bool lists_others_ = false;
+    bool had_news_ = false;
 
     // The check.
     bool has_compatible_ = false;

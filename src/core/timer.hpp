@@ -14,6 +14,7 @@ enum class TimerKind : std::uint8_t {
     probe_direct,   // the time for a direct answer is over
     probe_verdict,  // the probe's interval is over
     suspicion,      // key: MemberId
+    suspect_look,   // key: MemberId
     relay,          // key: sequence number of our ping on behalf of another node
     user_ping,      // key: sequence number
     queue_check,

@@ -13,6 +13,7 @@
 #include "endpoint/streams/own_name_ping.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
 #include "endpoint/streams/stream_ping.hpp"
+#include "endpoint/streams/suspect_look.hpp"
 #include "wire/decode.hpp"
 #include "wire/label.hpp"
 
@@ -324,6 +325,10 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
                 };
                 run_or_give_up(
                     dial, [&] { swim_.on_look(look.to, look.name, core::LookVerdict::no_answer, effects_); });
+            },
+            [&](core::StartSuspectLook& look) {
+                streams_.open(now, look.to, std::move(look.name),
+                              std::make_unique<SuspectLook>(swim_, effects_), out);
             },
             [&](core::Announce& announce) { out.push(Announce{std::move(announce.event)}); },
             [&](core::Finish& finish) {

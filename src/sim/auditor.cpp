@@ -99,7 +99,8 @@ bool Auditor::sees_as_dead(HostId host, const SocketAddress& to) const {
 
 void Auditor::check_messages(HostId host, const SocketAddress& to) {
     const std::string& name = world_.host(host).name;
-    const std::uint32_t limit = core::retransmit_limit(at(host).config.swim.retransmit_mult, names());
+    const core::SwimConfig& swim = at(host).config.swim;
+    const std::uint32_t limit = core::retransmit_limit(swim.retransmit_mult, names());
     // Four kinds of messages about members are not gossip: the suspect message that accompanies a
     // ping to the suspect, a leave that a ping follows, a correction, and a direct answer to an
     // accuser. The last two are alone in their packets.
@@ -125,18 +126,20 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
         if (is_correction(host, *message, to)) {
             ++at(host).corrections;
             const Host& sender = world_.host(host);
-            corrections_.on_correction(name, subject, sender.clock.show(world_.now()),
-                                       at(host).config.swim.probe_interval, at(host).corrections_sent);
+            corrections_.on_correction(name, subject, sender.clock.show(world_.now()), swim.probe_interval,
+                                       at(host).corrections_sent);
             continue;
         }
         if (is_direct_answer(host, *message)) {
             ++at(host).direct_answers;
-            direct_answers_.on_answer(name, world_.host(host).clock.show(world_.now()),
-                                      at(host).config.swim.probe_interval, at(host).answers_sent);
+            direct_answers_.on_answer(name, world_.host(host).clock.show(world_.now()), swim.probe_interval,
+                                      at(host).answers_sent);
             continue;
         }
         is_gossip = is_gossip || is_first;
-        broadcast_limits_.on_broadcast(name, subject, hash_of(bytes), limit);
+        const bool may_be_repeated =
+            std::holds_alternative<wire::Alive>(*message) && swim.resilience.repeats_refutations;
+        broadcast_limits_.on_broadcast(name, subject, hash_of(bytes), may_be_repeated ? 2 * limit : limit);
     }
     if (is_gossip && sees_as_dead(host, to)) ++counters_.gossip_to_the_dead;
 }

@@ -1,6 +1,7 @@
 #include "sim/false_deaths.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/seconds.hpp"
@@ -23,6 +24,13 @@ core::SwimConfig go_config() {
 core::SwimConfig our_config(core::Resilience resilience) {
     core::SwimConfig swim;
     swim.resilience = resilience;
+    return swim;
+}
+
+template <class T>
+core::SwimConfig with_only(T core::Resilience::*measure, T value) {
+    core::SwimConfig swim = our_config(core::no_resilience);
+    swim.resilience.*measure = value;
     return swim;
 }
 
@@ -68,6 +76,7 @@ private:
         } else if (const auto* left = std::get_if<NodeLeft>(&event)) {
             if (left->graceful || !is_healthy(left->node)) return;
             ++figures_.deaths;
+            if (verdicts_.emplace(left->node.name, left->node.incarnation).second) ++figures_.verdicts;
             if (is_go(observer) && is_go(world_.host(world_.find(left->node.address))))
                 ++figures_.deaths_among_go;
         }
@@ -81,6 +90,7 @@ private:
     const World& world_;
     std::size_t ill_;
     std::vector<std::uint64_t> probes_failed_;  // by host, after its last step
+    std::set<std::pair<std::string, std::uint32_t>> verdicts_;
     std::uint64_t bytes_ = 0;
     FalseDeathFigures figures_;
 };
@@ -114,7 +124,16 @@ std::vector<Crash> crash_some(Cluster& cluster, std::size_t nodes) {
     return crashes;
 }
 
+std::uint64_t looks_in(const World& world) {
+    std::uint64_t looks = 0;
+    for (std::uint32_t i = 0; i < world.host_count(); ++i) {
+        if (world.host(HostId{i}).process) looks += world.process(HostId{i}).state().counters.suspect_looks;
+    }
+    return looks;
+}
+
 void time_detections(Cluster& cluster, std::vector<Crash> crashes, FalseDeathFigures& figures) {
+    const std::uint64_t looks_before = looks_in(cluster.world());
     const TimePoint begun = cluster.now();
     const auto is_known = [](const Crash& crash) { return crash.unaware.empty(); };
     while (!std::all_of(crashes.begin(), crashes.end(), is_known) &&
@@ -130,6 +149,7 @@ void time_detections(Cluster& cluster, std::vector<Crash> crashes, FalseDeathFig
             if (crash.unaware.empty()) figures.full_detections.push_back(seconds);
         }
     }
+    figures.looks = looks_in(cluster.world()) - looks_before;
 }
 
 }  // namespace
@@ -139,14 +159,15 @@ std::vector<ClusterKind> main_cluster_kinds() {
 }
 
 std::vector<ClusterKind> partial_cluster_kinds() {
+    using core::Resilience;
     return {
-        {"no measure", our_config({.pings_per_probe = 1, .answers_accusers = false})},
-        {"only repeated pings", our_config({.pings_per_probe = 2, .answers_accusers = false})},
-        {"only direct answers", our_config({.pings_per_probe = 1, .answers_accusers = true})},
-        {"only responsive helpers",
-         our_config({.pings_per_probe = 1, .answers_accusers = false, .prefers_responsive_helpers = true})},
-        {"only extended suspicions",
-         our_config({.pings_per_probe = 1, .answers_accusers = false, .extends_suspicions_on_loss = true})},
+        {"no measure", our_config(core::no_resilience)},
+        {"only repeated pings", with_only(&Resilience::pings_per_probe, 2U)},
+        {"only direct answers", with_only(&Resilience::answers_accusers, true)},
+        {"only looks at suspects", with_only(&Resilience::looks_at_suspects, true)},
+        {"only repeated refutations", with_only(&Resilience::repeats_refutations, true)},
+        {"only responsive helpers", with_only(&Resilience::prefers_responsive_helpers, true)},
+        {"only extended suspicions", with_only(&Resilience::extends_suspicions_on_loss, true)},
         {"C++ that trusts hearsay", trusting_hearsay()},
         {"C++ with ten pings", our_config({.pings_per_probe = 10})},
         {"C++ with responsive helpers", our_config({.prefers_responsive_helpers = true})},
@@ -161,6 +182,8 @@ void FalseDeathFigures::add(const FalseDeathFigures& other) {
     suspicions += other.suspicions;
     deaths += other.deaths;
     deaths_among_go += other.deaths_among_go;
+    verdicts += other.verdicts;
+    looks += other.looks;
     bytes += other.bytes;
     first_detections.insert(first_detections.end(), other.first_detections.begin(),
                             other.first_detections.end());

@@ -29,6 +29,10 @@ struct FalseDeathFigures {
     /// How often a node declared a healthy member dead, on its own or because another node said so.
     std::uint64_t deaths = 0;
     std::uint64_t deaths_among_go = 0;  ///< Those in which both nodes behave like Go.
+    /// The deaths, counted once for each member and incarnation.
+    std::uint64_t verdicts = 0;
+    /// Looks at suspects by all nodes, from the crashes until all are detected.
+    std::uint64_t looks = 0;
     /// What a node sends per second of the disturbed minute, in packets and streams, without
     /// headers of UDP, TCP and IP. Summed over runs.
     double bytes = 0;

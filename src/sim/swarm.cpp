@@ -138,6 +138,7 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
     if (has_seeds) config.seed_rejoin_interval = one_in(2, rng) ? 1min : 5min;
     config.swim.resilience = {.pings_per_probe = pick_pings_per_probe(rng),
                               .answers_accusers = !one_in(4, rng)};
+    config.swim.resilience.repeats_refutations = config.swim.resilience.answers_accusers;
     if (one_in(3, rng)) zones = 2 + static_cast<std::uint32_t>(rng.below(3));
     chaos_between_zones = pick_network(rng);
     chaos_between_zones.delay += rng.below(Duration(150ms));

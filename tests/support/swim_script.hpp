@@ -197,6 +197,7 @@ public:
     std::vector<core::StartPushPull> syncs;
     std::vector<core::StartStreamPing> stream_pings;
     std::vector<core::StartLook> looks;
+    std::vector<core::StartSuspectLook> suspect_looks;
     std::vector<core::StartLeaveStream> leave_streams;
     std::vector<core::Finish> finished;
     std::size_t packets = 0;
@@ -220,6 +221,8 @@ public:
                 stream_pings.push_back(*ping);
             } else if (auto* look = std::get_if<core::StartLook>(&effect)) {
                 looks.push_back(*look);
+            } else if (auto* suspect = std::get_if<core::StartSuspectLook>(&effect)) {
+                suspect_looks.push_back(*suspect);
             } else if (auto* leave = std::get_if<core::StartLeaveStream>(&effect)) {
                 leave_streams.push_back(*leave);
             } else if (auto* finish = std::get_if<core::Finish>(&effect)) {

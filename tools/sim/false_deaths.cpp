@@ -44,9 +44,11 @@ void print_row(const ClusterKind& kind, const Disturbance& disturbance, std::siz
         sum.add(count_false_deaths(kind, disturbance, nodes, seed));
     std::string deaths = std::to_string(sum.deaths);
     if (kind.is_half_go) deaths += " (" + std::to_string(sum.deaths_among_go) + " among Go nodes)";
+    const auto crashes = static_cast<double>(std::max<std::size_t>(1, sum.first_detections.size()));
     std::cout << "| " << nodes << " | " << kind.name << " | " << sum.suspicions << " | " << deaths << " | "
               << summary(sum.first_detections) << " | " << summary(sum.full_detections) << " | "
-              << rounded(sum.bytes / static_cast<double>(seeds), 0) << " |\n"
+              << rounded(sum.bytes / static_cast<double>(seeds), 0) << " | " << sum.verdicts << " | "
+              << rounded(static_cast<double>(sum.looks) / crashes, 1) << " |\n"
               << std::flush;
 }
 
@@ -60,7 +62,7 @@ void print_table(const Disturbance& disturbance, const Options& options) {
     }
     std::cout << "\n**" << disturbance.name << "**: " << disturbance.description << "\n\n"
               << "| nodes | cluster | false suspicions | false deaths | first detection, s | all know, s | "
-                 "bytes/s per node |\n|---|---|---|---|---|---|---|\n";
+                 "bytes/s per node | verdicts | looks per crash |\n|---|---|---|---|---|---|---|---|---|\n";
     for (const std::size_t nodes : options.nodes) {
         for (const ClusterKind& kind : kinds) print_row(kind, disturbance, nodes, options.seeds);
     }

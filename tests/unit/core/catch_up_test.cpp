@@ -1,0 +1,84 @@
+// What the extra push/pulls of a node that has fallen behind cost its peers.
+#include <set>
+
+#include "support/catch.hpp"
+#include "support/swim_script.hpp"
+
+using namespace memberlist;
+using namespace memberlist::test;
+
+namespace {
+
+core::SwimConfig only_catching_up() {
+    core::SwimConfig config;
+    config.probe_interval = 0s;  // so that nobody is suspected
+    config.push_pull_interval = 1h;
+    return config;
+}
+
+// Queues more news than a packet holds.
+void hear_of(SwimScript& s, int members, std::uint32_t incarnation) {
+    const std::string meta(500, 'm');
+    for (int i = 0; i < members; ++i) s.alive("n" + std::to_string(i), incarnation, {}, meta);
+}
+
+void merge_reply(SwimScript& s, const wire::PushPull& reply) {
+    REQUIRE(merge_all(s.swim, s.now, at("10.0.0.99:7946"), reply, false, s.effects));
+    s.collect();
+}
+
+}  // namespace
+
+TEST_CASE("the budget for extra push/pulls counts the application state in the peers' replies") {
+    SwimScript s(only_catching_up());
+    const Bytes state(1'000'000);
+    merge_reply(s, {.join = false, .nodes = {}, .user_state = state});
+    for (std::uint32_t second = 1; second <= 120; ++second) {
+        hear_of(s, 10, second);
+        s.run_for(1s);
+    }
+    // Gossip sends 21 kB per second, and these exchanges may move four times as much.
+    CHECK(s.syncs.size() >= 7);
+    CHECK(s.syncs.size() <= 13);
+}
+
+TEST_CASE("a name conflict in a peer's table is no reason for another push/pull") {
+    SwimScript s(only_catching_up());
+    hear_of(s, 4, 1);
+    const Bytes elsewhere{10, 9, 9, 9};
+    const Bytes versions{1, 5, 2, 0, 0, 0};
+    wire::PushPull reply;
+    for (int i = 0; i < 30; ++i) {  // enough entries for a table as large as ours
+        reply.nodes.push_back({.name = "n0",
+                               .address = BytesView(elsewhere),
+                               .port = 7946,
+                               .meta = {},
+                               .incarnation = 1,
+                               .state = 0,
+                               .versions = BytesView(versions)});
+    }
+    s.run_for(400ms);
+    REQUIRE(s.syncs.size() == 1);
+    hear_of(s, 40, 2);
+    merge_reply(s, reply);
+    REQUIRE_FALSE(s.events_of<NameConflict>().empty());
+    s.run_for(2s);
+    CHECK(s.syncs.size() == 1);
+}
+
+TEST_CASE("nodes that fall behind together do not catch up in the same second") {
+    std::set<int> seconds;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        SwimScript s(only_catching_up(), {}, seed);
+        const Bytes state(1'000'000);
+        merge_reply(s, {.join = false, .nodes = {}, .user_state = state});
+        s.run_for(1s);
+        int second = 1;
+        for (; second < 60 && s.syncs.empty(); ++second) {
+            hear_of(s, 10, static_cast<std::uint32_t>(second));
+            s.run_for(1s);
+        }
+        seconds.insert(second);
+    }
+    CHECK(seconds.size() >= 6);
+}
