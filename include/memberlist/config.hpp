@@ -113,7 +113,8 @@ struct MEMBERLIST_API Config {
     /// Time between lookups of `seeds` by a node that already has other members; up to a year. If
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
     /// Groups that started separately thus become one cluster. At first, the node checks more
-    /// often: the interval starts short and doubles until it reaches this value. Zero: never.
+    /// often: the interval starts short and doubles until it reaches this value. From then on,
+    /// about eight members check in each interval, however many there are. Zero: never.
     Duration seed_rejoin_interval = std::chrono::minutes(5);
 
     // --- other nodes ---

@@ -20,7 +20,8 @@ namespace memberlist::core {
 enum class LookVerdict : std::uint8_t {
     ours,       ///< The node belongs to our cluster.
     foreign,    ///< It does not, as far as we can tell.
-    no_answer,  ///< Nobody answered, or not with a push/pull.
+    refused,    ///< It accepted the stream but not our push/pull: its key or label may differ.
+    no_answer,  ///< Nobody answered.
 };
 
 class ClusterCheck {

@@ -46,6 +46,11 @@ public:
     void remove_lost_before(TimePoint time);
 
     const LostMember* find(std::string_view name) const;
+    // Sets LostMember::next_try. Ignores a name that is not in the list.
+    void postpone(std::string_view name, TimePoint until) {
+        if (const LostMember* lost = find(name))
+            members_[static_cast<std::size_t>(lost - members_.data())].next_try = until;
+    }
     std::size_t size() const { return members_.size(); }
     // Members that have answered us.
     std::size_t answered() const { return answered_; }

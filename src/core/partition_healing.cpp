@@ -47,12 +47,23 @@ void PartitionHealing::try_one(TimePoint now, Effects& out) {
                            {{"node", lost->name}, {"address", lost->address}});
         out.push(StartLook{.to = lost->address, .name = lost->name});
         is_looking_ = true;
+        looked_ = now;
         return;
     }
 }
 
 Duration PartitionHealing::pause_after(Duration lost_for) const {
     return std::max(context_.config.heal_interval, std::min(lost_for / pauses_per_absence, pause_max));
+}
+
+// A look costs a stranger its state or a line in its log. With this pause, all our members together
+// look as rarely as two would.
+void PartitionHealing::spare_stranger(std::string_view name) {
+    const LostMember* const lost = context_.lost.find(name);
+    if (lost == nullptr) return;
+    const auto shares = std::max<std::size_t>(1, context_.members.live_count() / attempts_per_lost_member);
+    context_.lost.postpone(name,
+                           looked_ + pause_after(looked_ - lost->lost) * static_cast<std::int64_t>(shares));
 }
 
 // Typically the lost member itself, restarted under another name.
@@ -67,6 +78,8 @@ void PartitionHealing::on_look(const SocketAddress& address, std::string_view na
                                Effects& out) {
     is_looking_ = false;
     if (context_.is_leaving || verdict == LookVerdict::no_answer) return;
+    if (verdict != LookVerdict::ours) spare_stranger(name);
+    if (verdict == LookVerdict::refused) return;
     if (verdict == LookVerdict::foreign) {
         return context_.log.info("The address of a lost member now belongs to a node of another cluster",
                                  {{"node", name}, {"address", address}});

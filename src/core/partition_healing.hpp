@@ -17,7 +17,8 @@
 //
 // Bounds: one attempt per heal_interval, so 4 a minute by default, and one at a time. Between two
 // attempts to find the same member lie heal_interval and a twentieth of the time since its loss, at
-// most five minutes: 20 attempts in the first five minutes, 400 in the first day at most.
+// most five minutes: 20 attempts in the first five minutes, 400 in the first day at most. If
+// a stranger answers, the pause is multiplied by half the number of members.
 //
 // Where members come back at other addresses, only their seeds' names lead to them
 // (endpoint::SeedJoining). Not thread-safe.
@@ -42,10 +43,12 @@ private:
     bool is_our_turn(TimePoint now);
     void try_one(TimePoint now, Effects& out);
     Duration pause_after(Duration lost_for) const;
+    void spare_stranger(std::string_view name);
     bool has_replacement(const LostMember& lost);
 
     NodeContext& context_;
     bool is_looking_ = false;
+    TimePoint looked_{};  // when the last look began
 };
 
 }  // namespace memberlist::core

@@ -26,6 +26,8 @@ class SeedJoining {
 public:
     static constexpr Duration first_pause = std::chrono::seconds(1);
     static constexpr Duration longest_pause = std::chrono::seconds(30);
+    // By all members together, once their pauses have reached `seed_rejoin_interval`.
+    static constexpr std::size_t checks_per_interval = 8;
     // For one attempt with all seeds.
     static constexpr Duration timeout = std::chrono::seconds(30);
 

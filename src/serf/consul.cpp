@@ -24,6 +24,9 @@ Result<Config> consul_config(const ConsulClient& client) {
     constexpr std::uint16_t lan_port = 8301;
     Config config = Config::lan();
     config.node.bind_port = lan_port;
+    // Consul: agent/consul/config.go DefaultConfig.
+    config.node.dead_node_reclaim_time = std::chrono::seconds(30);
+    config.reconnect_timeout = std::chrono::hours(72);
     config.protocol = 4;
     config.is_consul_client = true;
     config.tags = {{"role", "node"}, {"dc", lower_case(client.datacenter)},

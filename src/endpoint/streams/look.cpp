@@ -6,6 +6,7 @@
 namespace memberlist::endpoint {
 
 Result<Next> Look::open(StreamHandle& stream) {
+    is_connected_ = true;
     stream.send_empty_state();
     return Next::listen;
 }
@@ -26,7 +27,9 @@ Result<Next> Look::resume(StreamHandle& stream, const wire::StreamMessage& messa
 void Look::on_failure(StreamHandle& stream, const Error& error) {
     swim_.state().log.debug("Failed to look who lives at {address}: {error}",
                             {{"address", stream.peer()}, {"error", error}});
-    swim_.on_look(stream.peer(), stream.name(), core::LookVerdict::no_answer, effects_);
+    const bool is_refused = is_connected_ && error.code != Errc::timed_out;
+    swim_.on_look(stream.peer(), stream.name(),
+                  is_refused ? core::LookVerdict::refused : core::LookVerdict::no_answer, effects_);
 }
 
 }  // namespace memberlist::endpoint

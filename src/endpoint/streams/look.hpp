@@ -25,6 +25,7 @@ public:
 private:
     core::Swim& swim_;
     core::Effects& effects_;
+    bool is_connected_ = false;
     std::optional<core::ClusterCheck> check_;  // while we read the answer
 };
 

@@ -242,6 +242,11 @@ void Membership::reconnect() {
     const std::size_t lost = context_.members.list(MemberKind::lost).size();
     if (is_leaving_ || context_.rng.below(context_.members.present()) >= lost) return;
     const KnownMember& member = context_.members.draw(MemberKind::lost, 0, context_.rng)->member;
+    // It was probably restarted under another name. Go would log a warning for each of our pings.
+    const auto has_its_address = [&](const MemberRecord* alive) {
+        return alive->member.address == member.address;
+    };
+    if (std::ranges::any_of(context_.members.list(MemberKind::alive), has_its_address)) return;
     context_.outputs.push_back(Reconnect{member.name, member.address});
 }
 

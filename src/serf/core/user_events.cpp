@@ -66,6 +66,7 @@ bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
     if (!context_.config.is_consul_client) return true;
     const auto envelope = decode_consul_envelope(message.name, message.payload.bytes);
     if (!envelope) return true;
+    if (envelope->name == "_rexec") return false;  // `consul exec`, which Consul hides from watches
     if (!envelope->service_filter.empty()) return false;
     if (envelope->node_filter.empty()) return true;
     // The first filter of a second is always tried. The matcher bounds its cost.

@@ -48,6 +48,8 @@ TEST_CASE("the settings of a Consul client are checked, and written as Consul do
     const Config config = consul_config(client).value();
     CHECK(config.node.bind_port == 8301);
     CHECK(config.protocol == 4);
+    CHECK(config.node.dead_node_reclaim_time == 30s);
+    CHECK(config.reconnect_timeout == 72h);
     CHECK(config.tags.at("dc") == "east-1");
     CHECK(config.tags.at("id") == consul_id('1'));
     CHECK(config.tags.at("build") == "1.20.1:");
@@ -154,6 +156,7 @@ TEST_CASE("a Consul client reports the events that are for it, unchanged, and pa
         {{{"nf", "^db"}}, false},
         {{{"nf", "("}}, false},
         {{{"sf", ".*"}}, false},
+        {{{"n", "_rexec"}}, false},
     }));
     const Bytes payload = consul_envelope(fields);
     REQUIRE(sender.serf.user_event("consul:event:deploy", payload, false));

@@ -117,6 +117,17 @@ TEST_CASE("members that are gone are contacted for a while, and then forgotten")
     CHECK(f.told() == Names{"member-reap a", "member-reap b"});
 }
 
+TEST_CASE("a failed member is not contacted while a live one has its address") {
+    Fixture f;
+    f.join_and_answer("old");
+    f.lose("old");
+    f.join("new");
+    REQUIRE(Fixture::node("new").address == Fixture::node("old").address);
+    f.pass(1h);
+    for (const Output& output : f.core->take_outputs())
+        CHECK_FALSE(std::holds_alternative<Reconnect>(output));
+}
+
 TEST_CASE("members that are gone take bounded memory") {
     Fixture f;
     constexpr std::size_t limit = CoreLimits::gone_members;

@@ -98,6 +98,9 @@ Result<void> apply_consul(Options& options) {
         return refused("--advertise: port 8302 is only for servers");
     const auto preset = serf::consul_config(consul);
     if (!preset) return refused(preset.error().detail);
+    if (options.config.dead_node_reclaim_time == Duration::zero())
+        options.config.dead_node_reclaim_time = preset->node.dead_node_reclaim_time;
+    options.serf.consul.reconnect_timeout = preset->reconnect_timeout;
     for (const auto& [name, value] : preset->tags) {
         // --tags-file holds all tags that we had.
         if (options.serf.tags_file.empty() && options.serf.tags.contains(name))

@@ -16,6 +16,7 @@ struct Options;
 struct ConsulOptions {
     bool is_on = false;
     serf::ConsulClient client;
+    std::optional<Duration> reconnect_timeout;  ///< Consul's, once apply_consul() has run.
 };
 
 void add_consul(Settings& settings);

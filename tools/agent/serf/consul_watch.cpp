@@ -10,7 +10,7 @@ namespace memberlist::agent {
 
 namespace {
 
-// The pause between questions until the servers list us.
+// The pause between the first questions, while the servers do not list us.
 constexpr std::chrono::seconds unlisted_pause{5};
 
 std::vector<std::string> live_servers(const serf::Serf& serf) {
@@ -55,7 +55,10 @@ std::optional<bool> ConsulWatch::is_listed() {
 }
 
 Duration ConsulWatch::look(const std::stop_token& stop) {
-    constexpr std::chrono::seconds later_pause{60};
+    // The servers get at most ten questions a minute, however many clients there are.
+    const std::size_t members = serf_.memberlist().member_count();
+    const Duration later_pause =
+        std::chrono::seconds(6) * std::max<std::int64_t>(10, static_cast<std::int64_t>(members));
     const auto now_listed = is_listed();
     if (stop.stop_requested()) return later_pause;
     if (now_listed && now_listed != was_listed_) {
@@ -66,7 +69,12 @@ Duration ConsulWatch::look(const std::stop_token& stop) {
                 "the cluster does not list this node. If that does not change soon, check --datacenter and "
                 "the node's id; the log says whom this node has refused");
     }
-    return was_listed_.value_or(false) ? later_pause : unlisted_pause;
+    if (was_listed_.value_or(false)) {
+        unlisted_looks_ = 0;
+        return later_pause;
+    }
+    constexpr std::size_t quick_looks = 12;
+    return ++unlisted_looks_ <= quick_looks ? unlisted_pause : later_pause;
 }
 
 void watch_consul(const std::stop_token& stop, const serf::Serf& serf, EventPrinter& events) {

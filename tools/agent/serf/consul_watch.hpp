@@ -25,10 +25,10 @@ private:
     EventPrinter& events_;
     std::optional<bool> was_listed_;
     std::size_t turn_ = 0;
+    std::size_t unlisted_looks_ = 0;  // in a row
 };
 
-// Looks once a minute, or more often while the servers do not list us. Returns when `stop` is
-// requested.
+// Looks again and again. Returns when `stop` is requested.
 void watch_consul(const std::stop_token& stop, const serf::Serf& serf, EventPrinter& events);
 
 }  // namespace memberlist::agent

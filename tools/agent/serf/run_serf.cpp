@@ -26,6 +26,7 @@ serf::Config serf_config(const Options& options) {
     config.tags = options.serf.tags;
     config.protocol = options.serf.protocol;
     config.is_consul_client = options.serf.consul.is_on;
+    config.reconnect_timeout = options.serf.consul.reconnect_timeout.value_or(config.reconnect_timeout);
     config.replays_events = options.serf.replays;
     config.coalesce_period = std::chrono::seconds(3);
     config.snapshot = options.serf.snapshot;
