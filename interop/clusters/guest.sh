@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # scripts/interop guest [OPTIONS]
 #
-# Checks that a cluster is no worse for having C++ members than for having as many Go members. It
-# covers Alertmanager (Debian's), not Serf or Consul.
+# Checks that a cluster is no worse for having C++ members than for having as many Go members. Each
+# part runs two clusters of two Go nodes side by side. One gets six memberlist-agents, the other six
+# more Go nodes.
 #
-# Two clusters of two Alertmanagers run side by side. One gets six memberlist-agents, the other six
-# more Alertmanagers. With the agents:
+# The part `alertmanager` requires, with the agents:
 #
 #   - none of 30 silences may take longer than 1.5 s to reach the other Alertmanager;
 #   - notifications may be at most 1 s slower, and no more of them may be sent twice;
@@ -16,27 +16,46 @@
 # bytes of an Alertmanager's answers on streams, and when a new Alertmanager has silences if its
 # seed is an added member. Agents have no application state to give it.
 #
+# In the parts `serf` and `consul` (a server and a client), the added members join, pass on 30 user
+# events, idle, and leave. With the agents:
+#
+#   - at most three more events may be lost or take longer than 1.5 s; gossip misses some by chance;
+#   - the two nodes may log no more warnings, show no more members as failed, and run a catch-all
+#     handler (in Consul, a watch on events) no more often than the events and members explain;
+#   - they may send at most 10 % more bytes in packets; a Consul server's count includes its RPC;
+#   - between the joins and the leaves, there may be no more streams than Go members could open.
+#
+# The streams of the joins and leaves, and the bytes answered on streams, are only reported.
+#
+#   --part NAME          run only this part; may be repeated
+#   --consul FILE        the program (default: build/consul, or else the one in $PATH)
 #   --preset P           the preset to build: dev (default), release, asan, tsan or clang
 #   --bin DIR            build nothing; memberlist-agent is in DIR
-#   --relay BOOL         pass --relay to the agents; with false, the check fails
-#   --state-seconds N    how long to watch the push/pulls at the end (default 3)
+#   --relay BOOL         pass --relay to Alertmanager's agents; with false, the check fails
+#   --state-seconds N    how long to watch Alertmanager's push/pulls at the end (default 3)
 #   --keep               keep the output of all programs even after PASS
 #
-# It takes about a minute, in a network namespace of its own. The last line is `PASS`, `FAIL: why`
-# or `SKIPPED: why`, with exit code 0, 1 or 77. `scripts/bootstrap old-peers` installs Alertmanager.
+# A part takes up to a minute and a half, in a network namespace with only loopback, and is skipped
+# if its program is missing. `scripts/bootstrap old-peers` installs Alertmanager and Serf. The last
+# line is `PASS`, `FAIL: why` or `SKIPPED: why`, with exit code 0, 1 or 77.
 source "$(dirname "$0")/../../scripts/common.sh"
 for part in build sanitizers; do source "interop/clusters/lib/$part.sh"; done
 
-preset=dev bin="" packages=old-peers options=()
+preset=dev bin="" consul=consul packages=old-peers options=()
+[[ ! -x build/consul ]] || consul=$PWD/build/consul
 while (($#)); do
     case "$1" in
         -h | --help) help_from "$0"; exit 0 ;;
         --keep) options+=("$1"); shift; continue ;;
-        --preset | --bin | --relay | --state-seconds) ;;
+        --part | --consul | --preset | --bin | --relay | --state-seconds) ;;
         *) fail "unknown option '$1'; see --help" ;;
     esac
     (($# >= 2)) || fail "$1 needs a value"
     case "$1" in
+        --part) [[ "$2" =~ ^(alertmanager|serf|consul)$ ]] || fail "--part takes alertmanager, serf or consul"
+            options+=("$1" "$2") ;;
+        --consul) consul=$(cd "$caller_directory" && realpath -m "$2")
+            [[ -f "$consul" && -x "$consul" ]] || fail "--consul: '$2' is not a program" ;;
         --preset) preset=$2 ;;
         --bin) bin=$(cd "$caller_directory" && realpath -m "$2") ;;
         --relay) [[ "$2" =~ ^(true|false)$ ]] || fail "--relay takes true or false"; options+=("$1" "$2") ;;
@@ -52,4 +71,4 @@ isolated=(unshare --net)
 ((EUID == 0)) || isolated+=(--map-root-user)
 "${isolated[@]}" true 2>/dev/null || skip "cannot create a network namespace"
 exec "${isolated[@]}" sh -c 'ip link set lo up && exec "$@"' sh \
-    python3 -B interop/clusters/guest/main.py "$bin/memberlist-agent" "${options[@]}"
+    python3 -B -u interop/clusters/guest/main.py "$bin/memberlist-agent" --consul "$consul" "${options[@]}"

@@ -2,28 +2,29 @@
 
 import json
 import math
-import re
 import subprocess
 import threading
 import time
-import urllib.request
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
-from harness import Figure, Run, SentBytes
+from harness import (
+    ADDED,
+    MESSAGES,
+    Figure,
+    Run,
+    SentBytes,
+    call_json,
+    compare_bytes,
+    count_warnings,
+    side_by_side,
+)
 
-PROGRAM = "prometheus-alertmanager"
-ADDED = 6
-SILENCES = 30
 ALERTS = 10
-LATE_SECONDS = 1.5
 PEER_TIMEOUT_SECONDS = 15  # Alertmanager's wait for each member that sorts before it
-# It logs memberlist's own warnings at debug level.
-WARNING = re.compile(r"level=(warn|error)|\[(WARN|ERR)")
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Webhook:
@@ -59,7 +60,7 @@ class Alertmanager:
         receiver = {"name": "hook", "webhook_configs": [{"url": webhook.url}]}
         config.write_text(json.dumps({"route": route, "receivers": [receiver]}))
         command = [
-            PROGRAM,
+            run.program,
             f"--config.file={config}",
             f"--storage.path={run.folder}/{port}.data",
             f"--cluster.listen-address=127.0.0.1:{port}",
@@ -68,14 +69,11 @@ class Alertmanager:
         ]
         if seed is not None:
             command.append(f"--cluster.peer=127.0.0.1:{seed}")
-        self._log = run.start(f"alertmanager-{port}", command)
+        self.log = run.start(f"alertmanager-{port}", command)
         run.wait_until(f"Alertmanager {port} runs", lambda: bool(self.call("status")))
 
     def call(self, path: str, body: object = None) -> Any:
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self._api + path, data, {"Content-Type": "application/json"})
-        with HTTP.open(request, timeout=10) as answer:
-            return json.loads(answer.read() or "null")
+        return call_json(self._api + path, body)
 
     def is_ready(self) -> bool:
         cluster = self.call("status")["cluster"]
@@ -95,10 +93,6 @@ class Alertmanager:
     def silences(self) -> set[str]:
         return {silence["id"] for silence in self.call("silences")}
 
-    def warnings(self) -> int:
-        lines = self._log.read_text(errors="replace").splitlines()
-        return sum(1 for line in lines if WARNING.search(line))
-
 
 @dataclass
 class Outcome:
@@ -111,31 +105,12 @@ class Outcome:
     state_wait: float
 
 
-def add_agents(run: Run, ports: range, seed: int) -> None:
-    for port in ports:
-        command = [run.agent, "--name", f"~cpp-{port}", "--bind", f"127.0.0.1:{port}"]
-        command += ["--join", f"127.0.0.1:{seed}", "--control", f"{run.folder}/{port}.sock"]
-        command += ["--push-pull-interval", "60s"]  # as docs/guide/joining.md advises
-        run.start(f"agent-{port}", command + run.agent_flags)
-
-
 def try_broadcast(run: Run, port: int) -> None:
     """The agent should refuse. If it does not, the Alertmanagers log warnings."""
     command = [run.agent, "broadcast", "--control", f"{run.folder}/{port}.sock", "news", "hello"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
     if done.returncode != 0 and "Alertmanager" not in done.stderr:
         raise OSError(f"broadcast failed for another reason: {done.stderr.strip()}")
-
-
-def count_late_silences(run: Run, source: Alertmanager, target: Alertmanager) -> int:
-    def is_late(number: int) -> bool:
-        run.pause(number * 0.7)
-        silence = source.add_silence(number)
-        run.pause(LATE_SECONDS)
-        return silence not in target.silences()
-
-    with ThreadPoolExecutor(SILENCES) as pool:
-        return sum(pool.map(is_late, range(SILENCES)))
 
 
 def fire_alerts(run: Run, targets: list[Alertmanager]) -> dict[str, float]:
@@ -166,10 +141,10 @@ def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> O
     first = Alertmanager(run, port, None, webhook)
     second = Alertmanager(run, port + 1, port, webhook)
     added = range(port + 2, port + 2 + ADDED)
-    if has_agents:
-        add_agents(run, added, port)
-    else:
-        for other in added:
+    for other in added:
+        if has_agents:  # with the name and interval that docs/guide/joining.md advises
+            run.start_agent(f"~cpp-{other}", other, [port], ["--push-pull-interval", "60s", *run.agent_flags])
+        else:
             Alertmanager(run, other, port, webhook)
     run.wait_until("the cluster has settled", lambda: first.is_ready() and second.is_ready())
     before = sent.of(port)
@@ -177,13 +152,13 @@ def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> O
         try_broadcast(run, added[0])
     fired = fire_alerts(run, [first, second])
     second_is_done = time.monotonic() + PEER_TIMEOUT_SECONDS + 2
-    late = count_late_silences(run, first, second)
+    late = run.count_late(0.7, first.add_silence, lambda silence: silence in second.silences())
     run.pause(second_is_done - time.monotonic())
     after = sent.of(port)
     arrivals = webhook.arrivals
     delay = max(arrivals.get(name, [math.inf])[0] - began for name, began in fired.items())
     duplicates = sum(len(times) - 1 for times in arrivals.values())
-    warnings = first.warnings() + second.warnings()
+    warnings = count_warnings(first.log) + count_warnings(second.log)
     end = time.monotonic() + run.state_seconds
     state_wait = wait_for_state(run, added.stop, added[0], webhook)
     run.pause(end - time.monotonic())
@@ -199,18 +174,14 @@ def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> O
 
 
 def measure(run: Run) -> list[Figure]:
-    sent = SentBytes()
-    pool = ThreadPoolExecutor(2)  # Run.stop() ends its threads
-    with_go = pool.submit(measure_cluster, run, sent, 9100, False)
-    with_cpp = pool.submit(measure_cluster, run, sent, 9200, True)
-    go, cpp = with_go.result(), with_cpp.result()
-    if go.packet_bytes == 0 or go.delay == math.inf:
-        raise OSError("the Go cluster sent no packets or lost a notification")
+    go, cpp = side_by_side(partial(measure_cluster, run))
+    if go.delay == math.inf:
+        raise OSError("the Go cluster lost a notification")
     return [
-        Figure(f"late silences, of {SILENCES}", go.late, cpp.late, 0),
+        Figure(f"late silences, of {MESSAGES}", go.late, cpp.late, 0),
         Figure("longest notification delay in s", go.delay, cpp.delay, go.delay + 1),
         Figure(f"duplicate notifications, of {ALERTS}", go.duplicates, cpp.duplicates, go.duplicates),
-        Figure("bytes sent in packets", go.packet_bytes, cpp.packet_bytes, go.packet_bytes * 11 // 10),
+        compare_bytes("bytes sent in packets", go.packet_bytes, cpp.packet_bytes),
         Figure("warnings", go.warnings, cpp.warnings, go.warnings),
         Figure("bytes answered on streams", go.stream_bytes, cpp.stream_bytes),
         Figure("s until a newcomer has silences (inf: not yet)", go.state_wait, cpp.state_wait),

@@ -1,52 +1,65 @@
 """Runs the parts of guest.sh, prints their figures and gives the verdict.
 
-A part is a module with PROGRAM, the program that it needs, and measure(), which returns figures.
+A part is a module with measure(), which returns figures.
 """
 
 import argparse
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 import alertmanager
+import consul
 from harness import Figure, Run
 
-PARTS = [(alertmanager.PROGRAM, alertmanager.measure)]
+import serf
+
+PARTS = {"alertmanager": alertmanager.measure, "serf": serf.measure, "consul": consul.measure}
 
 
-def report(program: str, figures: list[Figure]) -> list[str]:
+def report(part: str, figures: list[Figure]) -> list[str]:
     """Prints a table and returns the failures."""
-    print(f"{program + ', with added members of':<56}{'Go':>8}{'C++':>8}{'limit':>8}")
+    print(f"{part + ', with added members of':<56}{'Go':>8}{'C++':>8}{'limit':>8}")
     for figure in figures:
         limit = "" if figure.limit is None else f"{figure.limit:g}"
         print(f"  {figure.name:<54}{figure.go:>8g}{figure.cpp:>8g}{limit:>8}")
-    return [f.name for f in figures if f.limit is not None and f.cpp > f.limit]
+    return [f"{part}: {f.name}" for f in figures if f.limit is not None and f.cpp > f.limit]
 
 
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument("agent")
+    parser.add_argument("--part", action="append", choices=PARTS)
+    parser.add_argument("--consul", default="consul")
     parser.add_argument("--relay")
     parser.add_argument("--state-seconds", type=int, default=3)
     parser.add_argument("--keep", action="store_true")
     options = parser.parse_args()
-    parts = [(program, measure) for program, measure in PARTS if shutil.which(program)]
+    programs = {"alertmanager": "prometheus-alertmanager", "serf": "serf", "consul": options.consul}
+    parts = []
+    for part in dict.fromkeys(options.part or PARTS):
+        if shutil.which(programs[part]):
+            parts.append(part)
+        else:
+            print(f"skipping the part {part}: {programs[part]} is not installed")
     if not parts:
-        print("SKIPPED: not installed: " + ", ".join(program for program, _ in PARTS))
+        print("SKIPPED: no part has its program")
         return 77
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
     folder = Path(tempfile.mkdtemp(prefix="interop-guest."))
     flags = ["--relay", options.relay] if options.relay else []
     failures: list[str] = []
-    for program, measure in parts:
-        run = Run(options.agent, flags, options.state_seconds, folder)
+    for part in parts:
+        (folder / part).mkdir()
+        run = Run(programs[part], options.agent, flags, options.state_seconds, folder / part)
         try:
-            failures += report(program, measure(run))
-        except OSError as error:
-            failures.append(f"{program}: {error}")
+            failures += report(part, PARTS[part](run))
+        except (OSError, subprocess.SubprocessError) as error:
+            failures.append(f"{part}: {error}")
         except KeyboardInterrupt:
             failures.append("interrupted")
             break

@@ -64,7 +64,7 @@ print_names() {
     printf '  %-24s%s\n' old-peers "Debian's serf and alertmanager, with older versions of memberlist."
     printf '  %-24s%s\n' serf "Our nodes as members of Serf clusters, with the newest Serf and Debian's."
     printf '  %-24s%s\n' consul "Our nodes as clients in a Consul datacenter. Needs a Consul, see --help."
-    printf '  %-24s%s\n' guest "Alertmanager is no worse off with added agents than with added Go members."
+    printf '  %-24s%s\n' guest "Compares added agents with added Go members in Alertmanager, Serf and Consul."
     printf '\nScenarios with options set:\n'
     for name in "${matrix[@]}"; do
         command_of "$name"
