@@ -23,9 +23,10 @@
 #   - the two nodes may log no more warnings, show no more members as failed, and run a catch-all
 #     handler (in Consul, a watch on events) no more often than the events and members explain;
 #   - they may send at most 10 % more bytes in packets; a Consul server's count includes its RPC;
-#   - between the joins and the leaves, there may be no more streams than Go members could open.
+#   - between the joins and the leaves, there may be no more streams than Go members could open;
+#   - a join may take one more stream than Go's, and a leave three.
 #
-# The streams of the joins and leaves, and the bytes answered on streams, are only reported.
+# The bytes answered on streams are only reported.
 #
 #   --part NAME          run only this part; may be repeated
 #   --consul FILE        the program (default: build/consul, or else the one in $PATH)

@@ -178,6 +178,10 @@ def compare(run: Run, kind: type[GoNode]) -> list[Figure]:
     # Push/pulls come at random times, and go to random members. So their bytes are only reported,
     # and the limit on their number is the most that Go members could make.
     push_pulls_max = (2 + ADDED) * int(cpp.after_idle.seconds // PUSH_PULL_SECONDS)
+    # An agent checks each join with a second push/pull, and sends its leave on three streams. Each
+    # node may make a periodic push/pull meanwhile.
+    join_streams_max = 2 * go.settled.streams + 2 + ADDED
+    leave_streams_max = 3 * ADDED + 2 + ADDED
     return [
         Figure(f"late or lost events, of {MESSAGES}", go.late, cpp.late, go.late + MISSED_BY_CHANCE),
         Figure("extra handler runs", go.extra_runs, cpp.extra_runs, go.extra_runs),
@@ -186,8 +190,8 @@ def compare(run: Run, kind: type[GoNode]) -> list[Figure]:
         compare_bytes("bytes that both nodes send during the events", go.event_bytes(), cpp.event_bytes()),
         compare_bytes("bytes that the idle first node sends", go.idle_bytes(0), cpp.idle_bytes(0)),
         compare_bytes("bytes that the idle second node sends", go.idle_bytes(1), cpp.idle_bytes(1)),
-        Figure("streams during the joins", go.settled.streams, cpp.settled.streams),
+        Figure("streams during the joins", go.settled.streams, cpp.settled.streams, join_streams_max),
         Figure("streams until the leaves", go.streams_between(), cpp.streams_between(), push_pulls_max),
-        Figure("streams during the leaves", go.leave_streams(), cpp.leave_streams()),
+        Figure("streams during the leaves", go.leave_streams(), cpp.leave_streams(), leave_streams_max),
         Figure("bytes answered on streams", *(sum(side.after_leaves.stream_bytes) for side in (go, cpp))),
     ]
