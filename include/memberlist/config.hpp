@@ -114,7 +114,8 @@ struct MEMBERLIST_API Config {
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
     /// Groups that started separately thus become one cluster. At first, the node checks more
     /// often: the interval starts short and doubles until it reaches this value. From then on,
-    /// about eight members check in each interval, however many there are. Zero: never.
+    /// if a seed lists us anyway, as behind a load balancer, the members take turns: at most about
+    /// eight check in each interval. Zero: never.
     Duration seed_rejoin_interval = std::chrono::minutes(5);
 
     // --- other nodes ---
@@ -177,7 +178,8 @@ struct MEMBERLIST_API Config {
     /// Picks these helpers among the members that answered this node's latest probes at once. If
     /// false, picks them among all members, as in Go. See docs/packet-loss.md.
     bool prefer_responsive_helpers = false;
-    /// Disables the fallback ping over a stream, sent when packet pings get no answer.
+    /// Disables the fallback ping over a stream, sent when packet pings get no answer, and the look
+    /// at a suspect (docs/packet-loss.md).
     bool disable_tcp_pings = false;
     /// Returns true to skip the stream ping to the member with this name. Null: skip none. Called
     /// on the node's thread, as Delegate functions are (delegate.hpp). Must not throw.

@@ -91,6 +91,10 @@ struct NodeContext {
 
     std::uint32_t next_seq_no() { return ping_numbers_.next(); }
     const Member& self_member() const { return members[self]; }
+    bool may_ping_over_stream(std::string_view name) const {
+        const auto* const disables = questions.disables_stream_pings;
+        return config.stream_pings && (disables == nullptr || !(*disables)(name));
+    }
     bool is_self(std::string_view name) const { return name == local.name; }
     bool is_alive_peer(const Member& member) const {
         return member.state == NodeState::alive && !is_self(member.name());

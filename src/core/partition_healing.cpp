@@ -15,6 +15,8 @@ constexpr Duration recent = std::chrono::hours(1);
 // Between two attempts to find the same member.
 constexpr int pauses_per_absence = 20;
 constexpr Duration pause_max = std::chrono::minutes(5);
+// The other members may be Go nodes, which never look, and the stranger may be a proxy.
+constexpr Duration stranger_pause_max = std::chrono::hours(1);
 
 // How many members one tick may look at to find lost ones whose addresses are taken.
 constexpr std::size_t members_read_max = 100'000;
@@ -62,8 +64,9 @@ void PartitionHealing::spare_stranger(std::string_view name) {
     const LostMember* const lost = context_.lost.find(name);
     if (lost == nullptr) return;
     const auto shares = std::max<std::size_t>(1, context_.members.live_count() / attempts_per_lost_member);
-    context_.lost.postpone(name,
-                           looked_ + pause_after(looked_ - lost->lost) * static_cast<std::int64_t>(shares));
+    const Duration pause = pause_after(looked_ - lost->lost);
+    const Duration shared = std::min(pause * static_cast<std::int64_t>(shares), stranger_pause_max);
+    context_.lost.postpone(name, looked_ + std::max(pause, shared));
 }
 
 // Typically the lost member itself, restarted under another name.

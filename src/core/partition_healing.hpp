@@ -18,7 +18,7 @@
 // Bounds: one attempt per heal_interval, so 4 a minute by default, and one at a time. Between two
 // attempts to find the same member lie heal_interval and a twentieth of the time since its loss, at
 // most five minutes: 20 attempts in the first five minutes, 400 in the first day at most. If
-// a stranger answers, the pause is multiplied by half the number of members.
+// a stranger answers, the pause is multiplied by half the number of members, up to an hour.
 //
 // Where members come back at other addresses, only their seeds' names lead to them
 // (endpoint::SeedJoining). Not thread-safe.

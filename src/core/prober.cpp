@@ -178,10 +178,8 @@ void Prober::ask_others(Effects& out) {
 }
 
 bool Prober::takes_stream_pings(const Member& target) const {
-    if (!context_.config.stream_pings || target.versions().protocol_max < protocol_with_stream_ping)
-        return false;
-    const auto* disables = context_.questions.disables_stream_pings;
-    return disables == nullptr || !(*disables)(target.name());
+    return target.versions().protocol_max >= protocol_with_stream_ping &&
+           context_.may_ping_over_stream(target.name());
 }
 
 const Prober::DirectPing* Prober::find_ping(std::uint32_t seq_no) const {

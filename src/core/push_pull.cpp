@@ -136,8 +136,10 @@ void PushPull::encode_leave(Bytes& out) {
 
 void PushPull::encode_record(std::string_view name, Bytes& out) const {
     const auto id = context_.members.find(name);
-    wire::encode_push_pull_header(false, id ? 1 : 0, 0, out);
-    if (id) encode_member(context_.members[*id], out);
+    // A node of another cluster would adopt a live member.
+    const bool is_suspect = id && context_.members[*id].state == NodeState::suspect;
+    wire::encode_push_pull_header(false, is_suspect ? 1 : 0, 0, out);
+    if (is_suspect) encode_member(context_.members[*id], out);
 }
 
 void encode_member(const Member& member, Bytes& out) {

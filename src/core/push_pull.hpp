@@ -35,7 +35,7 @@ public:
     // Appends a PUSH_PULL message with our own record and the application's state. To a Go peer it
     // is an exchange like any other.
     void encode_leave(Bytes& out);
-    // Appends a PUSH_PULL message with nothing but our record of `name`, if we have one.
+    // Appends a PUSH_PULL message with nothing but our record of `name`, if we still suspect it.
     void encode_record(std::string_view name, Bytes& out) const;
 
 private:

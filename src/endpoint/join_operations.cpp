@@ -45,6 +45,7 @@ JoinId JoinOperations::start(const JoinPlan& plan, const std::vector<std::string
     const JoinId id{++last_id_};
     Join& join = joins_[id];
     join.plan = plan;
+    was_rejoin_futile_ = false;
     join.unsettled = seeds.size();
     for (const std::string& text : seeds) join.seeds.emplace_back().text = text;
     return id;
@@ -154,7 +155,8 @@ void JoinOperations::on_joined(const JoinAttempt& attempt) {
     Join* join = find(attempt.join);
     if (join == nullptr) return;
     --join->running;
-    join->targets[attempt.to].is_joined = !lists_us_anyway(*join, attempt);
+    was_rejoin_futile_ = lists_us_anyway(*join, attempt);
+    join->targets[attempt.to].is_joined = !was_rejoin_futile_;
     note_proven(*join, attempt.to);
     if (join->plan.kind != JoinKind::requested) join->waiting.clear();
 }

@@ -97,6 +97,8 @@ public:
     // nevertheless: a node that refuses us tells us of them first. A join that the application
     // requested does not count if we had company before it.
     bool is_refused() const { return is_refused_; }
+    // Whether the last join was a seed_rejoin that reached a node that listed us anyway.
+    bool was_rejoin_futile() const { return was_rejoin_futile_; }
     // Called when a seed has led to a node that lists us.
     using OnProven = std::function<void(const std::string& seed)>;
     void set_on_proven(OnProven on_proven) { on_proven_ = std::move(on_proven); }
@@ -145,6 +147,7 @@ private:
     std::map<JoinId, Join> joins_;
     std::uint64_t last_id_ = 0;
     bool is_refused_ = false;
+    bool was_rejoin_futile_ = false;
 };
 
 }  // namespace memberlist::endpoint

@@ -48,9 +48,10 @@ void SeedJoining::rejoin_seeds(OperationContext& context) {
         return;
     }
     if (context.now >= seed_rejoin_due_.value_or(context.now)) {
-        // Each check may cost a seed a join, so the members of a large group take turns.
+        // Behind a load balancer, each check costs a seed a join, so the members take turns.
         const std::size_t members = context.swim.state().members.live_count();
-        const bool is_our_turn = pause_ < config_.seed_rejoin_interval || members <= checks_per_interval ||
+        const bool is_our_turn = pause_ < config_.seed_rejoin_interval ||
+                                 !context.joins.was_rejoin_futile() ||
                                  rng_.below(members) < checks_per_interval;
         pause_ = std::min(2 * pause_, config_.seed_rejoin_interval);
         seed_rejoin_due_ = context.now + about(pause_);

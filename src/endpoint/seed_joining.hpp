@@ -26,7 +26,7 @@ class SeedJoining {
 public:
     static constexpr Duration first_pause = std::chrono::seconds(1);
     static constexpr Duration longest_pause = std::chrono::seconds(30);
-    // By all members together, once their pauses have reached `seed_rejoin_interval`.
+    // Futile ones by all members together, once their pauses have reached `seed_rejoin_interval`.
     static constexpr std::size_t checks_per_interval = 8;
     // For one attempt with all seeds.
     static constexpr Duration timeout = std::chrono::seconds(30);

@@ -103,8 +103,7 @@ std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const
 // is not repeated.
 std::error_code ConsulAdmission::refuse_merge(const Node& peer, std::error_code reason) {
     const std::string why = reason_of(static_cast<Refusal>(reason.value()));
-    const std::pair refusal(peer.name, reason);
-    if (std::exchange(last_logged_, refusal) != refusal)
+    if (std::exchange(last_logged_, reason) != reason)
         log_.warn("refusing a join: the member '{node}' " + why, {{"node", peer.name}});
     return reason;
 }

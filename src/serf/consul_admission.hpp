@@ -29,7 +29,7 @@ private:
     const Tags tags_;
     const std::shared_ptr<AdmissionPolicy> next_;
     const Logger log_;
-    std::pair<std::string, std::error_code> last_logged_;  // a member, and why it was refused
+    std::error_code last_logged_;
 };
 
 // Changes only ASCII letters.

@@ -19,8 +19,9 @@ run_scenario() {
     wait_until "a ${accusers[0]%-*} node suspects $silent after its own probe" \
         somebody_logged "$(suspicion_of "$silent")" "${accusers[@]}"
     signal "$silent" CONT
+    # A suspicion that comes in a push/pull, as with a C++ node's look, bears the receiver's name.
     wait_until "$silent refutes the suspicion of a ${accusers[0]%-*} node" \
-        logged "$silent" "$(refutation_of_suspicion_by "${accusers[0]%-*}-")"
+        logged "$silent" "$(refutation_of_suspicion_by "(${accusers[0]%-*}-|$silent)")"
     wait_until "a node counts the suspicion" somebody_counted suspicions "${accusers[@]}"
     wait_until "$silent counts a refutation" somebody_counted refutations "$silent"
     # A suspicion that some node still held would expire within 4 s.

@@ -27,7 +27,8 @@ Result<Next> Look::resume(StreamHandle& stream, const wire::StreamMessage& messa
 void Look::on_failure(StreamHandle& stream, const Error& error) {
     swim_.state().log.debug("Failed to look who lives at {address}: {error}",
                             {{"address", stream.peer()}, {"error", error}});
-    const bool is_refused = is_connected_ && error.code != Errc::timed_out;
+    const bool is_refused =
+        is_connected_ && error.code != Errc::timed_out && error.code != Errc::limit_exceeded;
     swim_.on_look(stream.peer(), stream.name(),
                   is_refused ? core::LookVerdict::refused : core::LookVerdict::no_answer, effects_);
 }

@@ -44,9 +44,10 @@ TEST_CASE("a node looks once at a suspect whose refutation is overdue") {
     }
 }
 
-TEST_CASE("a node that makes no push/pulls does not look at suspects") {
+TEST_CASE("a node that makes no push/pulls or no stream pings does not look at suspects") {
     core::SwimConfig config;
-    config.push_pull_interval = 0s;
+    config.stream_pings = GENERATE(false, true);
+    if (config.stream_pings) config.push_pull_interval = 0s;
     SwimScript s(config);
     s.alive("n2");
     s.suspect("n2", 1, "n3");

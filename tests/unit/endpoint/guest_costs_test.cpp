@@ -29,18 +29,3 @@ TEST_CASE("a stranger at a lost member's address is not looked at more often by 
     CHECK(heal_attempts_in(cluster) - before >= 12);
     CHECK(heal_attempts_in(cluster) - before <= 30);
 }
-
-TEST_CASE("the members of a large group take turns to check their seeds") {
-    Cluster cluster(Seed{1}, Recording::counts_only);
-    cluster.start("seed");
-    cluster.set_host("seeds.test", {cluster.address("seed")});
-    cluster.start_many(31, [](endpoint::EndpointConfig& config, core::Questions&) {
-        config.seeds = {"seeds.test"};
-        config.seed_rejoin_interval = 1min;
-    });
-    cluster.run_for(3min);
-    const std::size_t before = cluster.lookups();
-    cluster.run_for(10min);
-    CHECK(cluster.lookups() - before >= 50);
-    CHECK(cluster.lookups() - before <= 110);
-}

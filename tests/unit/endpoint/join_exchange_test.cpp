@@ -236,6 +236,33 @@ TEST_CASE("a join that reaches another kind of server says so, with or without a
     CHECK(error.message() == "not a memberlist node (its answer began with byte 72); check the port");
 }
 
+TEST_CASE("the members of a large cluster take turns to check a seed behind a load balancer") {
+    Joiner joiner({"10.0.0.2:7946"}, 0s, [](endpoint::EndpointConfig& config) {
+        config.seeds = {"10.9.9.9:7946"};
+        config.seed_rejoin_interval = 10s;
+        config.swim.probe_interval = config.swim.push_pull_interval = 0s;
+    });
+    const Record own;
+    wire::PushPull state = state_of_peer(&own);
+    std::vector<std::string> names;
+    for (int i = 0; i < 78; ++i) names.push_back("member-" + std::to_string(i));
+    const wire::PushNodeState peer = state_of_peer().nodes.front();
+    for (const std::string& name : names) state.nodes.emplace_back(peer).name = name;
+
+    std::size_t answered = 0;
+    for (int second = 0; second < 2'000; ++second) {
+        if (answered < joiner.dialed.size()) {
+            ++answered;
+            joiner.peer_takes_the_call();
+            joiner.peer_answers(state);
+        }
+        joiner.wait(1s);
+    }
+    // Eight of the 80 members check in each of the 200 intervals.
+    CHECK(answered >= 10);
+    CHECK(answered <= 40);
+}
+
 TEST_CASE("a seed behind a load balancer is reported only if it leads to a node that did not list us") {
     // The members advertise other addresses, so this one never looks like that of a member.
     Joiner joiner({"10.0.0.2:7946"}, 0s, [](endpoint::EndpointConfig& config) {

@@ -56,6 +56,8 @@ TEST_CASE("the agent says when Consul's servers list it, and when they no longer
     network.run_for(10s);
     REQUIRE_FALSE(server.find_member("client"));
     CHECK(watch.look() == 5s);  // it may be listed again soon
+    for (int look = 1; look < 12; ++look) CHECK(watch.look() == 5s);
+    CHECK(watch.look() == 60s);
 
     events.finish(memberlist::test::patience);
     const std::string text = output.text();
@@ -128,20 +130,20 @@ TEST_CASE("without an answer from a server, the agent asks again soon and says n
     CHECK(output.text().empty());
 }
 
-TEST_CASE("the agent asks less often in a large datacenter, and after a minute without success",
-          "[tools][loopback]") {
+TEST_CASE("the agent asks less often in a large datacenter", "[tools][loopback]") {
     testing::Network network;
     serf::Serf client = serf::create_in(network, config_of("client", "node")).value();
     std::vector<serf::Serf> others;
     for (int i = 0; i < 19; ++i) {
-        others.push_back(serf::create_in(network, config_of("n" + std::to_string(i), "node")).value());
+        others.push_back(
+            serf::create_in(network, config_of("n" + std::to_string(i), i == 18 ? "consul" : "node"))
+                .value());
         REQUIRE(others.back().join({"client"}));
     }
     network.run_for(1s);
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
     ConsulWatch watch(client, events);
-    for (int look = 0; look < 12; ++look) CHECK(watch.look() == 5s);
     CHECK(watch.look() == 120s);
     events.finish(memberlist::test::patience);
 }

@@ -12,6 +12,8 @@ namespace {
 
 // The pause between the first questions, while the servers do not list us.
 constexpr std::chrono::seconds unlisted_pause{5};
+constexpr std::size_t quick_looks = 12;
+constexpr Duration unlisted_pause_max = std::chrono::minutes(10);
 
 std::vector<std::string> live_servers(const serf::Serf& serf) {
     constexpr std::size_t servers_max = 7;  // the most that Consul recommends; they fit a query
@@ -69,12 +71,10 @@ Duration ConsulWatch::look(const std::stop_token& stop) {
                 "the cluster does not list this node. If that does not change soon, check --datacenter and "
                 "the node's id; the log says whom this node has refused");
     }
-    if (was_listed_.value_or(false)) {
-        unlisted_looks_ = 0;
-        return later_pause;
-    }
-    constexpr std::size_t quick_looks = 12;
-    return ++unlisted_looks_ <= quick_looks ? unlisted_pause : later_pause;
+    const bool is_listed_now = was_listed_.value_or(false);
+    unlisted_looks_ = is_listed_now || live_servers(serf_).empty() ? 0 : unlisted_looks_ + 1;
+    if (is_listed_now) return later_pause;
+    return unlisted_looks_ <= quick_looks ? unlisted_pause : std::min(later_pause, unlisted_pause_max);
 }
 
 void watch_consul(const std::stop_token& stop, const serf::Serf& serf, EventPrinter& events) {
