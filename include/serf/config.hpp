@@ -89,6 +89,12 @@ struct MEMBERLIST_API Config {
     /// started with, and members that share an `id`. It passes on, but does not report, events of
     /// `consul event` that are for other nodes or for a service.
     bool is_consul_client = false;
+    /// The largest query that this node sends, in bytes on the wire; at most 9216, and no more than
+    /// fits into a gossip packet. Go: QuerySizeLimit.
+    std::size_t query_bytes_max = 1024;
+    /// The largest answer to a query that this node sends, in bytes on the wire; at most 65000. Go:
+    /// QueryResponseSizeLimit.
+    std::size_t query_response_bytes_max = 1024;
 
     // Checks every field. Serf::create() calls it first.
     // Errors:

@@ -1,6 +1,7 @@
 #include "serf/config.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "serf/core/codec.hpp"
 #include "serf/core_config.hpp"
@@ -9,7 +10,8 @@ namespace memberlist::serf {
 
 namespace {
 
-constexpr std::size_t user_event_bytes_limit = 9'216;
+// Leaves room in a datagram for a relay's header, the label and encryption.
+constexpr std::size_t query_response_bytes_limit = 65'000;
 
 Error wrong(std::string_view field, const std::string& text) {
     return {Errc::invalid_argument, "config: " + std::string(field) + ' ' + text};
@@ -59,10 +61,14 @@ Result<void> Config::validate() const {
     if (auto checked = check_tags(*this); !checked) return checked;
     if (protocol != 4 && protocol != 5)
         return wrong("protocol", "is " + std::to_string(protocol) + ", must be 4 or 5");
-    if (user_event_bytes_max > user_event_bytes_limit)
-        return wrong("user_event_bytes_max", "is " + std::to_string(user_event_bytes_max) +
-                                                 ", must be at most " +
-                                                 std::to_string(user_event_bytes_limit));
+    const std::tuple<std::string_view, std::size_t, std::size_t> sizes[] = {
+        {"user_event_bytes_max", user_event_bytes_max, CoreLimits::event_bytes},
+        {"query_bytes_max", query_bytes_max, CoreLimits::event_bytes},
+        {"query_response_bytes_max", query_response_bytes_max, query_response_bytes_limit}};
+    for (const auto& [field, bytes, limit] : sizes) {
+        if (bytes > limit)
+            return wrong(field, "is " + std::to_string(bytes) + ", must be at most " + std::to_string(limit));
+    }
     const std::pair<std::string_view, Duration> durations[] = {{"reap_interval", reap_interval},
                                                                {"reconnect_interval", reconnect_interval},
                                                                {"broadcast_timeout", broadcast_timeout}};
@@ -95,7 +101,8 @@ CoreConfig core_config(const Config& config, Rng secret) {
     core.gossip_interval = config.node.gossip_interval;
     core.gossip_bytes_max = gossip_bytes_max(config.node);
     core.user_event_bytes_max = std::min(config.user_event_bytes_max, core.gossip_bytes_max);
-    core.query_bytes_max = std::min(core.query_bytes_max, core.gossip_bytes_max);
+    core.query_bytes_max = std::min(config.query_bytes_max, core.gossip_bytes_max);
+    core.query_response_bytes_max = config.query_response_bytes_max;
     core.broadcast_timeout = config.broadcast_timeout;
     core.reap_interval = config.reap_interval;
     core.reconnect_interval = config.reconnect_interval;

@@ -45,10 +45,10 @@ Result<void> run_until_stopped(Memberlist list, const Options& options, AgentDel
     if (options.topics_every)
         workers.push_back(start_worker(
             [&](const std::stop_token& stop) { send_on_topic(stop, list, *options.topics_every); }));
-    process.stop_request->wait();
+    const bool leaves = options.leaves_after(process.stop_request->wait());
     process.readiness.on_leave();
     for (std::jthread& worker : workers) worker.request_stop();
-    auto left = list.leave(leave_timeout);
+    auto left = leaves ? list.leave(leave_timeout) : Result<void>();
     if (options.stats_every) process.events.print_stats(list.stats(), *process.metrics);
     list.shutdown();
     return left;

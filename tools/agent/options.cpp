@@ -283,6 +283,16 @@ void add_test_traffic(Settings& settings) {
         "For tests: number of user messages to gossip to all members, 1 to 10000");
 }
 
+void add_leaving(Settings& settings) {
+    add_setting(
+        settings, "--leave-on-terminate", "BOOL", parse_bool,
+        [](Options& to, bool yes) { to.leaves_on_terminate = yes; },
+        "Leave the cluster on SIGTERM: true (default), or false to stop silently, as for a restart");
+    add_setting(
+        settings, "--leave-on-interrupt", "BOOL", parse_bool,
+        [](Options& to, bool yes) { to.leaves_on_interrupt = yes; }, "The same for SIGINT");
+}
+
 // Call it after add_serf(). Serf repeats its messages itself.
 void add_relay(Settings& settings) {
     add_setting(
@@ -303,6 +313,7 @@ void add_all(Settings& settings) {
     add_wire_format(settings);
     add_member_rules(settings);
     add_probing(settings);
+    add_leaving(settings);
     add_output(settings);
     add_http(settings);
     add_config_file(settings.app);

@@ -9,6 +9,7 @@
 #include "agent/flag_values.hpp"
 #include "agent/http/http_options.hpp"
 #include "agent/serf/serf_options.hpp"
+#include "agent/stop_request.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::agent {
@@ -40,7 +41,14 @@ struct Options {
     std::string refuse_merge;  ///< Reason for refusing every join; empty: joins are accepted.
     std::uint32_t broadcasts = 0;
     std::optional<Duration> stats_every;
+    bool leaves_on_terminate = true;
+    bool leaves_on_interrupt = true;
     SerfOptions serf;
+
+    bool leaves_after(StopCause cause) const {
+        if (cause == StopCause::command) return true;
+        return cause == StopCause::terminate ? leaves_on_terminate : leaves_on_interrupt;
+    }
 };
 
 // Returns the options, or an exit code. Help and version go to standard output. An error goes to

@@ -27,11 +27,14 @@ sigset_t stop_signals() {
     return set;
 }
 
-void wait_for_stop_signal() {
+// The command `leave` sends SIGTERM to its own process.
+StopCause wait_for_stop_signal() {
     const sigset_t set = stop_signals();
-    int number = 0;
-    while (sigwait(&set, &number) != 0) {
+    siginfo_t signal{};
+    while (::sigwaitinfo(&set, &signal) < 0) {
     }
+    if (signal.si_pid == ::getpid()) return StopCause::command;
+    return signal.si_signo == SIGINT ? StopCause::interrupt : StopCause::terminate;
 }
 
 // Returns false if no signal arrived within `limit`. Ignores our own, which the command `leave`
@@ -52,14 +55,16 @@ bool wait_for_second_signal(Duration limit) {
 
 }  // namespace
 
-void StopRequest::wait() {
+StopCause StopRequest::wait() {
     std::unique_lock lock(mutex_);
-    while (!changed_.wait_for(lock, trim_interval, [this] { return has_signal_; })) return_free_memory();
+    while (!changed_.wait_for(lock, trim_interval, [this] { return cause_.has_value(); }))
+        return_free_memory();
+    return cause_.value_or(StopCause::command);
 }
 
-void StopRequest::on_signal() {
+void StopRequest::on_signal(StopCause cause) {
     const std::lock_guard lock(mutex_);
-    has_signal_ = true;
+    if (!cause_) cause_ = cause;
     changed_.notify_all();
 }
 
@@ -71,8 +76,7 @@ void block_stop_signals() {
 
 void watch_stop_signals(std::shared_ptr<StopRequest> stop, Duration limit) {
     std::thread([stop = std::move(stop), limit] {
-        wait_for_stop_signal();
-        stop->on_signal();
+        stop->on_signal(wait_for_stop_signal());
         if (!wait_for_second_signal(limit)) {
             complain("could not leave the cluster in time; stopping without leaving");
             finish_errors();

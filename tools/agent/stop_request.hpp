@@ -3,25 +3,34 @@
 #pragma once
 
 #include <condition_variable>
+#include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 
 #include "memberlist/time.hpp"
 
 namespace memberlist::agent {
 
+enum class StopCause : std::uint8_t {
+    command,    ///< Or a reason of the agent's own.
+    terminate,  ///< SIGTERM.
+    interrupt,  ///< SIGINT.
+};
+
 // Thread-safe.
 class StopRequest {
 public:
-    // Blocks until a signal asks the agent to stop. Meanwhile, returns unused memory to the system.
-    void wait();
+    // Blocks until the agent is to stop, and returns the first cause. Meanwhile, returns unused
+    // memory to the system.
+    StopCause wait();
 
-    void on_signal();
+    void on_signal(StopCause cause = StopCause::command);
 
 private:
     std::mutex mutex_;  // guards the members below
     std::condition_variable changed_;
-    bool has_signal_ = false;
+    std::optional<StopCause> cause_;
 };
 
 // Blocks SIGINT and SIGTERM for all threads; call it before the first thread starts. Also ignores

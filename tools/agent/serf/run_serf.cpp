@@ -27,6 +27,10 @@ serf::Config serf_config(const Options& options) {
     config.protocol = options.serf.protocol;
     config.is_consul_client = options.serf.consul.is_on;
     config.reconnect_timeout = options.serf.consul.reconnect_timeout.value_or(config.reconnect_timeout);
+    config.user_event_bytes_max = options.serf.user_event_bytes.value_or(config.user_event_bytes_max);
+    config.query_bytes_max = options.serf.query_bytes.value_or(config.query_bytes_max);
+    config.query_response_bytes_max =
+        options.serf.query_response_bytes.value_or(config.query_response_bytes_max);
     config.replays_events = options.serf.replays;
     config.coalesce_period = std::chrono::seconds(3);
     config.snapshot = options.serf.snapshot;
@@ -85,15 +89,16 @@ auto suspicion_reporter(AgentProcess& process) {
 }
 
 // Waits until there is a reason to stop.
-void wait_until_stopped(const serf::Serf& serf, const Options& options, AgentProcess& process) {
+StopCause wait_until_stopped(const serf::Serf& serf, const Options& options, AgentProcess& process) {
     const auto reread = [&] {
         if (options.keys_file.empty())
             return complain("SIGHUP: there is nothing to read again without --keys-file");
         reread_keys(options, process.events);
     };
     const auto workers = start_reporting(serf.memberlist(), options, process, reread);
-    process.stop_request->wait();
+    const StopCause cause = process.stop_request->wait();
     process.readiness.on_leave();
+    return cause;
 }
 
 }  // namespace
@@ -147,9 +152,9 @@ ExitCode run_serf(Options options) {
         if (options.serf.consul.is_on)
             consul = start_worker(
                 [&](const std::stop_token& token) { watch_consul(token, *serf, process.events); });
-        wait_until_stopped(*serf, options, process);
+        const bool leaves = options.leaves_after(wait_until_stopped(*serf, options, process));
         consul.request_stop();
-        if (!has_lost_name && !has_left) left = serf->leave();
+        if (leaves && !has_lost_name && !has_left) left = serf->leave();
         // Ends what clients and the thread above still wait for.
         serf->shutdown();
         rpc->reset();

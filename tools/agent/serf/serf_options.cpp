@@ -89,6 +89,26 @@ void add_handlers(Settings& settings) {
         "Time after which an event handler is killed (default 60s)");
 }
 
+void add_size(Settings& settings, const char* name, std::optional<std::size_t> SerfOptions::*field,
+              std::size_t most, const char* what, int usual) {
+    const auto parse = [most](const std::string& text) -> Result<std::size_t> {
+        const auto bytes = tools::parse_number<std::size_t>(text);
+        if (bytes && *bytes >= 1 && *bytes <= most) return *bytes;
+        return Error{Errc::invalid_argument,
+                     "must be a number from 1 to " + std::to_string(most) + tools::but_not(text)};
+    };
+    add_setting(
+        settings, name, "BYTES", parse, [field](Options& to, std::size_t bytes) { to.serf.*field = bytes; },
+        "With --serf: size of the largest " + std::string(what) + " that this agent sends, at most " +
+            std::to_string(most) + " (default " + std::to_string(usual) + ")");
+}
+
+void add_sizes(Settings& settings) {
+    add_size(settings, "--user-event-size", &SerfOptions::user_event_bytes, 9'216, "user event", 512);
+    add_size(settings, "--query-size", &SerfOptions::query_bytes, 9'216, "query", 1'024);
+    add_size(settings, "--query-response-size", &SerfOptions::query_response_bytes, 65'000, "answer", 1'024);
+}
+
 void add_rpc(Settings& settings) {
     const auto set_key = [](Options& to, const std::string& key) { to.serf.rpc_key = key; };
     const auto as_given = [](const std::string& text) { return Result<std::string>(text); };
@@ -107,10 +127,19 @@ void add_rpc(Settings& settings) {
     settings.app.get_option("--rpc-auth-file")->needs("--rpc");
 }
 
-constexpr const char* only_with_serf[] = {
-    "--tag",           "--tags-file",    "--replay",        "--snapshot",
-    "--rejoin",        "--keyring-file", "--event-handler", "--event-handler-timeout",
-    "--serf-protocol", "--rpc"};
+constexpr const char* only_with_serf[] = {"--tag",
+                                          "--tags-file",
+                                          "--replay",
+                                          "--snapshot",
+                                          "--rejoin",
+                                          "--keyring-file",
+                                          "--event-handler",
+                                          "--event-handler-timeout",
+                                          "--serf-protocol",
+                                          "--rpc",
+                                          "--user-event-size",
+                                          "--query-size",
+                                          "--query-response-size"};
 
 // Error: `invalid_argument`, if they are not for Serf.
 Result<void> use_delegate_versions(Options& options) {
@@ -141,11 +170,12 @@ void add_serf(Settings& settings) {
              "With --serf: also print user events that were sent before this agent first joined");
     add_setting(
         settings, "--snapshot", "FILE", parse_file, [](Options& to, auto& path) { to.serf.snapshot = path; },
-        "With --serf: remember the members in this file, and join them after a restart without --join");
+        "With --serf: remember the members in this file, and join them after a restart");
     add_flag(settings, "--rejoin", &SerfOptions::rejoins,
              "With --snapshot: join the previous members even after a leave");
     add_keyring(settings);
     add_handlers(settings);
+    add_sizes(settings);
     add_rpc(settings);
     add_setting(
         settings, "--serf-protocol", "VERSION", parse_serf_protocol,

@@ -1,6 +1,7 @@
 // The options of `memberlist-agent --serf`: the node is a member of a Serf cluster.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,10 @@ struct SerfOptions {
     bool rejoins = false;
     bool replays = false;
     std::uint8_t protocol = 5;
+    // Absent: the library's default.
+    std::optional<std::size_t> user_event_bytes;
+    std::optional<std::size_t> query_bytes;
+    std::optional<std::size_t> query_response_bytes;
     ConsulOptions consul;
     std::vector<EventHandler> handlers;
     Duration handler_timeout = std::chrono::seconds(60);
