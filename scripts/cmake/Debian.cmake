@@ -68,8 +68,6 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS libre2-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libasio-dev, prometheus-cpp-dev")
 debian_package(TOOLS memberlist-tools net "agent and debugging tools for memberlist clusters"
     "${about}This package has memberlist-agent, which runs one member, with its systemd\nunit, programs that show what is on the wire, and the operator's guide.")
-# dpkg-shlibdeps does not see that the agent loads OpenSSL (tools/agent/openssl_on_demand.cpp).
-set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS libssl3)
 
 # The maintainer scripts need the names that dpkg knows.
 foreach(script postinst prerm postrm)

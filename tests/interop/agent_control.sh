@@ -121,7 +121,6 @@ expect "leave ends the agent" 0 "^leaving: a$" "$program" leave
 report "then its socket is gone" "$([[ ! -e "$socket" ]] || echo "it is still there")"
 start next "$program" --name next --bind "${address[a]}" --events json
 report "and its port is free" ""
-report "an agent without a key does not load OpenSSL" "$(grep -m 1 libcrypto "/proc/${pid[next]}/maps")"
 stop next TERM
 start_node stale --control "$dir/stale.sock"
 stop stale KILL

@@ -11,7 +11,7 @@ if(NOT TARGET memberlist_serf)
 endif()
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp ${CMAKE_CURRENT_SOURCE_DIR}/openssl_on_demand.cpp)
+list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
 add_library(memberlist_tools_agent STATIC ${sources})
 target_include_directories(memberlist_tools_agent PUBLIC ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_agent
@@ -41,20 +41,10 @@ target_compile_options(memberlist_tools_agent PRIVATE
     $<$<CONFIG:Release>:-O1>
     "$<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-freorder-functions;-freorder-blocks-and-partition>")
 
-# Each shared library costs an agent memory and time at its start, even one that it never calls. The
-# program therefore has its own copy of most of them, and loads OpenSSL, whose security updates are
-# urgent, when it needs that. The C++ library stays shared, because prometheus-cpp uses it, too: a
-# second copy would take more memory. memberlist is named first, so that what every agent uses lies
-# together.
-add_executable(memberlist-agent main.cpp openssl_on_demand.cpp)
-target_link_libraries(memberlist-agent PRIVATE memberlist memberlist_tools_agent memberlist_warnings ${CMAKE_DL_LIBS})
+# memberlist is named first, so that what every agent uses lies together.
+add_executable(memberlist-agent main.cpp)
+target_link_libraries(memberlist-agent PRIVATE memberlist memberlist_tools_agent memberlist_warnings)
 target_link_options(memberlist-agent PRIVATE -Wl,--as-needed)
-find_library(re2_archive libre2.a)
-find_library(lz4_archive liblz4.a)
-if(re2_archive AND lz4_archive)
-    set(archives -Wl,--gc-sections,--whole-archive,${re2_archive},${lz4_archive},--no-whole-archive)
-    target_link_options(memberlist-agent PRIVATE "$<$<CONFIG:Release>:${archives}>")
-endif()
 include(CheckLinkerFlag)
 check_linker_flag(CXX -Wl,-z,pack-relative-relocs has_packed_relocations)
 if(has_packed_relocations)

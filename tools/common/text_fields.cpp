@@ -24,10 +24,12 @@ std::string crc32(BytesView bytes) {
 
 }  // namespace
 
-std::string sha256(BytesView bytes) {
+Result<std::string> sha256(BytesView bytes) {
     std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
     unsigned size = 0;
-    EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_sha256(), nullptr);
+    if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_sha256(), nullptr) != 1)
+        return Error{Errc::encryption_failed,
+                     "OpenSSL cannot compute SHA-256; check its configuration and providers"};
     return to_hex(BytesView(digest).first(size));
 }
 
@@ -37,7 +39,7 @@ void add_name(std::string_view key, std::string_view name, TextForm form, nlohma
     const std::string prefix(key == "node" ? "name" : key);
     const BytesView bytes = as_bytes(name);
     fields[prefix + "_bytes"] = to_hex(bytes.first(std::min(bytes.size(), member_name_bytes_max)));
-    fields[prefix + "_sha256"] = sha256(bytes);
+    if (const auto digest = sha256(bytes)) fields[prefix + "_sha256"] = *digest;
 }
 
 void add_payload(BytesView payload, std::size_t limit, TextForm form, nlohmann::ordered_json& fields) {

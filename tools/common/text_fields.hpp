@@ -6,12 +6,13 @@
 #include <string_view>
 
 #include "memberlist/bytes.hpp"
+#include "memberlist/result.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::tools {
 
-// In hexadecimal.
-std::string sha256(BytesView bytes);
+// In hexadecimal. Error: `encryption_failed`, if OpenSSL does not offer SHA-256.
+Result<std::string> sha256(BytesView bytes);
 
 // Adds the field `key` with a name. If the field cannot show all of the name, because it is too
 // long or not UTF-8, two more fields follow, so that different names always give different fields:

@@ -181,6 +181,7 @@ ExitCode print_stream(const Agent& agent, const std::string& path) {
 
 // Tries for `--wait` seconds, because members may be missing.
 ExitCode rotate_keys(Agent& agent, const Request& request) {
+    if (const auto checked = check_fingerprints(); !checked) return fail(checked.error().message());
     Wiped key(request.resumed_key);
     if (key->empty()) {
         const auto generated = generate_key();

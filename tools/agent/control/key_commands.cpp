@@ -17,7 +17,7 @@ using Keys = Wiped<std::vector<Bytes>>;
 
 Result<void> check_may_change_keys(const Controlled& node) {
     if (node.is_in_consul) return key_change_refused();
-    if (node.keyring != nullptr) return {};
+    if (node.keyring != nullptr) return check_fingerprints();
     return Error{Errc::invalid_argument,
                  "this node does not encrypt; start it with --encrypt or --keys-file to use keys"};
 }
@@ -162,7 +162,15 @@ constexpr Argument partial{"partial", Kind::flag, false,
 
 }  // namespace
 
-std::string fingerprint(BytesView key) { return tools::sha256(key).substr(0, fingerprint_digits); }
+std::string fingerprint(BytesView key) {
+    const auto digest = tools::sha256(key);
+    return digest ? digest->substr(0, fingerprint_digits) : "?";
+}
+
+Result<void> check_fingerprints() {
+    if (const auto digest = tools::sha256({}); !digest) return digest.error();
+    return {};
+}
 
 Json key_list(const serf::KeyReport& report) {
     Json keys = Json::array();

@@ -16,5 +16,7 @@ Json key_list(const serf::KeyReport& report);
 
 // The first 16 hexadecimal digits of the key's SHA-256.
 std::string fingerprint(BytesView key);
+// Fails if OpenSSL cannot compute fingerprints. They are all "?" then, and must not choose a key.
+Result<void> check_fingerprints();
 
 }  // namespace memberlist::agent

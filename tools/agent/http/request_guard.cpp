@@ -1,10 +1,9 @@
 #include "agent/http/request_guard.hpp"
 
-#include <openssl/crypto.h>
-
 #include <algorithm>
 
 #include "agent/http/http_message.hpp"
+#include "agent/secret.hpp"
 #include "memberlist/address.hpp"
 
 namespace memberlist::agent {
@@ -40,9 +39,7 @@ bool is_from_other_site(const RequestFields& request) {
 bool has_token(const AccessRules& rules, std::string_view authorization) {
     constexpr std::string_view scheme = "Bearer ";
     if (!equals_ignoring_case(authorization.substr(0, scheme.size()), scheme)) return false;
-    const std::string_view token = authorization.substr(scheme.size());
-    return token.size() == rules.token.size() &&
-           ::CRYPTO_memcmp(token.data(), rules.token.data(), token.size()) == 0;
+    return is_secret(authorization.substr(scheme.size()), rules.token);
 }
 
 }  // namespace

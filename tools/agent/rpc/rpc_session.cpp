@@ -1,11 +1,9 @@
 #include "agent/rpc/rpc_session.hpp"
 
-#include <openssl/crypto.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "common/text_fields.hpp"
+#include "agent/secret.hpp"
 
 namespace memberlist::agent {
 
@@ -15,13 +13,6 @@ constexpr std::size_t streams_max = 16;
 constexpr std::size_t filter_events_max = 64;
 constexpr std::size_t seen_queries_max = 512;
 constexpr std::size_t queries_max = 16;  // open at a time
-
-// Takes as long for any two texts of the same lengths.
-bool are_equal(std::string_view a, std::string_view b) {
-    const std::string hash_a = tools::sha256(as_bytes(a));
-    const std::string hash_b = tools::sha256(as_bytes(b));
-    return ::CRYPTO_memcmp(hash_a.data(), hash_b.data(), hash_a.size()) == 0;
-}
 
 // Keeps a flag set during its lifetime.
 class IsHandling {
@@ -129,7 +120,7 @@ void RpcSession::handshake(const Request& request) {
 }
 
 void RpcSession::authorize(const Request& request) {
-    const bool is_right = are_equal(rpc::text_of(request.body, "AuthKey"), agent_.auth_key);
+    const bool is_right = is_secret(rpc::text_of(request.body, "AuthKey"), agent_.auth_key);
     is_authorized_ = is_authorized_ || is_right;
     answer(request, {is_right ? "" : "Invalid authentication token", {}});
 }

@@ -78,6 +78,7 @@ Result<Json> find_matrix(RpcClient& agent, const std::vector<std::string>& nodes
 Result<Bytes> find_cluster_key(RpcClient& agent, std::string text) {
     if (text == "-") std::getline(std::cin, text);
     if (auto key = parse_key(text)) return key;
+    if (const auto checked = check_fingerprints(); !checked) return checked.error();
     const auto report = agent.list_keys();
     if (!report) return report.error();
     for (const auto& [encoded, members] : report->keys) {
