@@ -7,6 +7,7 @@
 #include "base/assert.hpp"
 #include "endpoint/node_names.hpp"
 #include "memberlist/memberlist.hpp"
+#include "security/message_cipher.hpp"
 
 namespace memberlist::api {
 
@@ -36,6 +37,9 @@ void report_end(RunningNode::Done& done, OpId id, Error error) {
 
 Result<std::shared_ptr<RunningNode>> RunningNode::create(Config config, const EngineFactory& factory) {
     if (auto installed = install_secret_key(config); !installed) return installed.error();
+    if (config.keyring != nullptr && !config.keyring->empty()) {
+        if (auto checked = security::check_cipher(); !checked) return checked.error();
+    }
     auto engine_config = to_engine_config(config);
     if (!engine_config) return engine_config.error();
     std::shared_ptr<RunningNode> node(new RunningNode(*engine_config, std::move(config)));

@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 
+#include <array>
 #include <utility>
 
 #include "security/wipe.hpp"
@@ -22,8 +23,9 @@ public:
 Result<bool> advance_sealing(Sealing& sealing, std::span<AesGcm> keys, Entropy& entropy, std::size_t bytes,
                              Bytes& out) {
     const KeptErrorQueue kept;
-    if (keys.empty()) return Error(Errc::encryption_failed, "there is no key to encrypt with");
-    return sealing.advance(keys.front(), entropy, bytes, out);
+    if (!keys.empty()) return sealing.advance(keys.front(), entropy, bytes, out);
+    if (auto checked = check_cipher(); !checked) return checked.error();
+    return Error(Errc::encryption_failed, "there is no key to encrypt with");
 }
 
 Result<bool> advance_opening(Opening& opening, std::span<AesGcm> keys, std::size_t bytes, Bytes& out) {
@@ -36,6 +38,19 @@ Result<void> without_value(const Result<bool>& outcome) {
 }
 
 }  // namespace
+
+Result<void> check_cipher() {
+    const KeptErrorQueue kept;
+    const std::array<std::uint8_t, 32> zeros{};
+    std::array<std::uint8_t, tag_bytes> tag{};
+    for (const std::size_t key_bytes : {16U, 24U, 32U}) {
+        auto cipher = AesGcm::create(BytesView(zeros).first(key_bytes), AesGcm::Direction::seal);
+        if (!cipher || !cipher->start(BytesView(zeros).first(nonce_bytes), {}) || !cipher->finish(tag))
+            return Error(Errc::encryption_failed,
+                         "OpenSSL cannot encrypt with AES-GCM; check its configuration and providers");
+    }
+    return {};
+}
 
 MessageCipher::MessageCipher(std::shared_ptr<const Keyring> keyring, Entropy& entropy)
     : keyring_(std::move(keyring)), entropy_(&entropy), keys_(make_keys()) {}

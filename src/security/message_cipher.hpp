@@ -19,6 +19,9 @@
 
 namespace memberlist::security {
 
+// Whether OpenSSL can encrypt. Error: `encryption_failed`, with a text that names OpenSSL.
+Result<void> check_cipher();
+
 class MessageCipher {
 public:
     // If `keyring` is null, encryption is off permanently. `entropy` provides the nonces and must

@@ -1,8 +1,13 @@
-// Command lines as CLI11 has to be given them.
+// Command lines as CLI11 has to be given them, and its errors as we show them.
 #pragma once
 
 #include <string>
 #include <vector>
+
+namespace CLI {  // NOLINT(readability-identifier-naming): not ours
+class App;
+class ParseError;
+}  // namespace CLI
 
 namespace memberlist::tools {
 
@@ -10,5 +15,10 @@ namespace memberlist::tools {
 // `--flag=` into `--flag ""`: CLI11 ignores an empty value after an equals sign and takes the next
 // argument.
 std::vector<std::string> reversed_arguments(int argc, const char* const* argv);
+
+// Returns the text of `error` without secrets: it shows no argument that has the form of a key, and
+// of unexpected arguments only the name of an option.
+std::string explain_parse_error(const CLI::App& app, const CLI::ParseError& error, int argc,
+                                const char* const* argv);
 
 }  // namespace memberlist::tools

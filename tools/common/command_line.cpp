@@ -5,6 +5,7 @@
 
 #include "common/arguments.hpp"
 #include "common/text_codec.hpp"
+#include "security/message_cipher.hpp"
 
 namespace memberlist::tools {
 
@@ -55,7 +56,7 @@ std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* con
         print_line(text.str().substr(0, text.str().size() - 1));  // the text ends in a line break
         return ExitCode::success;
     } catch (const CLI::ParseError& error) {
-        complain(app.get_name(), std::string(error.what()) + "; see --help");
+        complain(app.get_name(), explain_parse_error(app, error, argc, argv) + "; see --help");
         return ExitCode::usage;
     }
     return std::nullopt;
@@ -75,6 +76,8 @@ void add_security_options(CLI::App& app, TreeOptions& options, KeyUse use, const
     const auto add_key = [&options, use](Bytes key) {
         if (use == KeyUse::encrypt && !options.keys.empty())
             throw CLI::ValidationError("--key", "only one key can encrypt");
+        if (const auto checked = security::check_cipher(); !checked)
+            throw CLI::ValidationError("--key", checked.error().detail);
         options.keys.push_back(std::move(key));
     };
     add_parsed(app, "--key", "BASE64", parse_key, add_key, key_help(use))->envname("MEMBERLIST_ENCRYPT");

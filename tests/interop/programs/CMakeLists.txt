@@ -6,6 +6,7 @@ bounded_test(loopback "memberlist-agent, life" ${here}/agent_cli.sh ${bin}/membe
 interop_test(mixed "go-peer, bad-input" ${here}/agent_cli.sh ${bin}/go-peer bad-input)
 bounded_test(mixed "go-peer, life" ${here}/agent_cli.sh ${bin}/go-peer life)
 
+interop_test(loopback "memberlist-agent, secrets" ${here}/agent_secrets.sh ${bin})
 bounded_test(loopback "memberlist-agent, output that cannot be written" ${here}/agent_output.sh ${bin}/memberlist-agent)
 bounded_test(loopback "memberlist-agent, commands for a running agent" ${here}/agent_control.sh ${bin})
 bounded_test(loopback "memberlist-agent, HTTP on TCP" ${here}/agent_http.sh ${bin})

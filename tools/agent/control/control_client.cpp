@@ -307,9 +307,9 @@ int run_client(int argc, const char* const* argv) {
         app.exit(help, text);
         tools::print_line(text.str().substr(0, text.str().size() - 1));
     } catch (const CLI::ParseError& error) {
-        // The text of an ExtrasError might repeat a key.
         const bool is_clear = !app.get_subcommands().empty() && error.get_name() != "ExtrasError";
-        complain((is_clear ? error.what() : "unknown command, or too many arguments") +
+        complain((is_clear ? tools::explain_parse_error(app, error, argc, argv)
+                           : "unknown command, or too many arguments") +
                  std::string("; see --help"));
         code = ExitCode::bad_input;
     }

@@ -91,7 +91,8 @@ int run_serf_client(int argc, const char* const* argv) {
         code = ExitCode::bad_input;
     } catch (const CLI::ParseError& error) {
         const bool has_command = !line.app.get_subcommands().empty();
-        complain((has_command ? error.what() : "unknown or missing command") +
+        complain((has_command ? tools::explain_parse_error(line.app, error, argc, argv)
+                              : "unknown or missing command") +
                  std::string("; see memberlist-agent serf --help"));
         code = ExitCode::bad_input;
     } catch (const Json::exception&) {
