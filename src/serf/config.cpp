@@ -10,9 +10,6 @@ namespace memberlist::serf {
 
 namespace {
 
-// Leaves room in a datagram for a relay's header, the label and encryption.
-constexpr std::size_t query_response_bytes_limit = 65'000;
-
 Error wrong(std::string_view field, const std::string& text) {
     return {Errc::invalid_argument, "config: " + std::string(field) + ' ' + text};
 }
@@ -64,7 +61,7 @@ Result<void> Config::validate() const {
     const std::tuple<std::string_view, std::size_t, std::size_t> sizes[] = {
         {"user_event_bytes_max", user_event_bytes_max, CoreLimits::event_bytes},
         {"query_bytes_max", query_bytes_max, CoreLimits::event_bytes},
-        {"query_response_bytes_max", query_response_bytes_max, query_response_bytes_limit}};
+        {"query_response_bytes_max", query_response_bytes_max, CoreLimits::answer_bytes}};
     for (const auto& [field, bytes, limit] : sizes) {
         if (bytes > limit)
             return wrong(field, "is " + std::to_string(bytes) + ", must be at most " + std::to_string(limit));
@@ -100,8 +97,8 @@ CoreConfig core_config(const Config& config, Rng secret) {
     core.retransmit_mult = config.node.retransmit_mult;
     core.gossip_interval = config.node.gossip_interval;
     core.gossip_bytes_max = gossip_bytes_max(config.node);
-    core.user_event_bytes_max = std::min(config.user_event_bytes_max, core.gossip_bytes_max);
-    core.query_bytes_max = std::min(config.query_bytes_max, core.gossip_bytes_max);
+    core.user_event_bytes_max = config.user_event_bytes_max;
+    core.query_bytes_max = config.query_bytes_max;
     core.query_response_bytes_max = config.query_response_bytes_max;
     core.broadcast_timeout = config.broadcast_timeout;
     core.reap_interval = config.reap_interval;

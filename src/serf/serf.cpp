@@ -3,12 +3,30 @@
 #include <algorithm>
 #include <iterator>
 
+#include "memberlist/text.hpp"
 #include "serf/key_queries.hpp"
 #include "serf/running_serf.hpp"
 
 namespace memberlist::serf {
 
 namespace {
+
+// Go sends a query with an invalid expression, and nobody answers it. An expression that is too
+// costly for us is sent, because Go's members try it.
+Result<void> check_expressions(const QueryOptions& options) {
+    Re2Matcher matcher;
+    std::size_t bytes = 0;
+    for (const auto& [tag, expression] : options.tags) {
+        bytes += expression.size() + 1;
+        if (bytes > CoreLimits::event_bytes) break;  // the query is refused for its size
+        if (matcher.matches(expression, {}) || matcher.refusal() != Matcher::Refusal::invalid) continue;
+        return Error{Errc::invalid_argument,
+                     "the filter for the tag '" + render_text(tag, name_bytes_shown, TextForm::printable) +
+                         "' is not a regular expression: " +
+                         render_text(matcher.mistake(), error_bytes_shown, TextForm::printable)};
+    }
+    return {};
+}
 
 Result<void> check_query_name(std::string_view name) {
     if (!name.starts_with(internal_prefix) || name == query_ping) return {};
@@ -94,6 +112,7 @@ Result<QueryReplies> Serf::query(std::string_view name, BytesView payload, const
 }
 
 Result<QueryReplies> Serf::ask(std::string_view name, BytesView payload, const QueryOptions& options) {
+    if (auto valid = check_expressions(options); !valid) return valid.error();
     QueryReplies replies;
     const auto ended = await_query(*impl_->running, [&](const std::function<void()>& end) {
         const auto on_reply = [&replies, end](QueryId, const QueryReply& reply) {
@@ -127,6 +146,7 @@ Result<Recognition> Serf::recognition(const QueryOptions& options) {
 Result<StartedQuery> Serf::start_query(std::string_view name, BytesView payload, const QueryOptions& options,
                                        std::function<void(const QueryReply&)> on_reply) {
     if (auto allowed = check_query_name(name); !allowed) return allowed.error();
+    if (auto valid = check_expressions(options); !valid) return valid.error();
     return impl_->running->start_query(
         name, payload, options,
         [on_reply = std::move(on_reply)](QueryId, const QueryReply& reply) { on_reply(reply); });

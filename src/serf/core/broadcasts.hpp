@@ -3,32 +3,39 @@
 #pragma once
 
 #include <iterator>
+#include <utility>
 #include <vector>
 
 #include "memberlist/broadcast_queue.hpp"
 #include "serf/core/config.hpp"
+#include "serf/core/limit_warnings.hpp"
 #include "serf/core/outputs.hpp"
 
 namespace memberlist::serf {
 
 class Broadcasts {
 public:
-    // `outputs` outlives this object.
-    Broadcasts(const CoreConfig& config, Outputs& outputs)
+    // `outputs` and `warnings` outlive this object.
+    Broadcasts(const CoreConfig& config, Outputs& outputs, LimitWarnings& warnings)
         : outputs_(outputs),
-          intents_(config.retransmit_mult, limits(config)),
+          warnings_(warnings),
+          intents_(config.retransmit_mult, intent_limits(config)),
           queries_(config.retransmit_mult, limits(config)),
           events_(config.retransmit_mult, limits(config)) {}
 
-    void queue_intent(BytesView message) { static_cast<void>(intents_.queue_unique(message)); }
+    void queue_intent(BytesView message) { add(intents_, message); }
     // Reports IntentSent when the message has been sent as many times as it takes.
     void queue_intent(BytesView message, LamportTime time) {
-        static_cast<void>(intents_.queue_unique(message, [this, time](BroadcastEnd end) {
+        add(intents_, message, [this, time](BroadcastEnd end) {
             outputs_.push_back(IntentSent{time, end == BroadcastEnd::sent});
-        }));
+        });
     }
-    void queue_query(BytesView message) { static_cast<void>(queries_.queue_unique(message)); }
-    void queue_event(BytesView message) { static_cast<void>(events_.queue_unique(message)); }
+    void queue_query(BytesView message) {
+        if (!add(queries_, message)) warnings_.note(Limit::gossiped_query);
+    }
+    void queue_event(BytesView message) {
+        if (!add(events_, message)) warnings_.note(Limit::gossiped_event);
+    }
 
     // As Delegate::broadcasts().
     std::vector<Bytes> take(std::size_t overhead, std::size_t limit, std::size_t members) {
@@ -51,8 +58,21 @@ private:
     static BroadcastQueueLimits limits(const CoreConfig& config) {
         return {.messages = 4'096, .message_bytes = config.gossip_bytes_max};
     }
+    // Each member of a large cluster may have an intent under way. Consul allows two per member.
+    static BroadcastQueueLimits intent_limits(const CoreConfig& config) {
+        return {.messages = 32'768, .bytes = std::size_t{4} << 20, .message_bytes = config.gossip_bytes_max};
+    }
+
+    // Returns false if the message does not fit into a packet.
+    bool add(BroadcastQueue& queue, BytesView message, BroadcastFinished on_finished = nullptr) {
+        const std::uint64_t dropped = queue.dropped();
+        const bool fits = queue.queue_unique(message, std::move(on_finished)).has_value();
+        if (queue.dropped() != dropped) warnings_.note(Limit::gossip_queue);
+        return fits;
+    }
 
     Outputs& outputs_;
+    LimitWarnings& warnings_;
     BroadcastQueue intents_;
     BroadcastQueue queries_;
     BroadcastQueue events_;

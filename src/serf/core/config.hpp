@@ -55,7 +55,8 @@ struct CoreConfig {
     Duration queue_check_interval = std::chrono::seconds(30);
 };
 
-// Limits on what other nodes can make us store or do. Go does not have them.
+// Limits on what other nodes can make us store or do. Go has few of them. LimitWarnings reports
+// those that are reached.
 struct CoreLimits {
     // The largest message, and the largest user event or query in it. Go sends no larger events,
     // and by default no queries of more than 1 KiB.
@@ -75,6 +76,10 @@ struct CoreLimits {
     static constexpr std::size_t recent_intents = 8'192;
     // Events and queries that are remembered to recognize repetitions.
     static constexpr std::size_t history_bytes = 8 * 1024 * 1024;
+    // Lamport times that are remembered, as in Go, and messages of one time. Each new message is
+    // compared with all others of its time.
+    static constexpr std::size_t history_slots = 512;
+    static constexpr std::size_t history_entries = 1'024;
     // User events that are being coalesced.
     static constexpr std::size_t collected_bytes = 8 * 1024 * 1024;
     // Queries that wait for our answer, and queries of ours.
@@ -84,12 +89,15 @@ struct CoreLimits {
     // Answers that this node sends without the application, including acknowledgements, and answers
     // that it relays or asks others to relay. One packet can hold 255 queries, and its sender
     // chooses where the answers go.
-    static constexpr std::size_t answers_per_second = 100;
+    static constexpr std::size_t answers_per_second = 1'000;
     static constexpr std::size_t relays_per_second = 500;
-    // Queries that change our keys, because the application may write them to a file each time.
-    static constexpr std::size_t key_changes_per_second = 10;
-    // As many as always fit into the answer to a query for all keys. With more, Serf 0.9.4 crashes.
-    static constexpr std::size_t keys = 16;
+    // Changes of our keys that are saved at once, because the application may write a file each
+    // time. Further ones are collected for a moment and saved together.
+    static constexpr std::size_t key_saves_per_second = 10;
+    // Keys that queries may install. A packet from a stranger is tried with each.
+    static constexpr std::size_t keys = 128;
+    // The largest answer. Leaves room in a datagram for the label and encryption.
+    static constexpr std::size_t answer_bytes = 65'000;
     // Members that pass on the same answer. Go: 255.
     static constexpr std::size_t relays_per_answer = 9;
     // The most names of events and queries with a counter of their own.

@@ -8,10 +8,12 @@
 #include <variant>
 
 #include "base/rng.hpp"
-#include "memberlist/text.hpp"
 #include "serf/core/broadcasts.hpp"
 #include "serf/core/config.hpp"
+#include "serf/core/history.hpp"
 #include "serf/core/lamport_clock.hpp"
+#include "serf/core/limit_warnings.hpp"
+#include "serf/core/matcher.hpp"
 #include "serf/core/member_table.hpp"
 #include "serf/core/outputs.hpp"
 #include "serf/core/rate_limit.hpp"
@@ -32,8 +34,9 @@ struct FlushMembers {};
 struct FlushUserEvents {};
 struct ContinueMerge {};
 struct MeasureQueues {};
+struct SaveCollectedKeys {};
 using Task = std::variant<Reap, TryReconnect, NoteClocks, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
-                          ContinueMerge, MeasureQueues>;
+                          ContinueMerge, MeasureQueues, SaveCollectedKeys>;
 
 // Messages that were dropped, by reason.
 struct Drops {
@@ -44,7 +47,7 @@ struct Drops {
 
 struct Context {
     Context(CoreConfig config_, Rng rng_)
-        : config(std::move(config_)), rng(rng_), broadcasts(config, outputs) {}
+        : config(std::move(config_)), rng(rng_), broadcasts(config, outputs, limits) {}
 
     const CoreConfig config;
     Rng rng;
@@ -53,11 +56,13 @@ struct Context {
     LamportClock query_clock{config.clock.get()};
     MemberTable members;
     Outputs outputs;
+    LimitWarnings limits{config, outputs};
     Broadcasts broadcasts;
     std::multimap<TimePoint, Task> schedule;
     Drops drops;
     RateLimit relays{CoreLimits::relays_per_second};  // answers relayed by us or on our behalf
     std::set<std::string> counted_names;              // metrics of single events and queries
+    bool has_uncounted_names = false;
 
     MemberRecord& self() { return *members.find(config.name); }
     bool is_self(std::string_view name) const { return name == config.name; }
@@ -67,6 +72,25 @@ struct Context {
     }
     void log(LogLevel level, std::string text) {
         if (level >= config.log_level) outputs.push_back(WriteLog{level, std::move(text)});
+    }
+    // Counts and reports a message that is dropped because of a limit.
+    void drop(Limit limit, std::string_view name = {}) {
+        ++drops.over_limit;
+        limits.note(limit, name);
+    }
+    // Whether to handle the event or query `name`. Reports it if a limit of the history is why not.
+    bool is_news(Novelty novelty, std::string_view name) {
+        if (novelty == Novelty::outdated) limits.note(Limit::history_slots, name);
+        if (novelty == Novelty::crowded) drop(Limit::history_entries, name);
+        return novelty == Novelty::news;
+    }
+    // Returns `has_matched`, which is what `matcher` has just said about a filter of the event or
+    // query `name`. Reports a filter that it could not try.
+    bool passes(bool has_matched, const Matcher& matcher, std::string_view name) {
+        if (has_matched) return true;
+        if (matcher.refusal() == Matcher::Refusal::invalid) limits.note(Limit::invalid_expression, name);
+        if (matcher.refusal() == Matcher::Refusal::costly) drop(Limit::costly_expression, name);
+        return false;
     }
     void count(std::string metric) {
         if (config.has_metrics) outputs.push_back(CountMetric{std::move(metric)});
@@ -83,13 +107,10 @@ struct Context {
         const bool may_add =
             name.size() <= CoreLimits::counted_name_bytes && counted_names.size() < CoreLimits::counted_names;
         if (may_add) counted_names.insert(by_name);
-        count(counted_names.contains(by_name) ? std::move(by_name) : "serf.names.dropped");
+        if (counted_names.contains(by_name)) return count(std::move(by_name));
+        count("serf.names.dropped");
+        if (!std::exchange(has_uncounted_names, true)) limits.note(Limit::counted_names, name);
     }
 };
-
-// A name from the network, for log lines.
-inline std::string shown(std::string_view name) {
-    return render_text(name, name_bytes_shown, TextForm::sentence);
-}
 
 }  // namespace memberlist::serf

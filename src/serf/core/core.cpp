@@ -54,10 +54,7 @@ void Core::start(TimePoint now) {
 
 void Core::on_message(TimePoint now, BytesView message, const SocketAddress& from) {
     if (message.empty()) return;
-    if (message.size() > CoreLimits::message_bytes) {
-        ++context_.drops.over_limit;
-        return;
-    }
+    if (message.size() > CoreLimits::message_bytes) return context_.drop(Limit::message_bytes);
     if (!handle(now, message, from)) return;
     switch (static_cast<MessageType>(message.front())) {
         case MessageType::user_event: return context_.broadcasts.queue_event(message);
@@ -116,10 +113,7 @@ void Core::relay(TimePoint now, BytesView message) {
         ++context_.drops.malformed;
         return;
     }
-    if (!context_.relays.take(now)) {
-        ++context_.drops.over_limit;
-        return;
-    }
+    if (!context_.relays.take(now)) return context_.drop(Limit::relays);
     context_.outputs.push_back(SendMessage{to->member.name, to->member.address, to_bytes(answer)});
 }
 
@@ -214,6 +208,7 @@ void Core::on_deadline(TimePoint now) {
 void Core::perform(TimePoint now, const Task& task) {
     std::visit(Overloaded{
                    [&](const Reap&) {
+                       context_.limits.renew(now);
                        const bool is_done = membership_.reap(now);
                        context_.schedule.emplace(is_done ? now + context_.config.reap_interval : now, Reap{});
                    },
@@ -228,6 +223,7 @@ void Core::perform(TimePoint now, const Task& task) {
                    [&](const EndIntent& intent) { membership_.end_intent(intent.time); },
                    [&](const EndQuery& query) { own_queries_.end(query.time); },
                    [&](const ContinueMerge&) { exchange_.advance(now); },
+                   [&](const SaveCollectedKeys&) { received_queries_.save_keys(); },
                    [&](const MeasureQueues&) {
                        measure_queues();
                        context_.schedule.emplace(now + context_.config.queue_check_interval, MeasureQueues{});

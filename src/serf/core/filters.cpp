@@ -77,10 +77,20 @@ std::size_t matching_time(const ByteStrings& filters, const Tags& tags) {
     return time;
 }
 
+std::string tag_question(const ByteStrings& filters, const Tags& tags) {
+    std::string question(as_text(encode_tags(tags)));
+    for (const NilableBytes& filter : filters.items) {
+        if (is_by(FilterType::tag, filter))
+            question.append(std::to_string(filter.bytes.size())).append(":").append(as_text(filter.bytes));
+    }
+    return question;
+}
+
 bool pass_node_filters(const ByteStrings& filters, std::string_view name) {
     return std::all_of(filters.items.begin(), filters.items.end(), [&](const auto& filter) {
-        return is_by(FilterType::tag, filter) ||
-               (is_by(FilterType::node, filter) && lists(filter.bytes.subspan(1), name));
+        if (is_by(FilterType::tag, filter))
+            return decode_body<TagFilter>(filter.bytes.subspan(1)).has_value();
+        return is_by(FilterType::node, filter) && lists(filter.bytes.subspan(1), name);
     });
 }
 

@@ -1,6 +1,8 @@
 // The filters of a query (Go: query.go shouldProcessQuery). A member is asked if it passes all.
 #pragma once
 
+#include <string>
+
 #include "serf/core/matcher.hpp"
 #include "serf/core/messages.hpp"
 
@@ -16,8 +18,11 @@ std::size_t search_time(std::string_view expression, std::string_view text);
 // microseconds. A rough upper estimate.
 std::size_t matching_time(const ByteStrings& filters, const Tags& tags);
 
-// Whether the member with this name passes all filters, apart from those by tag. A filter that is
-// empty, malformed or of an unknown type lets nobody pass.
+// All that pass_tag_filters() depends on: if this text is the same, so is its result.
+std::string tag_question(const ByteStrings& filters, const Tags& tags);
+
+// Whether the member with this name passes all filters, apart from the expressions of those by
+// tag. A filter that is empty, malformed or of an unknown type lets nobody pass.
 bool pass_node_filters(const ByteStrings& filters, std::string_view name);
 
 // Whether a member with these tags passes all filters by tag. May take as long as matching_time()

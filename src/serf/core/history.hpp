@@ -16,7 +16,8 @@
 
 namespace memberlist::serf {
 
-enum class Novelty : std::uint8_t { news, repeated, outdated };
+// `crowded`: too many messages have this time.
+enum class Novelty : std::uint8_t { news, repeated, outdated, crowded };
 
 template <class Entry>
 class History {
@@ -29,15 +30,16 @@ public:
 
     // `now`: the time on the clock. `bytes`: how much memory `entry` takes.
     Novelty add(LamportTime now, LamportTime time, Entry entry, std::size_t bytes) {
-        if (time < first_ || (now > slots && time < now - slots)) return Novelty::outdated;
         Slot& slot = slots_.at(time % slots);
+        if (slot.time == time &&
+            std::find(slot.entries.begin(), slot.entries.end(), entry) != slot.entries.end())
+            return Novelty::repeated;
+        if (time < first_ || (now > slots && time < now - slots)) return Novelty::outdated;
         if (slot.time != time) {
             clear(slot);
             slot.time = time;
         }
-        if (std::find(slot.entries.begin(), slot.entries.end(), entry) != slot.entries.end())
-            return Novelty::repeated;
-        if (slot.entries.size() >= entries_per_slot) return Novelty::outdated;
+        if (slot.entries.size() >= CoreLimits::history_entries) return Novelty::crowded;
         slot.entries.push_back(std::move(entry));
         slot.bytes += bytes;
         bytes_ += bytes;
@@ -45,13 +47,10 @@ public:
         return Novelty::news;
     }
 
-    static constexpr std::size_t slots = 512;
+    static constexpr std::size_t slots = CoreLimits::history_slots;
     const std::array<Slot, slots>& all() const { return slots_; }
 
 private:
-    // Each new entry is compared with all others of its time.
-    static constexpr std::size_t entries_per_slot = 1'024;
-
     void clear(Slot& slot) {
         bytes_ -= std::exchange(slot.bytes, 0);
         slot.entries = {};

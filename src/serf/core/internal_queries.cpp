@@ -73,10 +73,10 @@ InternalQueries::Answer InternalQueries::change_keys(std::string_view name, Byte
 Result<void> InternalQueries::change_key(std::string_view name, BytesView key) {
     Keyring& keyring = *context_.config.keyring;
     if (name == query_install_key) {
-        if (!has_room_for(key))
-            return Error{Errc::limit_exceeded, "the keyring has " + std::to_string(CoreLimits::keys) +
-                                                   " keys or more; remove those that are not in use"};
-        return keyring.add(key);
+        if (has_room_for(key)) return keyring.add(key);
+        context_.limits.note(Limit::keys);
+        return Error{Errc::limit_exceeded, "the keyring has " + std::to_string(CoreLimits::keys) +
+                                               " keys or more; remove those that are not in use"};
     }
     if (name == query_use_key) return keyring.use(key);
     return keyring.remove(key);
@@ -94,8 +94,10 @@ Bytes InternalQueries::list_keys(std::size_t bytes_max) const {
         return key_response(false, "Keyring is empty (encryption not enabled)");
     std::vector<std::string> keys;
     for (const Bytes& key : context_.config.keyring->keys()) keys.push_back(to_base64(key));
-    constexpr std::size_t keys_max = 40;
-    for (std::size_t listed = std::min(keys_max, keys.size());; --listed) {
+    std::size_t listed = 0;
+    for (std::size_t bytes = 0; listed < keys.size() && bytes < bytes_max; ++listed)
+        bytes += keys[listed].size() + 1;
+    for (;; --listed) {
         const std::string message = listed == keys.size() ? std::string()
                                                           : "truncated key list response, showing first " +
                                                                 std::to_string(listed) + " of " +
@@ -103,7 +105,9 @@ Bytes InternalQueries::list_keys(std::size_t bytes_max) const {
         KeyResponse response{.is_ok = true, .message = message, .keys = {}, .primary_key = keys.front()};
         for (std::size_t i = 0; i < listed; ++i) response.keys.items.emplace_back(as_bytes(keys[i]));
         Bytes encoded = encode_message(MessageType::key_response, response);
-        if (encoded.size() <= bytes_max || listed == 0) return encoded;
+        if (encoded.size() > bytes_max && listed > 0) continue;
+        if (listed < keys.size()) context_.limits.note(Limit::listed_keys);
+        return encoded;
     }
 }
 

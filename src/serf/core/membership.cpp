@@ -73,8 +73,10 @@ void Membership::on_gone(TimePoint now, const Node& node) {
     events_.add(now, has_left ? MemberChange::leave : MemberChange::failed, record->member);
     if (record->is_pruned) return forget(now, node.name);
     while (context_.members.gone().size() > CoreLimits::gone_members ||
-           context_.members.gone_name_bytes() > CoreLimits::gone_name_bytes)
+           context_.members.gone_name_bytes() > CoreLimits::gone_name_bytes) {
+        context_.limits.note(Limit::gone_members);
         forget(now, least_missed());
+    }
 }
 
 // Chooses the member to forget when too many are gone: the one gone longest or, if that one has
@@ -92,7 +94,7 @@ std::string Membership::least_missed() {
 
 bool Membership::accepts(LamportTime time, std::string_view node) {
     if (node.size() > CoreLimits::name_bytes) {
-        ++context_.drops.over_limit;
+        context_.drop(Limit::name_bytes);
         return false;
     }
     const bool is_plausible = context_.clock.witness(time);
@@ -208,6 +210,7 @@ void Membership::end_intent(LamportTime time) { context_.outputs.push_back(Inten
 bool Membership::reap(TimePoint now) {
     constexpr std::size_t forgotten_per_step = 1'000;
     const CoreConfig& config = context_.config;
+    if (recent_.size() >= CoreLimits::recent_intents) context_.limits.note(Limit::recent_intents);
     recent_.forget_older_than(now - config.recent_intent_timeout);
     end_leaves(now);
     std::vector<std::string> expired;

@@ -25,7 +25,9 @@ Duration OwnQueries::default_timeout() const {
 Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, BytesView payload,
                                           const QueryOptions& options) {
     if (open_.size() >= CoreLimits::open_queries)
-        return Error{Errc::limit_exceeded, "too many queries are open; wait until some of them end"};
+        return Error{Errc::limit_exceeded, "too many queries are open: the limit is " +
+                                               std::to_string(CoreLimits::open_queries) +
+                                               "; wait until some of them end"};
     if (options.is_direct && options.nodes.empty())
         return Error{Errc::invalid_argument, "a direct query must name its nodes"};
     const auto wire_id = static_cast<std::uint32_t>(context_.rng.next() >> 33);
@@ -35,6 +37,13 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
     if (message.size() > context_.config.query_bytes_max)
         return Error{Errc::message_too_large,  // in Serf's words, which clients of its RPC look for
                      "query exceeds limit of " + std::to_string(context_.config.query_bytes_max) + " bytes"};
+    // Go accepts such a query, but it never leaves the node.
+    if (!options.is_direct && message.size() > context_.config.gossip_bytes_max)
+        return Error{Errc::message_too_large,
+                     "a query of " + std::to_string(message.size()) +
+                         " bytes does not fit into a gossip packet, which holds " +
+                         std::to_string(context_.config.gossip_bytes_max) +
+                         "; raise udp_buffer_size (--udp-buffer-size) on all members"};
     return Asked{open(wire_id, now + timeout), std::move(message)};
 }
 
@@ -84,10 +93,8 @@ void OwnQueries::on_response(TimePoint now, const QueryResponse& response, const
         return context_.count(is_ack ? "serf.query_duplicate_acks" : "serf.query_duplicate_responses");
     constexpr std::size_t overhead = 128;
     const std::size_t bytes = overhead + response.from.size() + response.payload.bytes.size();
-    if (reply_bytes_ + bytes > CoreLimits::reply_bytes) {
-        ++context_.drops.over_limit;
-        return;
-    }
+    if (reply_bytes_ + bytes > CoreLimits::reply_bytes)
+        return context_.drop(Limit::reply_bytes, response.from);
     known.emplace(response.from);
     query.reply_bytes += bytes;
     reply_bytes_ += bytes;

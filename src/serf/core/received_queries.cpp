@@ -9,9 +9,9 @@
 namespace memberlist::serf {
 
 bool ReceivedQueries::on_query(TimePoint now, const QueryMessage& message) {
-    if (message.source.size() > CoreLimits::name_bytes ||
-        message.name.size() + message.payload.bytes.size() > CoreLimits::event_bytes) {
-        ++context_.drops.over_limit;
+    const bool has_long_source = message.source.size() > CoreLimits::name_bytes;
+    if (has_long_source || message.name.size() + message.payload.bytes.size() > CoreLimits::event_bytes) {
+        context_.drop(has_long_source ? Limit::name_bytes : Limit::event_bytes, message.name);
         return false;
     }
     if (!context_.query_clock.witness(message.time)) {
@@ -19,9 +19,9 @@ bool ReceivedQueries::on_query(TimePoint now, const QueryMessage& message) {
         return false;
     }
     if (message.time < first_time_) return false;
-    if (history_.add(context_.query_clock.now(), message.time, message.id, sizeof(message.id)) !=
-        Novelty::news)
-        return false;
+    const Novelty novelty =
+        history_.add(context_.query_clock.now(), message.time, message.id, sizeof(message.id));
+    if (!context_.is_news(novelty, message.name)) return false;
     last_time_ = std::max(last_time_, message.time);
     context_.count_by_name("serf.queries", message.name);
     if (is_for_us(now, message)) answer(now, message);
@@ -31,13 +31,27 @@ bool ReceivedQueries::on_query(TimePoint now, const QueryMessage& message) {
 // Queries for nodes with other names use up no time for regular expressions.
 bool ReceivedQueries::is_for_us(TimePoint now, const QueryMessage& message) {
     if (message.filters.items.empty()) return true;
-    if (!pass_node_filters(message.filters, context_.config.name)) return false;
+    return pass_node_filters(message.filters, context_.config.name) && has_wanted_tags(now, message);
+}
+
+// Applications use the same few filters again and again, so these take time only once.
+bool ReceivedQueries::has_wanted_tags(TimePoint now, const QueryMessage& message) {
+    constexpr std::size_t verdicts_max = 64;
+    constexpr std::size_t question_bytes_max = 4'096;
     const Tags tags = context_.self().member.with_tags().tags;
+    std::string question = tag_question(message.filters, tags);
+    if (const auto known = verdicts_.find(question); known != verdicts_.end()) return known->second;
     if (!matching_.take(now, matching_time(message.filters, tags))) {
-        ++context_.drops.over_limit;
+        context_.drop(Limit::matching_time, message.name);
         return false;
     }
-    return pass_tag_filters(message.filters, tags, matcher_);
+    const bool passes =
+        context_.passes(pass_tag_filters(message.filters, tags, matcher_), matcher_, message.name);
+    if (question.size() <= question_bytes_max && (passes || matcher_.refusal() == Matcher::Refusal::none)) {
+        if (verdicts_.size() == verdicts_max) verdicts_.clear();
+        verdicts_.emplace(std::move(question), passes);
+    }
+    return passes;
 }
 
 void ReceivedQueries::answer(TimePoint now, const QueryMessage& message) {
@@ -52,7 +66,7 @@ void ReceivedQueries::answer(TimePoint now, const QueryMessage& message) {
                .address = {.ip = *ip, .port = message.port, .scope_id = 0},
                .relay_factor = message.relay_factor,
                .deadline = now + std::clamp(Duration(message.timeout), Duration::zero(), longest)};
-    if ((message.flags & QueryMessage::wants_ack) != 0 && may_answer(now))
+    if ((message.flags & QueryMessage::wants_ack) != 0 && may_answer(now, message.name))
         send(now, query, encode_response(message.time, message.id, QueryResponse::is_ack, {}));
     if (message.name.starts_with(internal_prefix)) return answer_internally(now, message, std::move(query));
     context_.outputs.push_back(Deliver{Query{.name = std::string(message.name),
@@ -64,44 +78,49 @@ void ReceivedQueries::answer(TimePoint now, const QueryMessage& message) {
     keep(now, message, std::move(query));
 }
 
-bool ReceivedQueries::may_answer(TimePoint now) {
+bool ReceivedQueries::may_answer(TimePoint now, std::string_view query) {
     const bool may_answer = answers_.take(now);
-    if (!may_answer) ++context_.drops.over_limit;
+    if (!may_answer) context_.drop(Limit::answers, query);
     return may_answer;
 }
 
-// Whether to handle one of Serf's own queries.
-bool ReceivedQueries::may_act(TimePoint now, std::string_view query) {
-    const bool changes_keys =
-        query == query_install_key || query == query_use_key || query == query_remove_key;
-    if (!changes_keys || key_changes_.take(now)) return may_answer(now);
-    ++context_.drops.over_limit;
-    return false;
+// The limit keeps packets on the network small, so it does not apply to what we tell ourselves.
+std::size_t ReceivedQueries::room_for_answer(const QueryMessage& message, const Open& query) const {
+    const bool is_ours = context_.is_self(query.source) && query.address == context_.self().member.address;
+    const std::size_t limit = is_ours ? CoreLimits::answer_bytes : context_.config.query_response_bytes_max;
+    // The head of a payload of 32 bytes or more takes two bytes more than that of none.
+    const std::size_t overhead = encode_response(message.time, message.id, 0, {}).size() + 2;
+    return limit - std::min(limit, overhead);
 }
 
 void ReceivedQueries::answer_internally(TimePoint now, const QueryMessage& message, Open query) {
-    if (message.name == query_ping || !may_act(now, message.name)) return;
-    // The head of a payload of 32 bytes or more takes two bytes more than that of none.
-    const std::size_t overhead = encode_response(message.time, message.id, 0, {}).size() + 2;
-    const std::size_t limit = context_.config.query_response_bytes_max;
+    if (message.name == query_ping || !may_answer(now, message.name)) return;
     const auto answer =
-        internal_.answer(message.name, message.payload.bytes, limit - std::min(limit, overhead));
+        internal_.answer(message.name, message.payload.bytes, room_for_answer(message, query));
     if (!answer) return;
-    if (answer->has_changed_keys && context_.config.saves_keys) {
-        const SaveKeys change{message.time, message.id};
-        context_.outputs.push_back(change);
-        unsaved_keys_.insert_or_assign({change.time, change.query}, std::move(query));
-    } else {
-        send(now, query, encode_response(message.time, message.id, 0, answer->payload));
-    }
+    if (!answer->has_changed_keys || !context_.config.saves_keys)
+        return send(now, query, encode_response(message.time, message.id, 0, answer->payload));
+    constexpr Duration collecting = std::chrono::milliseconds(100);
+    const bool saves_now = key_saves_.take(now);
+    if (!saves_now && collected_changes_.empty())
+        context_.schedule.emplace(now + collecting, SaveCollectedKeys{});
+    collected_changes_.emplace_back(Key(message.time, message.id), std::move(query));
+    if (saves_now) save_keys();
+}
+
+void ReceivedQueries::save_keys() {
+    if (collected_changes_.empty()) return;
+    const Key last = collected_changes_.back().first;
+    context_.outputs.push_back(SaveKeys{last.first, last.second});
+    unsaved_changes_[last] = std::exchange(collected_changes_, {});
 }
 
 void ReceivedQueries::on_keys_saved(TimePoint now, const SaveKeys& change, const Result<void>& saved) {
-    const auto query = unsaved_keys_.extract({change.time, change.query});
-    if (query.empty()) return;
-    const std::string text = saved ? std::string() : saved.error().message();
-    send(now, query.mapped(),
-         encode_response(change.time, change.query, 0, key_response(saved.has_value(), text)));
+    const auto changes = unsaved_changes_.extract({change.time, change.query});
+    if (changes.empty()) return;
+    const Bytes answer = key_response(saved.has_value(), saved ? std::string() : saved.error().message());
+    for (const auto& [key, query] : changes.mapped())
+        send(now, query, encode_response(key.first, key.second, 0, answer));
 }
 
 // If too many are open, gives up the one with the most time: whoever wants to fill our memory gives
@@ -109,7 +128,7 @@ void ReceivedQueries::on_keys_saved(TimePoint now, const SaveKeys& change, const
 void ReceivedQueries::keep(TimePoint now, const QueryMessage& message, Open query) {
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) close(deadlines_.begin()->second);
     if (open_.size() >= CoreLimits::open_queries) {
-        ++context_.drops.over_limit;
+        context_.drop(Limit::open_queries);
         close(deadlines_.rbegin()->second);
     }
     const Key key(message.time, message.id);
@@ -131,7 +150,8 @@ Result<void> ReceivedQueries::respond(TimePoint now, LamportTime time, std::uint
         return Error{Errc::message_too_large, "an answer of " + std::to_string(payload.size()) +
                                                   " bytes is too large; the limit is " +
                                                   std::to_string(context_.config.query_response_bytes_max) +
-                                                  " bytes, including the node's name and about 60 bytes"};
+                                                  " bytes, including the node's name and about 60 bytes; "
+                                                  "raise query_response_bytes_max (--query-response-size)"};
     send(now, found->second, std::move(response));
     close(found->first);
     return {};
@@ -161,7 +181,11 @@ void ReceivedQueries::relay(TimePoint now, const Open& query, const Bytes& respo
         encode_relay({.to = {.ip = query.address.ip.wire_bytes(), .port = query.address.port, .zone = {}},
                       .node = query.source},
                      response);
-    if (message.size() > context_.config.query_response_bytes_max) return;
+    if (message.size() > context_.config.query_response_bytes_max) {
+        if (!context_.is_self(query.source)) context_.limits.note(Limit::relayed_bytes);
+        return;
+    }
+    if (query.relay_factor > CoreLimits::relays_per_answer) context_.limits.note(Limit::relays_per_answer);
     std::size_t left = std::min<std::size_t>(query.relay_factor, CoreLimits::relays_per_answer);
     // Draws more members than needed, because not all of them can relay.
     const std::size_t drawn_max = 3 * left + 1;
@@ -170,10 +194,7 @@ void ReceivedQueries::relay(TimePoint now, const Open& query, const Bytes& respo
         if (record == nullptr) return;
         const KnownMember& member = record->member;
         if (context_.is_self(member.name) || member.versions.protocol_max < first_with_relays) continue;
-        if (!context_.relays.take(now)) {
-            ++context_.drops.over_limit;
-            return;
-        }
+        if (!context_.relays.take(now)) return context_.drop(Limit::relays);
         context_.outputs.push_back(SendMessage{member.name, member.address, message});
         --left;
     }

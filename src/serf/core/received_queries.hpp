@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "memberlist/result.hpp"
 #include "serf/core/history.hpp"
@@ -24,8 +25,10 @@ public:
     // Errors: `timed_out`, if the query is over or was answered; `message_too_large`, which leaves
     // it open.
     Result<void> respond(TimePoint now, LamportTime time, std::uint32_t id, BytesView payload);
-    // The keys were changed, and saved or not. Answers the query that asked for that.
+    // The keys were changed, and saved or not. Answers the queries that asked for that.
     void on_keys_saved(TimePoint now, const SaveKeys& change, const Result<void>& saved);
+    // Asks the shell to save the changes that wait. SaveCollectedKeys is due.
+    void save_keys();
 
     // Queries before `time` are from our last run.
     void ignore_before(LamportTime time) { first_time_ = std::max(first_time_, time); }
@@ -43,11 +46,15 @@ private:
 
     using Key = std::pair<LamportTime, std::uint32_t>;
 
+    // Queries that have changed our keys, and are answered when those are saved.
+    using KeyChanges = std::vector<std::pair<Key, Open>>;
+
     bool is_for_us(TimePoint now, const QueryMessage& message);
+    bool has_wanted_tags(TimePoint now, const QueryMessage& message);
     void answer(TimePoint now, const QueryMessage& message);
     void answer_internally(TimePoint now, const QueryMessage& message, Open query);
-    bool may_answer(TimePoint now);
-    bool may_act(TimePoint now, std::string_view query);
+    bool may_answer(TimePoint now, std::string_view query);
+    std::size_t room_for_answer(const QueryMessage& message, const Open& query) const;
     void keep(TimePoint now, const QueryMessage& message, Open query);
     void close(Key key);
     void send(TimePoint now, const Open& query, Bytes response);
@@ -60,9 +67,11 @@ private:
     History<std::uint32_t> history_;
     std::map<Key, Open> open_;
     std::set<std::pair<TimePoint, Key>> deadlines_;  // of those in open_
-    std::map<Key, Open> unsaved_keys_;               // answered when the keys are saved
+    KeyChanges collected_changes_;                   // wait for the next SaveKeys
+    std::map<Key, KeyChanges> unsaved_changes_;      // by the query that their SaveKeys names
+    std::map<std::string, bool> verdicts_;           // of recent filters, by tag_question()
     RateLimit answers_{CoreLimits::answers_per_second};
-    RateLimit key_changes_{CoreLimits::key_changes_per_second};
+    RateLimit key_saves_{CoreLimits::key_saves_per_second};
     RateLimit matching_{CoreLimits::matching_time_per_second};
     LamportTime first_time_ = 0;
     LamportTime last_time_ = 0;

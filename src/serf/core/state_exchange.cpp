@@ -82,6 +82,7 @@ StateExchange::Members StateExchange::told_members() const {
         bytes += bytes_in_state(record);
     }
     if (bytes <= CoreLimits::state_member_bytes) return members;
+    context_.limits.note(Limit::sent_state);
     const auto last_here = [](const MemberRecord* record) {
         return is_gone(*record) ? record->gone_since : TimePoint::max();
     };
@@ -109,7 +110,7 @@ std::vector<std::string_view> StateExchange::left_among(const Members& members) 
 void StateExchange::merge(TimePoint now, BytesView state, bool ignores_old_events) {
     if (state.empty()) return;
     if (held_bytes_ + state.size() + sizeof(Merge) > held_bytes_max) {
-        ++context_.drops.over_limit;
+        context_.drop(Limit::received_state);
         return;
     }
     Bytes copy = to_bytes(state);  // first: without memory for it, there must be no merge
@@ -172,7 +173,7 @@ void StateExchange::advance(TimePoint now, Merge& merge, std::size_t& work) {
     work -= std::min(work, work_per_element);
     if (++merge.elements > elements_max) {
         merge.stage = Stage::end;
-        ++context_.drops.over_limit;
+        context_.drop(Limit::received_state);
         return;
     }
     if (merge.list.reader.has_failed() || (merge.list.left == 0 && merge.slot.left == 0))

@@ -40,7 +40,7 @@ bool UserEvents::on_event(TimePoint now, const UserEventMessage& message) {
     }
     const std::size_t bytes = message.name.size() + message.payload.bytes.size();
     if (bytes > CoreLimits::event_bytes) {
-        ++context_.drops.over_limit;
+        context_.drop(Limit::event_bytes, message.name);
         return false;
     }
     if (message.time < first_time_) return false;
@@ -48,9 +48,9 @@ bool UserEvents::on_event(TimePoint now, const UserEventMessage& message) {
                .name = std::string(message.name),
                .payload = to_bytes(message.payload.bytes),
                .has_payload = !message.payload.is_nil};
-    if (history_.add(context_.event_clock.now(), message.time, std::move(event), sizeof(Past) + bytes) !=
-        Novelty::news)
-        return false;
+    const Novelty novelty =
+        history_.add(context_.event_clock.now(), message.time, std::move(event), sizeof(Past) + bytes);
+    if (!context_.is_news(novelty, message.name)) return false;
     last_time_ = std::max(last_time_, message.time);
     context_.count_by_name("serf.events", message.name);
     if (!is_for_us(now, message)) return true;
@@ -72,10 +72,9 @@ bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
     // The first filter of a second is always tried. The matcher bounds its cost.
     const std::size_t time = search_time(envelope->node_filter, context_.config.name);
     if (matching_.take(now, std::min(time, CoreLimits::matching_time_per_second)))
-        return matcher_.matches(envelope->node_filter, context_.config.name);
-    ++context_.drops.over_limit;
-    context_.log(LogLevel::warn, "skipping the event " + shown(message.name) +
-                                     ": too many events with node filters have arrived in this second");
+        return context_.passes(matcher_.matches(envelope->node_filter, context_.config.name), matcher_,
+                               message.name);
+    context_.drop(Limit::matching_time, message.name);
     return false;
 }
 

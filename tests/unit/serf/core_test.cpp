@@ -251,7 +251,7 @@ TEST_CASE("intents about nobody take bounded memory") {
     Fixture f;
     for (LamportTime i = 1; i <= 10'000; ++i) f.leave_intent(i, "nobody-" + std::to_string(i));
     CHECK(f.gossip() > 0);
-    CHECK(f.core->context().broadcasts.intents() <= 4'096);
+    CHECK(f.core->context().broadcasts.intents() <= CoreLimits::recent_intents);
     f.join("nobody-1");
     f.join("nobody-10000");
     CHECK(f.status("nobody-1") == MemberStatus::leaving);

@@ -73,7 +73,10 @@ TEST_CASE("filters that are empty, unknown or malformed let nobody pass, but the
 TEST_CASE("cheap regular expressions are tried about a hundred times per second") {
     Fixture f;
     std::size_t asked = 0;
-    for (int i = 0; i < 300; ++i) asked += is_asked(f, {by_role("")}) ? 1U : 0U;
+    const auto by_tag = [](int number) {
+        return encode_tag_filter({.tag = std::to_string(number), .expression = ""});
+    };
+    for (int i = 0; i < 300; ++i) asked += is_asked(f, {by_tag(i)}) ? 1U : 0U;
     CHECK(asked > 100);
     CHECK(asked < 200);
     CHECK(f.core->context().drops.over_limit == 300 - asked);

@@ -92,7 +92,7 @@ TEST_CASE("a relay passes on nothing but answers, and not too many") {
     CHECK(f.sent().size() == CoreLimits::relays_per_second);
 }
 
-TEST_CASE("one packet of queries changes our keys, which are written to a file, a few times only") {
+TEST_CASE("one packet of queries that change our keys has them written to a file a few times only") {
     CoreConfig config;
     config.keyring = memberlist::Keyring::create(Bytes(16, 1)).value();
     config.saves_keys = true;
@@ -113,10 +113,10 @@ TEST_CASE("one packet of queries changes our keys, which are written to a file, 
     const auto changes = std::count_if(outputs.begin(), outputs.end(), [](const Output& output) {
         return std::holds_alternative<SaveKeys>(output);
     });
-    CHECK(static_cast<std::size_t>(changes) == CoreLimits::key_changes_per_second);
+    CHECK(static_cast<std::size_t>(changes) == CoreLimits::key_saves_per_second);
 }
 
-TEST_CASE("however many keys somebody installs, the keyring stays short enough to be listed") {
+TEST_CASE("however many keys somebody installs, the keyring stays within its limit") {
     CoreConfig config;
     config.keyring = memberlist::Keyring::create(Bytes(32, 0)).value();
     Fixture f(config);
@@ -139,7 +139,7 @@ TEST_CASE("however many keys somebody installs, the keyring stays short enough t
                std::string::npos;
     };
     for (std::uint8_t number = 1; number < CoreLimits::keys; ++number) CHECK(install(number));
-    CHECK_FALSE(install(100));
+    CHECK_FALSE(install(200));
     CHECK(config.keyring->keys().size() == CoreLimits::keys);
 }
 
