@@ -26,6 +26,7 @@ endforeach()
 # Our nodes as members of clusters of the newest Serf.
 interop_test(mixed "serf" ${here}/serf/serf.py --bin ${bin} --old-serf=)
 set_tests_properties("interop: serf" PROPERTIES COST 1000)
+interop_test(mixed "serf with raised limits" ${here}/serf/raised_limits.py --bin ${bin})
 interop_test(mixed "what Serf sends today is read and written as by Serf" ${here}/serf/recorded_today.sh ${bin})
 
 # Random cases through this library and through memberlist. With sanitizers, 20,000 take ten

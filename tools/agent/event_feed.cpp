@@ -12,12 +12,16 @@ namespace {
 
 constexpr EventStyle feed_style{.format = OutputFormat::json};
 
-std::string json_lines_of(const serf::Event& event, std::size_t members) {
+EventStyle style_showing(std::size_t payload_bytes) {
+    return {.format = feed_style.format, .payload_bytes = payload_bytes};
+}
+
+std::string json_lines_of(const serf::Event& event, std::size_t members, const EventStyle& style) {
     const auto time = std::chrono::system_clock::now();
     if (const auto* tried = std::get_if<SeedsTried>(&event))
         return event_lines(*tried, members, feed_style, time);
     std::string lines;
-    for (const auto& [name, fields] : serf_fields(event, members, feed_style))
+    for (const auto& [name, fields] : serf_fields(event, members, style))
         lines += event_line(feed_style, time, name, fields);
     return lines;
 }
@@ -36,8 +40,8 @@ std::string notice(const char* event, const Json& fields) {
 
 }  // namespace
 
-EventFeed::EventFeed(std::size_t messages_per_second)
-    : first_id_(id_from_clock()), messages_per_second_(messages_per_second) {}
+EventFeed::EventFeed(std::size_t messages_per_second, std::size_t payload_bytes)
+    : first_id_(id_from_clock()), messages_per_second_(messages_per_second), payload_bytes_(payload_bytes) {}
 
 void EventFeed::keep_history() {
     const std::lock_guard lock(mutex_);
@@ -48,6 +52,7 @@ std::shared_ptr<EventFeed::Follower> EventFeed::follow(std::optional<EventFilter
                                                        std::optional<std::uint64_t> after) {
     auto follower = std::make_shared<Follower>();
     follower->filter = std::move(filter);
+    follower->feed = this;
     const std::lock_guard lock(mutex_);
     if (after) catch_up(*follower, *after);
     followers_.push_back(follower);
@@ -87,41 +92,56 @@ std::string EventFeed::record(RecordedEvent event, const std::string& lines) {
 }
 
 // Counts a message. With the lock.
-bool EventFeed::is_flooded() {
+bool EventFeed::is_flooded(std::size_t payload_bytes) {
+    constexpr std::size_t bytes_per_message = 2'048;
     const auto now = std::chrono::steady_clock::now();
     if (now - second_began_ >= std::chrono::seconds(1)) {
         second_began_ = now;
         messages_in_second_ = 0;
     }
-    return ++messages_in_second_ > messages_per_second_;
+    if (messages_in_second_ >= messages_per_second_) return true;
+    messages_in_second_ += 1 + payload_bytes / bytes_per_message;
+    return false;
+}
+
+void EventFeed::report_dropped() {
+    const std::lock_guard lock(mutex_);
+    pass_on_dropped();
+}
+
+// With the lock.
+void EventFeed::pass_on_dropped() {
+    const std::size_t count = std::exchange(dropped_, 0);
+    if (count == 0) return;
+    const std::string limit = std::to_string(messages_per_second_) + " messages per second";
+    const std::string line = event_line(feed_style, std::chrono::system_clock::now(), "dropped",
+                                        {{"count", count}, {"limit", limit}});
+    const Bytes notice = to_bytes(record({.is_message = true, .dropped = count}, line));
+    for (const auto& weak : followers_) {
+        const auto follower = weak.lock();
+        if (follower != nullptr && follower->messages.has_room_for_record())
+            follower->messages.record(notice);
+    }
 }
 
 // Calls `lines` only if the history or a follower wants them, and the follower has room for them.
+// `payload_bytes`: how many of them are shown; absent unless the event is a message.
 template <class Lines>
-void EventFeed::pass_on(const std::string& subject, bool is_message, Lines lines) {
+void EventFeed::pass_on(const std::string& subject, std::optional<std::size_t> payload_bytes, Lines lines) {
     const std::lock_guard lock(mutex_);
     std::erase_if(followers_, [](const auto& follower) { return follower.expired(); });
     if (!history_ && followers_.empty()) {
         ++next_id_;
         return;
     }
-    if (is_message && is_flooded()) {
+    if (payload_bytes && is_flooded(*payload_bytes)) {
         ++dropped_;  // the notice about them takes their ids
         return;
     }
+    pass_on_dropped();
     Bytes made;
-    if (const std::size_t count = std::exchange(dropped_, 0); count > 0) {
-        const auto time = std::chrono::system_clock::now();
-        const std::string line = event_line(feed_style, time, "dropped", {{"count", count}});
-        const Bytes notice = to_bytes(record({.is_message = true, .dropped = count}, line));
-        for (const auto& weak : followers_) {
-            const auto follower = weak.lock();
-            if (follower != nullptr && follower->messages.has_room_for_record())
-                follower->messages.record(notice);
-        }
-    }
     const auto make = [&] {
-        return to_bytes(record({.subject = subject, .is_message = is_message}, lines()));
+        return to_bytes(record({.subject = subject, .is_message = payload_bytes.has_value()}, lines()));
     };
     if (history_) made = make();
     for (const auto& weak : followers_) {
@@ -135,20 +155,27 @@ void EventFeed::pass_on(const std::string& subject, bool is_message, Lines lines
 }
 
 void EventFeed::on_event(const Event& event, std::size_t members) {
-    pass_on({}, std::holds_alternative<UserMessage>(event),
-            [&] { return event_lines(event, members, feed_style, std::chrono::system_clock::now()); });
+    std::optional<std::size_t> bytes;
+    if (const auto* message = std::get_if<UserMessage>(&event))
+        bytes = std::min(message->payload.size(), payload_bytes_);
+    pass_on({}, bytes, [&] {
+        return event_lines(event, members, style_showing(payload_bytes_), std::chrono::system_clock::now());
+    });
 }
 
+// A follower may have to answer a query, so it gets the whole payload.
 void EventFeed::on_event(const serf::Event& event, std::size_t members) {
-    const std::string subject = event_subject(event);
-    const bool is_message = subject.starts_with("user") || subject.starts_with("query");
-    pass_on(subject, is_message, [&] { return json_lines_of(event, members); });
+    std::optional<std::size_t> bytes;
+    if (const auto* user = std::get_if<serf::UserEvent>(&event)) bytes = user->payload.size();
+    if (const auto* query = std::get_if<serf::Query>(&event)) bytes = query->payload.size();
+    pass_on(event_subject(event), bytes,
+            [&] { return json_lines_of(event, members, style_showing(bytes.value_or(0))); });
 }
 
 void EventFeed::on_message(const TopicMessage& message) {
-    pass_on({}, true, [&] {
+    pass_on({}, std::min(message.payload.size(), payload_bytes_), [&] {
         return event_line(feed_style, std::chrono::system_clock::now(), "topic",
-                          message_fields(message, feed_style));
+                          message_fields(message, style_showing(payload_bytes_)));
     });
 }
 

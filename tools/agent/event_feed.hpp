@@ -17,6 +17,7 @@
 #include "agent/client_output.hpp"
 #include "agent/event_history.hpp"
 #include "agent/serf/event_filter.hpp"
+#include "memberlist/text.hpp"
 #include "memberlist/topic.hpp"
 
 namespace memberlist::agent {
@@ -28,11 +29,14 @@ public:
         std::string missed;                 ///< About events that are lost to it; or empty.
         EventHistory::Events earlier;       ///< Events from before it came, to be read first.
         ClientOutput messages;              ///< Events since then, each a complete message.
+        EventFeed* feed = nullptr;          ///< Where they come from.
     };
 
     // `messages_per_second`: messages, Serf's events and queries beyond it are dropped and counted,
-    // because the node waits while one is formatted, and a packet can bring hundreds.
-    explicit EventFeed(std::size_t messages_per_second = std::numeric_limits<std::size_t>::max());
+    // because the node waits while one is formatted, and a packet can bring hundreds. A large one
+    // counts as several. `payload_bytes`: how much of a message is shown; Serf's are never cut.
+    explicit EventFeed(std::size_t messages_per_second = std::numeric_limits<std::size_t>::max(),
+                       std::size_t payload_bytes = payload_bytes_shown);
 
     // Remembers events from now on, for followers that come later.
     void keep_history();
@@ -44,11 +48,14 @@ public:
     void on_event(const Event& event, std::size_t members);
     void on_event(const serf::Event& event, std::size_t members);
     void on_message(const TopicMessage& message);
+    // Tells the followers of messages that were dropped, without waiting for the next event.
+    void report_dropped();
 
 private:
     template <class Lines>
-    void pass_on(const std::string& subject, bool is_message, Lines lines);
-    bool is_flooded();
+    void pass_on(const std::string& subject, std::optional<std::size_t> payload_bytes, Lines lines);
+    bool is_flooded(std::size_t payload_bytes);
+    void pass_on_dropped();
     std::string record(RecordedEvent event, const std::string& lines);
     void catch_up(Follower& follower, std::uint64_t after) const;
 
@@ -58,6 +65,7 @@ private:
     const std::uint64_t first_id_;
     std::uint64_t next_id_ = first_id_;
     const std::size_t messages_per_second_;
+    const std::size_t payload_bytes_;
     std::chrono::steady_clock::time_point second_began_{};
     std::size_t messages_in_second_ = 0;
     std::size_t dropped_ = 0;  // since the last event that was passed on

@@ -44,6 +44,7 @@ void print_report(const Memberlist& list, AgentProcess& process) {
 AgentProcess::AgentProcess(Options& options, Duration stop_limit)
     : stop_request(start_log_and_signals(options, stop_limit)),
       events({options.event_format, options.payload_bytes}),
+      feed(1'000, options.payload_bytes),
       readiness(!options.config.seeds.empty()),
       peer_list(options.config) {
     const std::string& keyring_file = options.serf.keyring_file;

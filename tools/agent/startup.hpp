@@ -31,7 +31,7 @@ struct AgentProcess {
     const std::shared_ptr<StopRequest> stop_request;
     const std::shared_ptr<CollectedMetrics> metrics = std::make_shared<CollectedMetrics>();
     EventPrinter events;
-    EventFeed feed{500};
+    EventFeed feed;
     Readiness readiness;
     const std::shared_ptr<PeerObservations> peers = std::make_shared<PeerObservations>();
     PeerList peer_list;

@@ -9,3 +9,5 @@ foreach(peer serf alertmanager)
         ${PROJECT_SOURCE_DIR}/scripts/interop old-peers --bin ${bin} --peer ${peer} --seconds ${seconds})
 endforeach()
 interop_test(slow "serf, with Debian's older one" ${here}/serf/serf.py --bin ${bin} --old-serf serf)
+interop_test(slow "serf with raised limits, with Debian's older one"
+    ${here}/serf/raised_limits.py --bin ${bin} --serf serf)

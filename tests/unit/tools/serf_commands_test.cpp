@@ -95,9 +95,9 @@ TEST_CASE("the filters of the command `members` are limited in number, length an
     CHECK(web.members({{"tag", tags}}) == Names{"web-1"});
     tags.emplace_back("last=.*");
     CHECK(refusal({{"tag", tags}}) == "at most 16 tags can have a filter");
-    CHECK(refusal({{"matching", std::string(1'024, 'x')}}).empty());
-    CHECK(refusal({{"matching", std::string(1'025, 'x')}}) == "a filter is longer than 1 KiB");
-    CHECK_THAT(refusal({{"tag", Names{"a=\\pL{40}"}}}), Catch::Contains("more than 64 KiB of memory"));
+    CHECK(refusal({{"matching", std::string(8'192, 'x')}}).empty());
+    CHECK(refusal({{"matching", std::string(8'193, 'x')}}) == "a filter is longer than 8 KiB");
+    CHECK_THAT(refusal({{"tag", Names{"a=\\pL{400}"}}}), Catch::Contains("more than 1 MiB of memory"));
 }
 
 TEST_CASE("an agent without Serf refuses the commands and filters for Serf", "[tools]") {

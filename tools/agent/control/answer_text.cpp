@@ -1,6 +1,8 @@
 #include "agent/control/answer_text.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <limits>
 
 #include "agent/serf/reachability.hpp"
 #include "common/standard_streams.hpp"
@@ -12,6 +14,12 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::size_t cell_bytes_max = 64;
+
+// Tags and the answers to a query are what the user has asked for, and the protocol limits them.
+std::size_t cell_bytes(const std::string& column) {
+    return column == "tags" || column == "answer" ? std::numeric_limits<std::uint16_t>::max()
+                                                  : cell_bytes_max;
+}
 
 std::string shown(const Json& value, std::size_t limit) {
     if (!value.is_string()) return render_text(json_text(value), limit, TextForm::utf8);
@@ -38,7 +46,7 @@ void add_table(const Json& rows, std::vector<std::string>& lines) {
     for (const Json& row : rows) {
         tools::TextRow& line = cells.emplace_back();
         for (const auto& [name, value] : columns.items())
-            line.push_back(shown(row.value(name, Json("")), cell_bytes_max));
+            line.push_back(shown(row.value(name, Json("")), cell_bytes(name)));
     }
     for (std::string& line : tools::text_table(cells)) lines.push_back(std::move(line));
 }
@@ -66,7 +74,7 @@ std::vector<std::string> answer_lines(const Json& answer) {
             add_list(name, value, lines);
         } else if (value.is_object()) {
             for (const auto& [inner, count] : value.items())
-                lines.push_back(name + "." + inner + ": " + shown(count, cell_bytes_max));
+                lines.push_back(name + "." + inner + ": " + shown(count, message_bytes_shown));
         } else {
             lines.push_back(name + ": " + shown(value, message_bytes_shown));
         }

@@ -59,6 +59,17 @@ Json complete_list(const serf::Serf& serf, const serf::KeyReport& report) {
     return list;
 }
 
+// A member lists only the keys that fit into its answer, and says so in Serf's words.
+void add_messages(const serf::KeyReport& report, Json& list) {
+    for (const auto& [member, message] : report.messages) {
+        const bool is_truncated = message.starts_with("truncated key list");
+        if (is_truncated) list["truncated"] = true;
+        list["messages"][status::name_text(member)] =
+            message +
+            (is_truncated ? "; raise its --query-response-size (Serf: query_response_size_limit)" : "");
+    }
+}
+
 // Returns the answer to a change of keys. Fails if the change has not reached all members, unless
 // the client accepts a partial result.
 Result<Json> reported(const serf::Serf& serf, const Result<serf::KeyReport>& report, const Json& arguments) {
@@ -120,6 +131,7 @@ Result<Json> list_keys(Controlled& node, const Json&) {
         if (!report) return report.error();
         if (report->keys.empty()) return incomplete(*node.serf, *report);
         Json list = complete_list(*node.serf, *report);
+        add_messages(*report, list);
         if (node.is_in_consul) list["of"] = consul_lan_pool;
         return list;
     }

@@ -43,9 +43,20 @@ Result<bool> KeyRotation::advance() {
         !everybody_confirms("keys use", *key_,
                             {"encrypts with the new key", "all members encrypt with the new key"}))
         return false;
-    const auto keys = list_all_keys();
-    if (!keys) return keys.error();
-    return is_complete(*keys) && remove_others(*keys);
+    return remove_old_keys();
+}
+
+// A member with many keys lists only some. The next ones show when those are removed.
+Result<bool> KeyRotation::remove_old_keys() {
+    constexpr int rounds_max = 16;
+    for (int round = 0; round < rounds_max; ++round) {
+        const auto keys = list_all_keys();
+        if (!keys) return keys.error();
+        if (!is_complete(*keys) || !remove_others(*keys)) return false;
+        if (!keys->contains("truncated")) return true;
+        report_once("some members have more keys than fit into an answer; asking for the rest");
+    }
+    return false;
 }
 
 // Asks up to three times, because some answers may be lost each time. Returns all keys that any
@@ -56,6 +67,7 @@ Result<Json> KeyRotation::list_all_keys() const {
         auto next = call_("keys", Json::object());
         if (!next) return next;
         for (const Json& key : all->at("keys")) next->at("keys").push_back(key);
+        if (all->contains("truncated")) (*next)["truncated"] = true;
         const Json before = all->at("missing");
         Json missing = Json::array();
         for (const Json& name : next->value("missing", Json::array())) {

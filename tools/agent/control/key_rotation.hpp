@@ -53,6 +53,7 @@ private:
     bool has_confirmed(const std::string& member, const std::string& step) const;
     Result<Json> list_all_keys() const;
     static bool lists(const Json& keys, const std::string& fingerprint);
+    Result<bool> remove_old_keys();
     bool remove_others(const Json& keys);
     void report_once(const std::string& line);
 

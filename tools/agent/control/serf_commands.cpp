@@ -28,13 +28,20 @@ std::vector<std::string> texts(const Json& arguments, const char* name) {
     return arguments.value(name, std::vector<std::string>());
 }
 
+// Serf's words for these errors, which its RPC has to keep, do not say how to raise the limit.
+Error naming_option(Error error, const char* option) {
+    if (error.code == Errc::message_too_large && error.detail.find("exceeds") != std::string::npos)
+        error.detail += std::string("; raise it with ") + option;
+    return error;
+}
+
 Result<Json> send_event(Controlled& node, const Json& arguments) {
     const auto serf = serf_of(node);
     if (!serf) return serf.error();
     const std::string payload = text(arguments, "payload");
     const bool coalesce = arguments.value("coalesce", true);
     if (auto sent = (*serf)->user_event(text(arguments, "name"), as_bytes(payload), coalesce); !sent)
-        return sent.error();
+        return naming_option(sent.error(), "--user-event-size");
     return Json{{"sent", true}};
 }
 
@@ -81,7 +88,7 @@ Result<Json> ask_query(Controlled& node, const Json& arguments) {
         options.timeout = *timeout;
     }
     const auto replies = (*serf)->query(text(arguments, "name"), as_bytes(payload), options);
-    if (!replies) return replies.error();
+    if (!replies) return naming_option(replies.error(), "--query-size");
     return to_json(*replies);
 }
 

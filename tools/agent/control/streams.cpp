@@ -46,6 +46,10 @@ private:
         std::string text;
         ClientOutput& messages = follower_->messages;
         auto message = messages.take_waiting(stream_pause);
+        if (!message) {
+            follower_->feed->report_dropped();
+            message = messages.take_waiting();
+        }
         for (; message; message = messages.take_waiting()) {
             text += as_text(*message);
             if (text.size() >= usual_message_bytes) break;

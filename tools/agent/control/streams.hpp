@@ -15,7 +15,8 @@ namespace memberlist::agent {
 // quarter of a second, returns a comment.
 using NextMessages = std::function<std::string()>;
 
-// Reads the events of a follower, those from before it came first.
+// Reads the events of a follower, those from before it came first. Its feed outlives
+// the result.
 NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower);
 // Follows the agent's events. `kinds` selects some of them, such as "member-join,query:load", and
 // requires --serf; empty means all. A reader that is too slow loses events; the event `dropped`

@@ -8,6 +8,8 @@
 #include <memory>
 #include <utility>
 
+#include "memberlist/text.hpp"
+
 namespace memberlist::agent {
 
 namespace {
@@ -16,9 +18,9 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t tag_filters_max = 16;
 constexpr std::chrono::seconds filter_time_max(5);  // for compiling and matching together
-// The same limits as for the filters of queries (src/serf/re2_matcher.cpp).
-constexpr std::size_t expression_bytes_max = 1'024;
-constexpr std::int64_t expression_memory_max = 64 * 1024;
+// Enough for an alternation of several hundred names.
+constexpr std::size_t expression_bytes_max = 8'192;
+constexpr std::int64_t expression_memory_max = std::int64_t{1} << 20;
 
 // Null matches any text.
 using Expression = std::unique_ptr<re2::RE2>;
@@ -29,20 +31,25 @@ struct Filters {
     std::map<std::string, Expression> tags;
 };
 
-Error too_slow() { return {Errc::timed_out, "the filters take too long; use simpler expressions"}; }
+Error too_slow() {
+    return {Errc::timed_out, "the filters take too long: the limit is five seconds; use simpler expressions"};
+}
 
 // Like Go, adds no parentheses, so "a|b" matches texts that begin with "a" or end with "b".
 Result<void> compile(const std::string& text, Clock::time_point deadline, Expression& expression) {
     if (text.size() > expression_bytes_max)
-        return Error{Errc::invalid_argument, "a filter is longer than 1 KiB"};
+        return Error{Errc::invalid_argument, "a filter is longer than 8 KiB"};
     re2::RE2::Options options;
     options.set_log_errors(false);
     options.set_max_mem(expression_memory_max);
     expression = std::make_unique<re2::RE2>('^' + text + '$', options);
     if (expression->error_code() == re2::RE2::ErrorPatternTooLarge)
         return Error{Errc::invalid_argument,
-                     "a filter needs more than 64 KiB of memory; use a simpler expression"};
-    if (!expression->ok()) return Error{Errc::invalid_argument, "a filter is not a regular expression"};
+                     "a filter needs more than 1 MiB of memory; use a simpler expression"};
+    if (!expression->ok())
+        return Error{Errc::invalid_argument,
+                     "a filter is not a regular expression: " +
+                         render_text(expression->error(), error_bytes_shown, TextForm::printable)};
     if (Clock::now() > deadline) return too_slow();
     return {};
 }

@@ -15,7 +15,7 @@ namespace memberlist::agent {
 void visit_members(const serf::Serf& serf, const std::function<bool(serf::Member&)>& visit);
 
 // Errors:
-// - `invalid_argument`: an expression is malformed, is longer than 1 KiB or needs more than 64 KiB
+// - `invalid_argument`: an expression is malformed, is longer than 8 KiB or needs more than 1 MiB
 //   of memory, or more than 16 tags have one.
 // - `timed_out`: compiling and matching take longer than five seconds.
 Result<std::vector<serf::Member>> find_members(const serf::Serf& serf,

@@ -186,11 +186,13 @@ std::vector<std::string> legend(const std::map<std::string, std::map<std::string
     bool is_sound = true;
     bool is_one_way = false;
     bool is_unclear = false;
+    bool has_gaps = false;
     const auto is_answer_lost = [](const std::string& cell) { return cell.starts_with("! no answer"); };
     for (const auto& [from, row] : cells) {
         is_sound = is_sound && row.size() + 1 == cells.size();
         for (const auto& [to, cell] : row) {
             is_sound = is_sound && cell == "ok";
+            has_gaps = has_gaps || cell == "?";
             is_one_way = is_one_way || is_answer_lost(cell);
             const auto back = cells.find(to);
             const bool is_explained =
@@ -201,6 +203,10 @@ std::vector<std::string> legend(const std::map<std::string, std::map<std::string
     }
     std::vector<std::string> lines;
     if (is_sound) lines.emplace_back("All members can reach each other.");
+    if (has_gaps)
+        lines.emplace_back(
+            "?: not checked. The member does not answer or does not know the other, or the limit of 30 "
+            "seconds was reached.");
     if (is_one_way)
         lines.emplace_back(
             "no answer: UDP packets arrive, but the answers do not. Only the other direction is blocked.");

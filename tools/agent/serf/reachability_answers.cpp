@@ -5,6 +5,7 @@
 #include <tuple>
 #include <vector>
 
+#include "agent/error_output.hpp"
 #include "serf/rpc/codec.hpp"
 
 namespace memberlist::agent {
@@ -84,11 +85,17 @@ private:
 bool ReachabilityAnswers::handle(const serf::Serf& serf, const serf::Event& event) {
     const auto* query = std::get_if<serf::Query>(&event);
     if (query == nullptr || query->name != reachability_question) return false;
-    if (*running_ >= rounds_max) return true;
+    Memberlist list = serf.memberlist();
+    if (*running_ >= rounds_max) {
+        if (list.now() < next_complaint_) return true;
+        next_complaint_ = list.now() + std::chrono::minutes(1);
+        complain("ignoring a check of reachability: the limit is " + std::to_string(rounds_max) +
+                 " at a time");
+        return true;
+    }
     // With --profile wan, a node's own timeout is longer than the member that asks will wait.
     constexpr std::chrono::seconds ping_timeout{1};
     const auto round = std::make_shared<Round>(serf, *query, running_);
-    Memberlist list = serf.memberlist();
     for (std::size_t i = 0; i < round->names.size(); ++i) {
         const auto target = serf.find_member(round->names[i]);
         if (!target || target->status != serf::MemberStatus::alive || target->name == list.local_node().name)

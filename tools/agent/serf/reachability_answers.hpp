@@ -29,6 +29,7 @@ public:
 private:
     class Round;
     const std::shared_ptr<int> running_ = std::make_shared<int>(0);
+    TimePoint next_complaint_{};
 };
 
 // Converts a member for Memberlist::ping().
