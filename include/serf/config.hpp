@@ -78,8 +78,9 @@ struct MEMBERLIST_API Config {
     Duration broadcast_timeout = std::chrono::seconds(5);
     /// How long a node that has left still answers the others. Go: LeavePropagateDelay.
     Duration leave_propagate_delay = std::chrono::seconds(1);
-    /// The largest user event, in bytes on the wire; at most 9216, and no more than fits into a
-    /// gossip packet. Must be the same on all members. Go: UserEventSizeLimit.
+    /// The largest user event that this node sends, in bytes on the wire; at most 9216. One that
+    /// does not fit into a gossip packet (`node.udp_buffer_size`) spreads only through push/pulls,
+    /// which can take minutes. Go: UserEventSizeLimit.
     std::size_t user_event_bytes_max = 512;
     /// Whether to call a vote when another node uses our name, and to stop if we lose.
     /// docs/security.md explains who can abuse this vote. Go: EnableNameConflictResolution.
@@ -89,8 +90,8 @@ struct MEMBERLIST_API Config {
     /// started with, and members that share an `id`. It passes on, but does not report, events of
     /// `consul event` that are for other nodes or for a service.
     bool is_consul_client = false;
-    /// The largest query that this node sends, in bytes on the wire; at most 9216, and no more than
-    /// fits into a gossip packet. Go: QuerySizeLimit.
+    /// The largest query that this node sends, in bytes on the wire; at most 9216. Unless it is
+    /// direct, it must also fit into a gossip packet. Go: QuerySizeLimit.
     std::size_t query_bytes_max = 1024;
     /// The largest answer to a query that this node sends, in bytes on the wire; at most 65000. Go:
     /// QueryResponseSizeLimit.

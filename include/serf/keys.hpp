@@ -14,7 +14,7 @@ struct KeyReport {
     std::size_t answers = 0;                      ///< Members that answered.
     std::size_t failures = 0;                     ///< Members that refused.
     std::vector<std::string> answered;            ///< Who answered; empty with RpcClient.
-    std::map<std::string, std::string> messages;  ///< By member: why it refused.
+    std::map<std::string, std::string> messages;  ///< By member: why it refused, or cut its list.
     std::map<std::string, std::size_t> keys;      ///< By key, in base64: how many members have it.
     /// How many members encrypt with each key. Empty with RpcClient.
     std::map<std::string, std::size_t> primary;

@@ -95,9 +95,9 @@ public:
     Result<void> user_event(std::string_view name, BytesView payload = {}, bool coalesce = true);
 
     // Asks all members, or some of them, and waits until the query's timeout has expired. Errors:
-    // - `message_too_large`: the query takes more than 1024 bytes. Nothing was sent.
-    // - `invalid_argument`: the name begins with "_serf_", which is for Serf itself, or a
-    //   direct query names no nodes.
+    // - `message_too_large`: see Config::query_bytes_max. Nothing was sent.
+    // - `invalid_argument`: the name begins with "_serf_", which is for Serf itself, a direct
+    //   query names no nodes, or a filter is not a regular expression.
     //
     // Go: Query.
     Result<QueryReplies> query(std::string_view name, BytesView payload = {},
@@ -115,7 +115,7 @@ public:
     Result<Recognition> recognition(const QueryOptions& options = {});
     // Answers a query that on_event received. Does not block. Errors:
     // - `timed_out`: the query is over, or was answered already.
-    // - `message_too_large`: the answer, with this node's name, takes more than 1024 bytes.
+    // - `message_too_large`: see Config::query_response_bytes_max. The query stays open.
     //
     // Go: Query.Respond.
     Result<void> respond(const Query& query, BytesView payload);
