@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstring>
 #include <deque>
+#include <fstream>
 #include <mutex>
 #include <new>
 #include <system_error>
@@ -40,20 +41,16 @@ Result<std::vector<SocketAddress>> look_up_host(const std::string& host, std::ui
     return addresses;
 }
 
-// Targets without an address are left out, unless no target has one.
 Result<std::vector<SocketAddress>> look_up_targets(const std::string& service) {
-    const auto targets = look_up_service(service);
+    const auto start = std::chrono::steady_clock::now();
+    Rng rng(static_cast<std::uint64_t>(start.time_since_epoch().count()));
+    auto targets = look_up_service(service, rng);
     if (!targets) return targets.error();
-    std::vector<SocketAddress> addresses;
-    std::optional<Error> error;
-    for (const ServiceTarget& target : *targets) {
-        const auto found = look_up_host(target.host, target.port);
-        if (found) addresses.insert(addresses.end(), found->begin(), found->end());
-        if (!found && !error)
-            error = Error{Errc::resolve_failed, target.host + ": " + found.error().message()};
-    }
-    if (addresses.empty()) return *error;
-    return addresses;
+    std::ifstream hosts("/etc/hosts");
+    const HostLookup lookup{.hosts = parse_hosts(hosts), .look_up = look_up_host, .elapsed = [start] {
+                                return std::chrono::steady_clock::now() - start;
+                            }};
+    return addresses_of_targets(std::move(*targets), lookup, rng);
 }
 
 }  // namespace

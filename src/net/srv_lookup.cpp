@@ -6,6 +6,9 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <span>
+#include <sstream>
 
 namespace memberlist::net {
 
@@ -17,6 +20,7 @@ constexpr std::size_t fixed_bytes = 6;  // priority, weight and port, before the
 
 struct Record {
     unsigned priority = 0;
+    unsigned weight = 0;
     ServiceTarget target;
 };
 
@@ -28,7 +32,7 @@ Result<Record> parse_record(const ns_msg& message, const ns_rr& record) {
                            name.size()) < 0)
         return Errc::malformed_message;
     const auto port = static_cast<std::uint16_t>(ns_get16(data + 4));
-    return Record{ns_get16(data), {name.data(), port}};
+    return Record{ns_get16(data), ns_get16(data + 2), {name.data(), port}};
 }
 
 const char* reason_for_failure() {
@@ -39,36 +43,109 @@ const char* reason_for_failure() {
     }
 }
 
+// RFC 2782: each place goes to one of the remaining records, with a chance in proportion to its
+// weight. A weight of 0 means a very small chance.
+void order_by_weight(std::span<Record> records, Rng& rng) {
+    const auto share = [](const Record& record) {
+        return std::max<std::uint64_t>(1, record.weight * std::uint64_t{1'000});
+    };
+    std::uint64_t total = 0;
+    for (const Record& record : records) total += share(record);
+    for (auto place = records.begin(); place != records.end(); ++place) {
+        auto chosen = place;
+        for (std::uint64_t lot = rng.below(total); lot >= share(*chosen); ++chosen) lot -= share(*chosen);
+        total -= share(*chosen);
+        std::iter_swap(place, chosen);
+    }
+}
+
+std::string canonical_host(std::string name) {
+    if (name.ends_with('.')) name.pop_back();
+    for (char& letter : name) {
+        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+    }
+    return name;
+}
+
+// The final dot keeps the search list away, but glibc then misses the name in /etc/hosts.
+Result<std::vector<SocketAddress>> addresses_of_target(const ServiceTarget& target,
+                                                       const HostLookup& lookup) {
+    std::vector<SocketAddress> addresses;
+    const auto [first, last] = lookup.hosts.equal_range(canonical_host(target.host));
+    for (auto entry = first; entry != last; ++entry) {
+        if (const auto found = lookup.look_up(entry->second, target.port))
+            addresses.insert(addresses.end(), found->begin(), found->end());
+    }
+    if (!addresses.empty()) return addresses;
+    // Some name servers give an IP address as the target.
+    return lookup.look_up(IpAddress::parse(target.host) ? target.host : target.host + '.', target.port);
+}
+
 }  // namespace
 
-std::vector<ServiceTarget> parse_service_answer(BytesView answer) {
+std::vector<ServiceTarget> parse_service_answer(BytesView answer, Rng& rng) {
     ns_msg message{};
     if (ns_initparse(answer.data(), static_cast<int>(answer.size()), &message) < 0) return {};
-    std::vector<Record> records;
+    std::map<unsigned, std::vector<Record>> by_priority;
     for (int i = 0; i < ns_msg_count(message, ns_s_an); ++i) {
         ns_rr raw{};
         if (ns_parserr(&message, ns_s_an, i, &raw) < 0) break;
-        if (auto record = parse_record(message, raw)) records.push_back(std::move(*record));
-    }
-    std::stable_sort(records.begin(), records.end(),
-                     [](const Record& a, const Record& b) { return a.priority < b.priority; });
-    std::vector<ServiceTarget> targets;
-    for (Record& record : records) {
+        auto record = parse_record(message, raw);
         // "." says that there is no such service.
-        const bool is_usable =
-            !record.target.host.empty() && record.target.host != "." && record.target.port != 0;
-        if (is_usable && targets.size() < service_targets_max) targets.push_back(std::move(record.target));
+        if (record && !record->target.host.empty() && record->target.host != "." && record->target.port != 0)
+            by_priority[record->priority].push_back(std::move(*record));
+    }
+    std::vector<ServiceTarget> targets;
+    for (auto& [priority, records] : by_priority) {
+        order_by_weight(records, rng);
+        for (Record& record : records) targets.push_back(std::move(record.target));
     }
     return targets;
 }
 
-Result<std::vector<ServiceTarget>> look_up_service(const std::string& name) {
+Hosts parse_hosts(std::istream& file) {
+    Hosts hosts;
+    for (std::string line; std::getline(file, line);) {
+        std::istringstream words(line.substr(0, line.find('#')));
+        std::string address;
+        words >> address;
+        if (!IpAddress::parse(address.substr(0, address.find('%')))) continue;
+        for (std::string name; words >> name;) hosts.emplace(canonical_host(name), address);
+    }
+    return hosts;
+}
+
+Result<std::vector<SocketAddress>> addresses_of_targets(std::vector<ServiceTarget> targets,
+                                                        const HostLookup& lookup, Rng& rng) {
+    constexpr Duration time_in_order = std::chrono::seconds(5);
+    constexpr Duration time_max = std::chrono::seconds(10);  // a third of a background join's
+    constexpr std::size_t tries_min = 32;                    // if none has an address
+    std::vector<SocketAddress> addresses;
+    std::optional<Error> error;
+    bool is_in_order = true;
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+        const Duration elapsed = i == 0 ? Duration::zero() : lookup.elapsed();
+        if (!is_in_order && elapsed >= time_max && (!addresses.empty() || i >= tries_min)) break;
+        if (is_in_order && elapsed >= time_in_order) {
+            rng.shuffle(std::span(targets).subspan(i));
+            is_in_order = false;
+        }
+        const auto found = addresses_of_target(targets[i], lookup);
+        if (found) addresses.insert(addresses.end(), found->begin(), found->end());
+        if (!found && !error)
+            error = Error{Errc::resolve_failed, targets[i].host + ": " + found.error().message()};
+    }
+    if (addresses.empty() && error) return *error;
+    return addresses;
+}
+
+Result<std::vector<ServiceTarget>> look_up_service(const std::string& name, Rng& rng) {
     std::vector<std::uint8_t> answer(answer_bytes_max);
     const int size =
         ::res_search(name.c_str(), ns_c_in, ns_t_srv, answer.data(), static_cast<int>(answer.size()));
     if (size < 0) return Error{Errc::resolve_failed, reason_for_failure()};
     const auto bytes = std::min(static_cast<std::size_t>(size), answer.size());
-    auto targets = parse_service_answer(BytesView(answer).first(bytes));
+    auto targets = parse_service_answer(BytesView(answer).first(bytes), rng);
     if (targets.empty()) return Error{Errc::resolve_failed, "the name has no SRV records"};
     return targets;
 }
