@@ -58,7 +58,9 @@ void JoinOperations::on_resolved(JoinId id, std::size_t seed, const std::string&
     Join& join = *find(id);
     std::optional<Error> error;
     state->error = Errc::limit_exceeded;  // stays if memory runs out before the end
-    for (const SocketAddress& address : addresses) {
+    std::vector<SocketAddress> in_turn = addresses;
+    std::ranges::stable_sort(in_turn, {}, [&](const SocketAddress& to) { return last_failure(join, to); });
+    for (const SocketAddress& address : in_turn) {
         if (std::find(state->addresses.begin(), state->addresses.end(), address) != state->addresses.end())
             continue;
         if (state->addresses.size() == limits_.seed_addresses_max) {
@@ -70,9 +72,33 @@ void JoinOperations::on_resolved(JoinId id, std::size_t seed, const std::string&
         // Two seeds may lead to the same address. Try it once.
         const bool is_new = join.targets.try_emplace(address).second;
         state->addresses.push_back(address);
-        if (is_new) join.waiting.push_back({.join = id, .to = address, .name = name});
+        if (is_new) enqueue(join, {.join = id, .to = address, .name = name});
     }
     state->error = std::move(error);
+}
+
+// Hosts that are down can take up all the time of a join. If every join began with the same ones,
+// the others would never be dialed.
+void JoinOperations::enqueue(Join& join, JoinAttempt attempt) const {
+    const JoinId failure = last_failure(join, attempt.to);
+    const auto before =
+        std::find_if(join.waiting.rbegin(), join.waiting.rend(), [&](const JoinAttempt& other) {
+            return other.step != JoinStep::push || last_failure(join, other.to) <= failure;
+        });
+    join.waiting.insert(before.base(), std::move(attempt));
+}
+
+JoinId JoinOperations::last_failure(const Join& join, const SocketAddress& address) const {
+    const auto found = join.plan.kind == JoinKind::alone ? failed_in_.find(address) : failed_in_.end();
+    return found == failed_in_.end() ? JoinId{} : found->second;
+}
+
+void JoinOperations::note_failures(JoinId id, const Join& join) {
+    constexpr std::size_t addresses_max = 16'384;  // a name may have new ones each time
+    if (failed_in_.size() > addresses_max) failed_in_.clear();
+    for (const auto& [address, target] : join.targets) {
+        if (target.progress != JoinProgress::waiting) failed_in_[address] = id;
+    }
 }
 
 void JoinOperations::on_unresolved(JoinId id, std::size_t seed, Error error) {
@@ -263,6 +289,8 @@ void JoinOperations::report(JoinId id, Join& join, std::optional<Error> error, A
     JoinSummary summary = summary_of(join);
     // If our seeds lead only to us, there is nobody who could accept us.
     const bool is_first_node = join.plan.kind == JoinKind::alone && leads_only_to_us(summary);
+    if (summary.joined > 0) failed_in_.clear();
+    if (summary.joined == 0 && join.plan.kind == JoinKind::alone) note_failures(id, join);
     if (summary.joined > 0 || is_first_node) is_refused_ = false;
     if (summary.joined == 0 && has_refusal(summary) && !join.plan.had_company) is_refused_ = true;
     if (!error) error = judge(summary);

@@ -30,7 +30,8 @@ enum class JoinKind : std::uint8_t {
     /// The application asked for it. Tries every address and ends with a Finish.
     requested,
     /// In the background, because no node has accepted us. Starts no further attempt once one has
-    /// succeeded. Ends with the event SeedsTried.
+    /// succeeded. Begins with the addresses that earlier such joins had no time or room for. Ends
+    /// with the event SeedsTried.
     alone,
     /// In the background, although we know other members. Tries addresses that belong to no member,
     /// one after the other, until one leads to a node that lists us. Ends with the event SeedsTried
@@ -133,6 +134,9 @@ private:
     Join* find(JoinId id);
     static bool lists_us_anyway(const Join& join, const JoinAttempt& attempt);
     void note_proven(const Join& join, const SocketAddress& address) const;
+    JoinId last_failure(const Join& join, const SocketAddress& address) const;
+    void note_failures(JoinId id, const Join& join);
+    void enqueue(Join& join, JoinAttempt attempt) const;
     SeedState* settle(JoinId id, std::size_t seed);
     static void fail_open(Join& join, const Error& error);
     static JoinSummary summary_of(const Join& join);
@@ -145,6 +149,7 @@ private:
     OnProven on_proven_;
     RepeatFilter failures_logged_{120};  // once an hour: a node that is alone tries twice a minute
     std::map<JoinId, Join> joins_;
+    std::map<SocketAddress, JoinId> failed_in_;  // the last `alone` join that dialed it in vain
     std::uint64_t last_id_ = 0;
     bool is_refused_ = false;
     bool was_rejoin_futile_ = false;
