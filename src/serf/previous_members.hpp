@@ -1,54 +1,56 @@
-// PreviousMembers: the members of our last run, through which we return to the cluster. Those that
-// had answered us come first, because anybody could have invented the others; apart from that, the
-// order is random. Not thread-safe.
+// PreviousMembers: the members of our last run that this run has not heard of, and when to dial
+// them. Go tries those that were alive, once, and stops at the first that answers.
+//
+// Each is dialed at least once, or else groups that restart together could stay apart. While we are
+// alone, all are dialed again and again. Once we have company, only those that had failed are, as
+// if we had never stopped: the others may have left in the meantime.
+//
+// Those that had answered us come first, because anybody could have invented the others, and the
+// living come before the failed. Apart from that, the order is random. Not thread-safe.
 #pragma once
 
-#include <algorithm>
+#include <deque>
+#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/rng.hpp"
+#include "serf/core/member_table.hpp"
+#include "serf/core/recent_intents.hpp"
 #include "serf/core/snapshot.hpp"
 
 namespace memberlist::serf {
 
 class PreviousMembers {
 public:
-    using Named = std::pair<std::string, std::string>;  // a name and its address
+    struct Step {
+        std::vector<SnapshotMember> to_dial;
+        Duration pause{};            // before the next step, once all of them are done
+        std::string snapshot_lines;  // about members that we give up
+    };
 
-    PreviousMembers(const Snapshot& snapshot, const std::string& ourselves, Rng rng) {
-        for (const auto& [name, address] : snapshot.nodes) {
-            if (name != ourselves) members_.emplace_back(name, address);
-        }
-        rng.shuffle(std::span(members_));
-        const auto others = std::stable_partition(members_.begin(), members_.end(), [&](const Named& member) {
-            return snapshot.answered.contains(member.first);
-        });
-        answered_ = static_cast<std::size_t>(others - members_.begin());
-    }
+    // `reconnect_timeout`: how long a node with company dials failed members.
+    PreviousMembers(const Snapshot& snapshot, const std::string& ourselves, Duration reconnect_timeout,
+                    Rng rng);
 
-    bool empty() const { return members_.empty(); }
+    bool empty() const { return waiting_.empty() && tried_.empty(); }
+    void clear();
+    // `known`: the members of this run. `intents`: what they say about others; those who have left
+    // are given up.
+    Step next(TimePoint now, const MemberTable& known, const RecentIntents& intents);
     // The lines that name them in a snapshot.
-    std::string lines() const {
-        std::string lines;
-        for (std::size_t i = 0; i < members_.size(); ++i)
-            lines += snapshot_line(members_[i].first, members_[i].second, i < answered_) + '\n';
-        return lines;
-    }
-    // The next few to try; empty when all have been tried, and then they begin again.
-    std::vector<Named> next() {
-        constexpr std::size_t at_a_time = 8;
-        const std::size_t count = std::min(at_a_time, members_.size() - tried_);
-        const auto first = members_.begin() + static_cast<std::ptrdiff_t>(tried_);
-        tried_ = count == 0 ? 0 : tried_ + count;
-        return {first, first + static_cast<std::ptrdiff_t>(count)};
-    }
+    std::string lines(const MemberTable& known) const;
 
 private:
-    std::vector<Named> members_;
-    std::size_t answered_ = 0;  // so many, the first ones, had answered us
-    std::size_t tried_ = 0;
+    Step end_round(TimePoint now, const MemberTable& known);
+
+    const Duration reconnect_timeout_;
+    Rng rng_;
+    std::deque<SnapshotMember> waiting_;  // in this round
+    std::deque<SnapshotMember> tried_;
+    bool is_first_round_ = true;
+    Duration pause_ = std::chrono::seconds(1);  // after this round
+    std::optional<TimePoint> company_since_;
 };
 
 }  // namespace memberlist::serf

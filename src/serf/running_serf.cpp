@@ -16,24 +16,24 @@ std::uint64_t random_seed(const ::memberlist::Config& config) {
     return std::uint64_t{device()} << 32 | device();
 }
 
+// A node that returns to its cluster, and knows which events it has seen, reports those that it
+// missed, whether it gets there through a seed or a previous member.
+bool resumes_events(const Snapshot& snapshot, const std::string& name) {
+    const bool had_company = snapshot.nodes.size() > snapshot.nodes.count(name) || !snapshot.failed.empty();
+    return had_company && snapshot.has_event_clock;
+}
+
 }  // namespace
 
 // --- starting ------------------------------------------------------------------------------------
 
 Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Serf::Creator& creator) {
-    SnapshotFile file;
-    if (!config.snapshot.empty()) {
-        auto opened = SnapshotFile::open(config.snapshot);
-        if (!opened) return opened.error();
-        file = std::move(*opened);
-    }
-    const Snapshot snapshot = parse_snapshot(file.take_content(), config.rejoins_after_leave);
+    auto snapshot = open_snapshot(config.snapshot, config.rejoins_after_leave);
+    if (!snapshot) return snapshot.error();
     // Memberlist puts the key into the keyring, which we share with it.
     if (config.node.keyring == nullptr && !config.node.secret_key.empty())
         config.node.keyring = std::make_shared<Keyring>();
-    const std::shared_ptr<RunningSerf> serf(new RunningSerf(config, snapshot, std::move(file)));
-    if (snapshot.unknown_lines != 0)
-        serf->log_.warn("the snapshot has lines that are not Serf's", {{"lines", snapshot.unknown_lines}});
+    const std::shared_ptr<RunningSerf> serf(new RunningSerf(config, *snapshot));
     serf->callbacks_ =
         std::make_shared<Callbacks>(Callbacks{config.on_event, config.save_keys, make_handle(serf)});
     auto node = creator(node_config(std::move(config), serf));
@@ -45,10 +45,11 @@ Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Se
     return serf;
 }
 
-RunningSerf::RunningSerf(const Config& config, const Snapshot& snapshot, SnapshotFile file)
+RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
     : name_(config.node.name),
       has_seeds_(!config.node.seeds.empty()),
-      replays_events_(config.replays_events),
+      replays_events_(config.replays_events || resumes_events(snapshot.content, name_)),
+      rejoins_after_leave_(config.rejoins_after_leave),
       requires_node_names_(config.node.require_node_names),
       probe_interval_(config.node.probe_interval),
       broadcast_timeout_(config.broadcast_timeout),
@@ -56,11 +57,11 @@ RunningSerf::RunningSerf(const Config& config, const Snapshot& snapshot, Snapsho
       log_(config.node.log, config.node.log_level, config.node.name, config.node.clock),
       keyring_(config.node.keyring),
       core_(core_config(config, Rng(random_seed(config.node))), Rng(random_seed(config.node)), matcher_,
-            snapshot.clocks),
+            snapshot.content.clocks),
       awaits_seeds_(has_seeds_),
       metrics_(config.node.metrics.get(), config.node.metric_labels),
-      file_(std::move(file)),
-      previous_(snapshot, name_, Rng(random_seed(config.node))) {}
+      snapshot_(snapshot, log_, metrics_, [this] { return node_->now(); }),
+      previous_(snapshot.content, name_, config.reconnect_timeout, Rng(random_seed(config.node))) {}
 
 ::memberlist::Config RunningSerf::node_config(Config config, const std::shared_ptr<RunningSerf>& serf) {
     if (config.is_consul_client)
@@ -86,6 +87,7 @@ RunningSerf::RunningSerf(const Config& config, const Snapshot& snapshot, Snapsho
 
 // Memberlist may have reported our own join already, or will.
 void RunningSerf::attach(const Memberlist& node) {
+    const bool had_members = !previous_.empty();  // from here on, the node's thread uses them
     {
         const std::lock_guard lock(mutex_);
         node_.emplace(node);
@@ -96,10 +98,8 @@ void RunningSerf::attach(const Memberlist& node) {
     schedule();
     node_->start_timer(Duration::zero(),
                        [self = shared_from_this()](std::error_code) { self->handle_events(); });
-    if (!has_seeds_ && !previous_.empty())
-        node_->start_timer(Duration::zero(), [self = shared_from_this()](std::error_code error) {
-            if (!error) self->join_previous();
-        });
+    // Seeds get a head start. Usually they name all previous members, and none has to be dialed.
+    if (had_members) join_previous_after(has_seeds_ ? std::chrono::seconds(1) : Duration::zero());
 }
 
 // --- what memberlist asks and reports ------------------------------------------------------------
@@ -266,7 +266,7 @@ void RunningSerf::perform(Output& output) {
                        // Fails only if the message is too large, and ours are not.
                        static_cast<void>(node_->send_best_effort(to, message.message));
                    },
-                   [&](const Reconnect& member) { reconnect(member); },
+                   [&](const Reconnect& member) { reconnect(member, [] {}); },
                    [&](const AskClaimant& vote) { ask_claimant(vote.claimant); },
                    [&](const Deliver& delivery) { deliver(delivery.event); },
                    [&](const DeliverReply& reply) { deliver(reply); },
@@ -310,16 +310,20 @@ void RunningSerf::save_keys(const SaveKeys& change) {
 
 // The address may belong to another node by now, even of another cluster. So we ping the member by
 // its name first, over a stream as in a join.
-void RunningSerf::reconnect(const Reconnect& member) {
+void RunningSerf::reconnect(const Reconnect& member, std::function<void()> done) {
+    auto join = [self = shared_from_this(), member, done = std::move(done)](std::error_code error, Duration) {
+        if (error)
+            self->log_.debug("failed to join {address}: {error}",
+                             {{"address", member.address}, {"error", error}});
+        // A join would undo a leave.
+        if (error || self->look([](const Core& core) { return core.is_leaving(); })) return done();
+        self->log_.info("{node} is back at {address}; joining it",
+                        {{"node", member.node}, {"address", member.address}});
+        self->node_->start_join({self->seed_of(member.node, member.address.to_string())}, no_timeout,
+                                [done](std::error_code, const JoinSummary&) { done(); });
+    };
     Node node{.name = member.node, .address = member.address, .meta = {}, .versions = {}};
-    node_->start_ping(std::move(node), no_timeout, {.over_stream = true},
-                      [self = shared_from_this(), member](std::error_code error, Duration) {
-                          if (error) return;
-                          self->log_.info("{node} is back at {address}; joining it",
-                                          {{"node", member.node}, {"address", member.address}});
-                          const std::string seed = self->seed_of(member.node, member.address.to_string());
-                          self->node_->start_join({seed}, no_timeout, {});
-                      });
+    node_->start_ping(std::move(node), no_timeout, {.over_stream = true}, std::move(join));
 }
 
 // Most members know another node by our name. But anybody can make them believe in a node that does

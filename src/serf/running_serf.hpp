@@ -20,7 +20,7 @@
 #include "serf/previous_members.hpp"
 #include "serf/re2_matcher.hpp"
 #include "serf/serf.hpp"
-#include "serf/snapshot_file.hpp"
+#include "serf/snapshot_writer.hpp"
 
 namespace memberlist::serf {
 
@@ -74,7 +74,7 @@ public:
     Memberlist& node() { return *node_; }
 
 private:
-    RunningSerf(const Config& config, const Snapshot& snapshot, SnapshotFile file);
+    RunningSerf(const Config& config, OpenSnapshot& snapshot);
     static ::memberlist::Config node_config(Config config, const std::shared_ptr<RunningSerf>& serf);
 
     // --- for memberlist, on the node's thread ---
@@ -99,9 +99,9 @@ private:
     void deliver(const DeliverReply& reply);
     void on_intent_sent(const IntentSent& intent);
     void add_to_snapshot(const std::string& lines);
-    Result<void> begin_shorter_snapshot();
-    void shorten_snapshot();
-    void reconnect(const Reconnect& member);
+    void schedule_snapshot();
+    std::string next_snapshot_part(std::string& last);
+    void reconnect(const Reconnect& member, std::function<void()> done);
     void ask_claimant(const Member& claimant);
     void end_dispute(const Member& claimant, const JoinSummary& answer);
     // If the seeds find us before we find them, we never join them. So once somebody is here, this
@@ -119,6 +119,7 @@ private:
     }
     // How to join a member of which we know name and address.
     std::string seed_of(const std::string& name, const std::string& address) const;
+    void join_previous_after(Duration pause);
     void join_previous();
     template <class Send>
     void await_intent(const Send& send, Completion<> done);
@@ -129,6 +130,7 @@ private:
     const std::string name_;
     const bool has_seeds_;
     const bool replays_events_;  // when the seeds are joined
+    const bool rejoins_after_leave_;
     const bool requires_node_names_;
     const Duration probe_interval_;
     const Duration broadcast_timeout_;
@@ -167,9 +169,8 @@ private:
     Bytes state_;            // the last large one that we sent, and when we encoded it
     TimePoint state_time_{};
     LimitedLog peer_log_{log_};  // for what peers can cause
-    SnapshotFile file_;
-    std::string last_in_snapshot_;  // while the snapshot is rewritten: its last member
-    TimePoint rewriting_since_{};
+    SnapshotWriter snapshot_;
+    bool has_snapshot_timer_ = false;
     PreviousMembers previous_;
 };
 

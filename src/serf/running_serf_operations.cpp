@@ -32,26 +32,6 @@ OpId RunningSerf::start_join(std::vector<std::string> seeds, Duration timeout, b
                              });
 }
 
-// Returns to the cluster of our last run. Go tries each member once; here the search goes on until
-// we are not alone. The others remember us, so nothing is announced.
-void RunningSerf::join_previous() {
-    constexpr Duration pause = std::chrono::seconds(30);
-    const bool is_leaving = look([](const Core& core) { return core.is_leaving(); });
-    if (is_leaving || node_->member_count() > 1) return;
-    std::vector<std::string> members;
-    for (const auto& [name, address] : previous_.next()) members.push_back(seed_of(name, address));
-    const auto again = [self = shared_from_this()] { self->join_previous(); };
-    if (members.empty()) {
-        node_->start_timer(pause, [again](std::error_code error) {
-            if (!error) again();
-        });
-    } else {
-        node_->start_join(std::move(members), no_timeout, [again](std::error_code error, const JoinSummary&) {
-            if (error == Errc::join_failed) again();
-        });
-    }
-}
-
 // With the lock, like the next function.
 void RunningSerf::note_company(TimePoint now, const SocketAddress& member) {
     const bool is_seed = missing_seeds_.contains(member);

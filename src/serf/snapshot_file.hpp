@@ -13,45 +13,45 @@ namespace memberlist::serf {
 
 class SnapshotFile {
 public:
-    // No file: everything below has no effect.
+    // Twice the snapshot of the largest cluster that a node accepts, with room to spare.
+    static constexpr std::size_t bytes_max = std::size_t{128} * 1024 * 1024;
+
+    // No file, like /dev/null. The functions that read or write must not be called.
     SnapshotFile() = default;
 
-    // Opens the file, or creates it. Errors are those of the system.
+    // Opens the file, or creates it, and never waits. Errors:
+    // - `invalid_argument`: it is a pipe or a device, or larger than `bytes_max`.
+    // - Those of the system.
     static Result<SnapshotFile> open(const std::string& path);
-    // Returns the content that the file had when it was opened.
-    std::string take_content() { return std::move(content_); }
+    bool is_open() const { return file_ != nullptr; }
+    std::size_t bytes() const { return bytes_; }
+    Result<std::string> read() const;
 
-    Result<void> append(std::string_view lines);
-    // Whether it has doubled since it was last replaced. A file from an earlier run counts as
-    // bloated unless it is small.
-    bool is_bloated() const;
-    // Replaces the whole content, so that the old one stays if that fails.
+    // Appends all of `text` or nothing.
+    Result<void> append(std::string_view text);
+    // Keeps only the first `bytes`.
+    Result<void> truncate(std::size_t bytes);
+    // Replaces the whole content and waits for the disk. Links, mode and owner stay. If there is no
+    // room, so does the old content.
     Result<void> replace(std::string_view content);
-    // The same in parts. Lines that are appended meanwhile go to both files. After an error, the
-    // replacement is over.
-    Result<void> begin_replacement();
-    Result<void> add_to_replacement(std::string_view lines);
-    Result<void> end_replacement();
-    void cancel_replacement() { replacement_.reset(); }
-    bool is_being_replaced() const { return replacement_ != nullptr; }
+    Result<void> sync() const;
 
 private:
     struct Close {
         void operator()(std::FILE* file) const { std::fclose(file); }
     };
-    using File = std::unique_ptr<std::FILE, Close>;
+    using File = std::unique_ptr<std::FILE, Close>;  // only owns the descriptor
 
-    static Result<File> open_to_append(const std::string& path);
-    Result<void> write(const File& file, std::string_view text) const;
-    std::string replacement_path() const { return path_ + ".compact"; }
+    static File open_file(const std::string& path, int flags, unsigned mode);
+    int descriptor() const;
+    Error system_error(const std::string& what) const;
+    bool replace_by_renaming(std::string_view content);
+    Result<void> replace_in_place(std::string_view content);
 
     std::string path_;
-    std::string content_;
+    std::string real_path_;  // absolute and without links; empty if unknown
     File file_;
     std::size_t bytes_ = 0;
-    std::size_t bytes_when_replaced_ = 0;
-    File replacement_;
-    std::size_t replacement_bytes_ = 0;
 };
 
 }  // namespace memberlist::serf

@@ -255,10 +255,10 @@ void Core::note_clocks(const SnapshotClocks& clocks) {
 }
 
 // The times of new events go into the snapshot before the events are reported, so that a node that
-// crashes does not report an event again. Not after a leave, as in Go.
+// crashes does not report an event again.
 Outputs Core::take_outputs() {
     Outputs& outputs = context_.outputs;
-    if (context_.config.keeps_snapshot && !membership_.is_leaving()) {
+    if (context_.config.keeps_snapshot) {
         const auto count = outputs.end() - outputs.begin();
         const SnapshotClocks now = clocks();
         note_clocks({noted_clocks_.clock, now.event_clock, now.query_clock});
@@ -267,7 +267,7 @@ Outputs Core::take_outputs() {
     return std::exchange(outputs, {});
 }
 
-// The leave emptied the snapshot.
+// The leave voided the snapshot's members.
 void Core::begin_join() {
     if (!membership_.is_leaving()) return;
     membership_.return_from_leave();
@@ -287,8 +287,8 @@ std::string Core::next_snapshot_part(std::string& last) const {
     std::string text;
     const auto members = context_.members.after(last, members_per_part);
     for (const KnownMember& member : members) {
-        const bool is_here = member.status == MemberStatus::alive || member.status == MemberStatus::leaving;
-        if (is_here && fits_snapshot(member)) text += snapshot_line(member) + '\n';
+        if (member.status != MemberStatus::left && fits_snapshot(member))
+            text += snapshot_line(member) + '\n';
     }
     last = members.size() == members_per_part ? members.back().name : std::string();
     return last.empty() ? text + snapshot_lines(clocks()) : text;

@@ -85,6 +85,7 @@ public:
     // --- looking ---
     bool is_leaving() const { return membership_.is_leaving(); }
     const Context& context() const { return context_; }
+    const RecentIntents& recent_intents() const { return membership_.recent_intents(); }
     const Coordinates& coordinates() const { return coordinates_; }
     const Tags& tags() const { return tags_; }
     // The whole content of a new snapshot.

@@ -133,6 +133,7 @@ bool Membership::leave_was_announced(TimePoint now, const LeaveIntent& intent, M
     if (before == MemberStatus::alive) context_.members.set_status(record, MemberStatus::leaving);
     if (before == MemberStatus::failed) {
         context_.members.set_status(record, MemberStatus::left);
+        note_in_snapshot(record.member);
         events_.add(now, MemberChange::leave, record.member);
     }
     if (!intent.prune || context_.is_self(intent.node)) return true;
@@ -154,6 +155,8 @@ void Membership::forget(TimePoint now, const std::string& node) {
     if (context_.is_self(node)) return;
     const KnownMember member = context_.members.find(node)->member;
     context_.members.erase(node);
+    if (member.status == MemberStatus::failed && is_noted(member))
+        context_.outputs.push_back(AppendSnapshot{snapshot_line_to_forget(member.name) + '\n'});
     events_.add(now, MemberChange::reap, member);
 }
 
@@ -253,9 +256,12 @@ void Membership::reconnect() {
     context_.outputs.push_back(Reconnect{member.name, member.address});
 }
 
+bool Membership::is_noted(const KnownMember& member) const {
+    return context_.config.keeps_snapshot && !is_leaving_ && fits_snapshot(member);
+}
+
 void Membership::note_in_snapshot(const KnownMember& member) {
-    if (!context_.config.keeps_snapshot || is_leaving_ || !fits_snapshot(member)) return;
-    context_.outputs.push_back(AppendSnapshot{snapshot_line(member) + '\n'});
+    if (is_noted(member)) context_.outputs.push_back(AppendSnapshot{snapshot_line(member) + '\n'});
 }
 
 }  // namespace memberlist::serf

@@ -30,6 +30,7 @@ public:
     // --- what members say; returns whether to pass it on ---
     bool on_join_intent(TimePoint now, const JoinIntent& intent);
     bool on_leave_intent(TimePoint now, const LeaveIntent& intent);
+    const RecentIntents& recent_intents() const { return recent_; }
 
     // --- what the application wants ---
     // After a join: whoever saw us leave learns that we are back.
@@ -59,6 +60,7 @@ private:
     void end_leaves(TimePoint now);
     LamportTime send_leave(TimePoint now, const std::string& node, bool prune);
     void tell_small_cluster(const Bytes& message);
+    bool is_noted(const KnownMember& member) const;
     void note_in_snapshot(const KnownMember& member);
 
     Context& context_;

@@ -1,6 +1,9 @@
 #include "serf/core/snapshot.hpp"
 
+#include <algorithm>
+#include <array>
 #include <charconv>
+#include <optional>
 
 namespace memberlist::serf {
 
@@ -9,10 +12,16 @@ namespace {
 constexpr std::string_view alive = "alive: ";
 constexpr std::string_view not_alive = "not-alive: ";
 constexpr std::string_view answered = "# answered: ";
+constexpr std::string_view failed = "# failed: ";
 constexpr std::string_view clock = "clock: ";
 constexpr std::string_view event_clock = "event-clock: ";
 constexpr std::string_view query_clock = "query-clock: ";
 constexpr std::string_view coordinate = "coordinate: ";  // written by old versions
+constexpr std::array line_beginnings{alive, not_alive,   answered,    failed,
+                                     clock, event_clock, query_clock, coordinate};
+
+// After a power failure, a file can have zeros in place of its last lines.
+constexpr std::string_view padding(" \t\r\0", 4);
 
 // Returns whether `line` begins with `prefix`, and removes it.
 bool take(std::string_view& line, std::string_view prefix) {
@@ -21,23 +30,49 @@ bool take(std::string_view& line, std::string_view prefix) {
     return true;
 }
 
-bool read_time(std::string_view text, LamportTime& time) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), time);
-    return error == std::errc() && end == text.data() + text.size();
+std::string_view trim_end(std::string_view text) {
+    return text.substr(0, text.find_last_not_of(padding) + 1);
 }
 
-// A name may contain spaces, an address cannot.
-bool read_node(std::string_view text, Snapshot& snapshot) {
-    const std::size_t space = text.rfind(' ');
-    if (space == std::string_view::npos) return false;
-    snapshot.nodes.insert_or_assign(std::string(text.substr(0, space)), std::string(text.substr(space + 1)));
+// Blanks at the end stay, because they may belong to a name.
+std::string_view bare_line(std::string_view line) {
+    line.remove_prefix(std::min(line.find_first_not_of(padding), line.size()));
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    return line;
+}
+
+bool read_time(std::string_view text, LamportTime& time) {
+    text = trim_end(text);
+    LamportTime read = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), read);
+    if (error != std::errc() || end != text.data() + text.size()) return false;
+    time = read;
     return true;
 }
 
-bool read_line(std::string_view line, bool keeps_left, Snapshot& snapshot) {
-    if (take(line, alive)) return read_node(line, snapshot);
+// A name may contain spaces, an address cannot.
+std::optional<SnapshotMember> read_member(std::string_view text) {
+    text = trim_end(text);
+    const std::size_t space = text.rfind(' ');
+    if (space == std::string_view::npos) return std::nullopt;
+    return SnapshotMember{.name = std::string(text.substr(0, space)),
+                          .address = std::string(text.substr(space + 1))};
+}
+
+bool read_node(std::string_view text, bool has_failed, Snapshot& snapshot) {
+    const auto member = read_member(text);
+    if (!member) return false;
+    (has_failed ? snapshot.nodes : snapshot.failed).erase(member->name);
+    (has_failed ? snapshot.failed : snapshot.nodes).insert_or_assign(member->name, member->address);
+    return true;
+}
+
+bool read_record(std::string_view line, bool keeps_left, Snapshot& snapshot) {
+    if (take(line, alive)) return read_node(line, false, snapshot);
+    if (take(line, failed)) return read_node(line, true, snapshot);
     if (take(line, not_alive)) {
         snapshot.nodes.erase(std::string(line));
+        snapshot.failed.erase(std::string(line));
         return true;
     }
     if (take(line, answered)) {
@@ -45,28 +80,76 @@ bool read_line(std::string_view line, bool keeps_left, Snapshot& snapshot) {
         return true;
     }
     if (take(line, clock)) return read_time(line, snapshot.clocks.clock);
-    if (take(line, event_clock)) return read_time(line, snapshot.clocks.event_clock);
     if (take(line, query_clock)) return read_time(line, snapshot.clocks.query_clock);
-    if (line == snapshot_leave) {
-        if (!keeps_left)
-            snapshot = {.nodes = {}, .answered = {}, .clocks = {}, .unknown_lines = snapshot.unknown_lines};
+    if (take(line, event_clock)) {
+        if (!read_time(line, snapshot.clocks.event_clock)) return false;
+        snapshot.has_event_clock = true;
         return true;
     }
-    return line.starts_with('#') || line.starts_with(coordinate);
+    if (trim_end(line) != snapshot_leave) return line.starts_with(coordinate);
+    if (!keeps_left) {
+        snapshot.nodes.clear();
+        snapshot.failed.clear();
+        snapshot.answered.clear();
+    }
+    return true;
+}
+
+void read_line(std::string_view whole, bool keeps_left, Snapshot& snapshot) {
+    const std::string_view line = bare_line(whole);
+    if (read_record(line, keeps_left, snapshot)) {
+        ++snapshot.known_lines;
+    } else if (!line.empty() && !line.starts_with('#')) {
+        ++snapshot.unknown_lines;
+        const auto begins = [&](std::string_view beginning) { return line.starts_with(beginning); };
+        if (std::ranges::none_of(line_beginnings, begins)) snapshot.foreign_text.append(whole).append("\n");
+    }
+}
+
+// A port that lost digits is recognized only if an earlier line has all of them.
+bool is_cut_member(std::string_view text, const Snapshot& snapshot) {
+    const auto member = read_member(text);
+    if (!member || !SocketAddress::parse(member->address)) return true;
+    const auto earlier = snapshot.nodes.find(member->name);
+    return earlier != snapshot.nodes.end() && earlier->second != member->address &&
+           earlier->second.starts_with(member->address);
+}
+
+// Whether a last line without a line break is only the first part of a snapshot's line. It may
+// also be whole, if an editor has saved the file, or no snapshot's line at all.
+bool is_cut(std::string_view line, const Snapshot& snapshot) {
+    line = trim_end(bare_line(line));
+    const auto is_cut_time = [&](LamportTime earlier) {
+        LamportTime time = 0;
+        return !read_time(line, time) || time < earlier;
+    };
+    if (take(line, alive) || take(line, failed)) return is_cut_member(line, snapshot);
+    if (take(line, clock)) return is_cut_time(snapshot.clocks.clock);
+    if (take(line, event_clock)) return is_cut_time(snapshot.clocks.event_clock);
+    if (take(line, query_clock)) return is_cut_time(snapshot.clocks.query_clock);
+    const auto is_begun = [&](std::string_view word) { return word != line && word.starts_with(line); };
+    return is_begun(snapshot_leave) || std::ranges::any_of(line_beginnings, is_begun);
 }
 
 }  // namespace
 
 std::string snapshot_line(const KnownMember& member) {
-    if (member.status != MemberStatus::alive && member.status != MemberStatus::leaving)
-        return std::string(not_alive) + member.name;
-    return snapshot_line(member.name, member.address.to_string(), member.has_answered);
+    if (member.status == MemberStatus::left) return snapshot_line_to_forget(member.name);
+    return snapshot_line(SnapshotMember{.name = member.name,
+                                        .address = member.address.to_string(),
+                                        .has_answered = member.has_answered,
+                                        .has_failed = member.status == MemberStatus::failed});
 }
 
-std::string snapshot_line(const std::string& name, const std::string& address, bool has_answered) {
-    const std::string line = std::string(alive) + name + ' ' + address;
-    return has_answered ? std::string(answered) + name + '\n' + line : line;
+std::string snapshot_line(const SnapshotMember& member) {
+    std::string lines;
+    if (member.has_answered) lines.append(answered).append(member.name).append("\n");
+    if (member.has_failed) lines.append(not_alive).append(member.name).append("\n");
+    lines.append(member.has_failed ? failed : alive).append(member.name).append(" ").append(member.address);
+    return lines;
 }
+
+std::string snapshot_line_to_forget(const std::string& name) { return std::string(not_alive) + name; }
 
 std::string snapshot_lines(const SnapshotClocks& clocks, const SnapshotClocks& before) {
     std::string lines;
@@ -81,9 +164,15 @@ std::string snapshot_lines(const SnapshotClocks& clocks, const SnapshotClocks& b
 
 Snapshot parse_snapshot(std::string_view text, bool keeps_left) {
     Snapshot snapshot;
+    take(text, "\xef\xbb\xbf");  // the byte order mark
     for (std::size_t end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
-        if (!read_line(text.substr(0, end), keeps_left, snapshot)) ++snapshot.unknown_lines;
+        read_line(text.substr(0, end), keeps_left, snapshot);
         text.remove_prefix(end + 1);
+    }
+    if (is_cut(text, snapshot)) {
+        snapshot.cut_bytes = text.size();
+    } else {
+        read_line(text, keeps_left, snapshot);
     }
     return snapshot;
 }

@@ -1,5 +1,8 @@
 // The snapshot: a text file from which a restarted node learns whom to join, and how far the
 // cluster's clocks were. Go's agent reads ours, and the other way round (Go: snapshot.go).
+//
+// What Go does not record stands in comments, which it skips: "# answered: NAME" for a member that
+// has answered us, and "# failed: NAME ADDRESS" after the "not-alive" of one that did not leave.
 #pragma once
 
 #include <map>
@@ -11,16 +14,28 @@
 
 namespace memberlist::serf {
 
-// Nothing but clocks follows this line.
+// Voids the members before it. In Go it voids the clocks, too, so old events are reported again.
 inline constexpr std::string_view snapshot_leave = "leave";
+// Says that the node has missed no event, although it has seen none.
+inline constexpr std::string_view snapshot_no_events = "event-clock: 0\n";
 
 // A name with a line break in it could write any line into the file.
-inline bool fits_snapshot(const KnownMember& member) { return member.name.find('\n') == std::string::npos; }
-// The lines that record whether a member is there, the last without a line break. If the member has
-// answered us, a comment records that; Go ignores it.
+inline bool fits_snapshot(const KnownMember& member) {
+    return member.name.find('\n') == std::string::npos && !member.name.ends_with('\r');
+}
+
+struct SnapshotMember {
+    std::string name;
+    std::string address;
+    bool has_answered = false;
+    bool has_failed = false;
+};
+// The lines that record whether a member is there, has failed or has left; the last has no line
+// break.
 std::string snapshot_line(const KnownMember& member);
-// The same for a member that is there.
-std::string snapshot_line(const std::string& name, const std::string& address, bool has_answered);
+std::string snapshot_line(const SnapshotMember& member);
+// The same for a member that must not be dialed any more.
+std::string snapshot_line_to_forget(const std::string& name);
 
 struct SnapshotClocks {
     LamportTime clock = 0;
@@ -33,13 +48,19 @@ struct SnapshotClocks {
 std::string snapshot_lines(const SnapshotClocks& clocks, const SnapshotClocks& before = {});
 
 struct Snapshot {
-    std::map<std::string, std::string> nodes;  // the address of each member that was there
-    std::set<std::string> answered;            // members that had answered us
+    std::map<std::string, std::string> nodes;   // the address of each member that was there
+    std::map<std::string, std::string> failed;  // and of each that had failed
+    std::set<std::string> answered;             // members that had answered us
     SnapshotClocks clocks;
-    std::size_t unknown_lines = 0;
+    bool has_event_clock = false;
+
+    std::size_t known_lines = 0;    // without comments and empty lines
+    std::size_t unknown_lines = 0;  // damaged or foreign
+    std::string foreign_text;       // the lines that do not even begin like a snapshot's
+    std::size_t cut_bytes = 0;      // of a last line that was cut off, and is ignored
 };
-// Ignores lines that it does not know, and a last line without a line break, which was cut off when
-// the process ended. `keeps_left`: a node that left still joins its former cluster.
+// Accepts a byte order mark, CRLF and blanks around lines. A last line without a line break counts
+// unless it looks cut off. `keeps_left`: a node that left still joins its former cluster.
 Snapshot parse_snapshot(std::string_view text, bool keeps_left);
 
 }  // namespace memberlist::serf

@@ -35,8 +35,8 @@ public:
     // Events before `time` are not reported: they are from before we joined, or from our last run.
     void ignore_before(LamportTime time) { first_time_ = std::max(first_time_, time); }
     const History<Past>& history() const { return history_; }
-    // Of the events that were received.
-    LamportTime last_time() const { return last_time_; }
+    // Of the events that were received or are ignored.
+    LamportTime last_time() const { return first_time_ > last_time_ ? first_time_ - 1 : last_time_; }
 
 private:
     bool is_for_us(TimePoint now, const UserEventMessage& message);

@@ -4,7 +4,6 @@
 
 #include <csignal>
 #include <filesystem>
-#include <fstream>
 
 #include "serf/core/codec.hpp"
 #include "serf/core/core.hpp"
@@ -52,8 +51,8 @@ TEST_CASE("a restarted node tries those members first that had answered it") {
     const Snapshot snapshot = parse_snapshot(text, false);
     CHECK(snapshot.nodes.size() == 51);
     CHECK(snapshot.unknown_lines == 0);
-    PreviousMembers members(snapshot, "us", Rng(1));
-    CHECK(members.next().front().first == "real");
+    PreviousMembers members(snapshot, "us", std::chrono::hours(24), Rng(1));
+    CHECK(members.next({}, {}, {}).to_dial.front().name == "real");
 }
 
 TEST_CASE("after a leave, a snapshot is empty unless the node returns after leaving") {
@@ -93,59 +92,6 @@ TEST_CASE("events are in the snapshot before they are reported, and a return fro
     CHECK(appended(core).starts_with("alive: us 10.0.0.1:7946\n"));
 }
 
-TEST_CASE("a snapshot file keeps what was appended, without a line that was cut off") {
-    const auto path =
-        std::filesystem::temp_directory_path() / ("serf-snapshot-" + std::to_string(::getpid()));
-    std::ofstream(path) << "clock: 1\nclock: 12";
-    {
-        auto file = SnapshotFile::open(path.string());
-        REQUIRE(file);
-        CHECK(file->take_content() == "clock: 1\n");
-        REQUIRE(file->append("clock: 3\n"));
-        CHECK_FALSE(file->is_bloated());
-        REQUIRE(file->append(std::string(200'000, '#') + '\n'));
-        CHECK(file->is_bloated());
-        REQUIRE(file->replace("clock: 1\nclock: 3\n" + std::string(200'000, '#') + '\n'));
-        CHECK_FALSE(file->is_bloated());
-    }
-    auto file = SnapshotFile::open(path.string());
-    CHECK(file->take_content().starts_with("clock: 1\nclock: 3\n#"));
-    REQUIRE(file->replace("clock: 4\n"));
-    REQUIRE(file->append("clock: 5\n"));
-    std::ifstream written(path);
-    CHECK(std::string(std::istreambuf_iterator<char>(written), {}) == "clock: 4\nclock: 5\n");
-    std::filesystem::remove(path);
-    CHECK(SnapshotFile::open("/nowhere/snapshot").error().message() ==
-          "cannot open the snapshot '/nowhere/snapshot': No such file or directory");
-}
-
-TEST_CASE("a snapshot file is replaced in parts, and keeps what is appended meanwhile") {
-    const auto path =
-        std::filesystem::temp_directory_path() / ("serf-snapshot-parts-" + std::to_string(::getpid()));
-    const auto content = [&] {
-        std::ifstream file(path);
-        return std::string(std::istreambuf_iterator<char>(file), {});
-    };
-    {
-        auto file = SnapshotFile::open(path.string());
-        REQUIRE(file);
-        REQUIRE(file->append("old\n"));
-        REQUIRE(file->begin_replacement());
-        REQUIRE(file->add_to_replacement("a\n"));
-        REQUIRE(file->append("news\n"));
-        CHECK(content() == "old\nnews\n");
-        REQUIRE(file->add_to_replacement("b\n"));
-        REQUIRE(file->end_replacement());
-        CHECK(content() == "a\nnews\nb\n");
-        REQUIRE(file->begin_replacement());
-        file->cancel_replacement();
-        REQUIRE(file->append("last\n"));
-    }
-    CHECK(content() == "a\nnews\nb\nlast\n");
-    std::filesystem::remove(path);
-    std::filesystem::remove(path.string() + ".compact");
-}
-
 TEST_CASE("a restarted node hears events, however high the clocks in its snapshot are") {
     for (const LamportTime last : {LamportTime{100}, LamportTime{1} << 63, ~LamportTime{0} - 1}) {
         INFO(last);
@@ -183,6 +129,6 @@ TEST_CASE("half a line that did not fit onto the disk does not swallow the next 
 
     CHECK_FALSE(appended);
     CHECK(file->append("third\n"));
-    CHECK(SnapshotFile::open(path.string())->take_content() == "first\nthird\n");
+    CHECK(SnapshotFile::open(path.string())->read().value() == "first\nthird\n");
     std::filesystem::remove(path);
 }

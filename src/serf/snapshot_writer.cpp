@@ -1,0 +1,141 @@
+#include "serf/snapshot_writer.hpp"
+
+#include <algorithm>
+#include <new>
+#include <tuple>
+#include <utility>
+
+namespace memberlist::serf {
+
+Result<OpenSnapshot> open_snapshot(const std::string& path, bool keeps_left) {
+    OpenSnapshot snapshot;
+    if (path.empty()) return snapshot;
+    auto file = SnapshotFile::open(path);
+    if (!file) return file.error();
+    if (!file->is_open()) return snapshot;
+    auto text = file->read();
+    if (!text) return text.error();
+    snapshot.content = parse_snapshot(*text, keeps_left);
+    if (snapshot.content.known_lines == 0 && !snapshot.content.foreign_text.empty()) {
+        const bool is_utf16 = text->starts_with("\xff\xfe") || text->starts_with("\xfe\xff");
+        return Error{Errc::invalid_argument,
+                     "the snapshot '" + path + "' " +
+                         (is_utf16 ? "is in UTF-16; save it as UTF-8"
+                                   : "holds other data and is not a snapshot; choose another file")};
+    }
+    // If even that fails, the line stays and gets a line break.
+    const std::size_t whole = text->size() - snapshot.content.cut_bytes;
+    if (whole != text->size() && file->truncate(whole)) text->resize(whole);
+    snapshot.lacks_line_break = !text->empty() && !text->ends_with('\n');
+    snapshot.file = std::move(*file);
+    return snapshot;
+}
+
+SnapshotWriter::SnapshotWriter(OpenSnapshot& snapshot, Logger log, Metrics metrics, Now now)
+    : log_(std::move(log)),
+      metrics_(std::move(metrics)),
+      now_(std::move(now)),
+      file_(std::move(snapshot.file)),
+      first_lines_(snapshot.content.foreign_text + std::string(snapshot_no_events)) {
+    if (!file_.is_open()) return;
+    const Snapshot& content = snapshot.content;
+    if (content.unknown_lines != 0)
+        log_.warn("the snapshot has lines that are not Serf's", {{"lines", content.unknown_lines}});
+    if (content.cut_bytes != 0) log_.warn("the last line of the snapshot was cut off, and is ignored");
+    if (snapshot.lacks_line_break) {
+        log_.warn("the last line of the snapshot has no line break, and may be incomplete");
+        unwritten_ = "\n";
+    }
+    if (!content.has_event_clock) unwritten_ += snapshot_no_events;
+}
+
+// Logs nothing, because the node has stopped. A node that never ran leaves the file alone.
+SnapshotWriter::~SnapshotWriter() {
+    if (!has_appended_) return;
+    try {
+        std::ignore = file_.append(unwritten_);
+        std::ignore = file_.sync();
+    } catch (const std::bad_alloc&) {
+        return;  // no memory for the text of an error
+    }
+}
+
+void SnapshotWriter::append(std::string_view lines) try {
+    if (!file_.is_open()) return;
+    has_appended_ = true;
+    const TimePoint start = now_();
+    if (rewritten_) *rewritten_ += lines;
+    if (unwritten_.size() <= unwritten_bytes_max) {
+        unwritten_ += lines;
+        write_unwritten();
+    } else {
+        has_lost_lines_ = true;
+    }
+    metrics_.sample("serf.snapshot.appendLine", now_() - start);
+} catch (const std::bad_alloc&) {
+    has_lost_lines_ = true;
+    rewritten_.reset();
+    throw;
+}
+
+void SnapshotWriter::write_unwritten() {
+    const auto written = file_.append(unwritten_);
+    if (written) unwritten_.clear();
+    report(written);
+}
+
+// A file from an earlier run counts as doubled unless it is small.
+bool SnapshotWriter::needs_rewriting() const {
+    constexpr std::size_t small = std::size_t{128} * 1024;
+    return has_lost_lines_ || file_.bytes() > std::max(small, 2 * bytes_when_rewritten_);
+}
+
+bool SnapshotWriter::may_rewrite() const {
+    return rewritten_ || (needs_rewriting() && now_() >= no_rewriting_before_);
+}
+
+std::optional<Duration> SnapshotWriter::next_step() const {
+    if (may_rewrite()) return Duration::zero();
+    if (needs_rewriting() || !unwritten_.empty()) return std::chrono::seconds(1);
+    return std::nullopt;
+}
+
+// If memory runs out during a step, the next one begins anew.
+void SnapshotWriter::step(const NextPart& next_part) {
+    if (!unwritten_.empty()) write_unwritten();
+    if (!may_rewrite()) return;
+    std::optional<std::string> content = std::exchange(rewritten_, std::nullopt);
+    if (!content) {
+        content = first_lines_;
+        last_rewritten_.clear();
+        rewriting_since_ = now_();
+    }
+    *content += next_part(last_rewritten_);
+    if (last_rewritten_.empty()) return replace(*content);
+    rewritten_ = std::move(content);
+}
+
+void SnapshotWriter::replace(std::string_view content) {
+    const auto replaced = file_.replace(content);
+    has_lost_lines_ = !replaced;  // it may be half overwritten
+    if (replaced) {
+        unwritten_.clear();
+        bytes_when_rewritten_ = file_.bytes();
+        metrics_.sample("serf.snapshot.compact", now_() - rewriting_since_);
+    } else {
+        no_rewriting_before_ = now_() + std::chrono::seconds(10);
+    }
+    report(replaced);
+}
+
+// Logs only changes: a full disk fails every line.
+void SnapshotWriter::report(const Result<void>& written) {
+    if (!written) {
+        if (!std::exchange(is_failing_, true))
+            log_.error("the snapshot is incomplete: {error}", {{"error", written.error()}});
+    } else if (!has_lost_lines_ && std::exchange(is_failing_, false)) {
+        log_.info("the snapshot is complete again");
+    }
+}
+
+}  // namespace memberlist::serf
