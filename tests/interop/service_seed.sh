@@ -8,10 +8,10 @@ program=$1/memberlist-agent
 need_program "$program"
 isolate "--mount --net" "$@" || skip "no namespaces; this needs root and iproute2"
 
-printf 'nameserver 127.0.0.1\n' >"$dir/resolv.conf"
+printf 'nameserver 127.0.0.1\nsearch elsewhere.test\noptions ndots:5\n' >"$dir/resolv.conf"
 mount --bind "$dir/resolv.conf" /etc/resolv.conf
 # Answers every question for SRV records with port 7001 of "seed.cluster.test", every other one with
-# the address 127.0.0.1.
+# the address 127.0.0.1. Names in the search domain lead to 127.0.0.2, where nobody listens.
 python3 - >"$dir/server.out" 2>"$dir/server.log" <<'PYTHON' & pid[server]=$!
 import socket, struct
 server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -22,7 +22,8 @@ while True:
     end = question.index(b"\0", 12) + 5
     kind = struct.unpack(">H", question[end - 4:end - 2])[0]
     target = b"\x04seed\x07cluster\x04test\0"
-    data = {33: struct.pack(">HHH", 10, 1, 7001) + target, 1: socket.inet_aton("127.0.0.1")}.get(kind)
+    host = "127.0.0.2" if b"elsewhere" in question else "127.0.0.1"
+    data = {33: struct.pack(">HHH", 10, 1, 7001) + target, 1: socket.inet_aton(host)}.get(kind)
     answer = struct.pack(">HHHIH", 0xc00c, kind, 1, 60, len(data)) + data if data else b""
     server.sendto(question[:2] + struct.pack(">HHHHH", 0x8180, 1, bool(data), 0, 0) + question[12:end] + answer, client)
 PYTHON

@@ -11,6 +11,9 @@ bounded_test(loopback "memberlist-agent, output that cannot be written" ${here}/
 bounded_test(loopback "memberlist-agent, commands for a running agent" ${here}/agent_control.sh ${bin})
 bounded_test(loopback "memberlist-agent, HTTP on TCP" ${here}/agent_http.sh ${bin})
 bounded_test(loopback "memberlist-agent --serf, commands, keys and the RPC" ${here}/agent_serf.sh ${bin})
+foreach(mode plain serf)
+    interop_test(loopback "memberlist-agent, leaving on signals, ${mode}" ${here}/agent_leaving.sh ${bin} ${mode})
+endforeach()
 interop_test(loopback "hosts of a service as seeds" ${here}/service_seed.sh ${bin})
 interop_test(loopback "the address on the default route is advertised" ${here}/default_route.sh ${bin})
 
