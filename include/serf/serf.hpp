@@ -42,10 +42,11 @@ public:
     // testing::Network::create().
     using Creator = std::function<Result<Memberlist>(::memberlist::Config)>;
 
-    // Starts a node. It joins Config::node.seeds in the background or, if there are none, the
-    // members in its snapshot. Errors:
-    // - `invalid_argument`: see Config::validate().
-    // - A system error: the snapshot cannot be read or written.
+    // Starts a node. In the background, it joins Config::node.seeds and the members in its
+    // snapshot. Errors:
+    // - `invalid_argument`: see Config::validate(). Or the snapshot is a pipe, a device, larger
+    //   than 128 MiB, or holds other data; it stays as it is.
+    // - A system error: the snapshot cannot be opened or read.
     // - Any error of Memberlist::create().
     //
     // Go: Create.
