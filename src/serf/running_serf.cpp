@@ -163,10 +163,13 @@ void RunningSerf::handle_events() {
     for (const ::memberlist::Event& event : events) handle(event);
 }
 
+// What follows from a message waits for the timer, which fires after the rest of the packet.
 void RunningSerf::handle(const ::memberlist::Event& event) {
+    bool waits = std::holds_alternative<UserMessage>(event);
     if (const auto* message = std::get_if<UserMessage>(&event); message != nullptr)
         metrics_.sample("serf.msgs.received", static_cast<double>(message->payload.size()));
     with_core([&](Core& core, TimePoint now) {
+        waits = waits || core.has_outputs();
         std::visit(
             Overloaded{
                 [&](const NodeJoined& joined) {
@@ -196,7 +199,7 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
             },
             event);
     });
-    perform_outputs();
+    if (!waits) perform_outputs();
 }
 
 // --- what the core has to do ---------------------------------------------------------------------

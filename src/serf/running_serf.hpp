@@ -45,6 +45,8 @@ public:
     void start_set_tags(Tags tags, Completion<> done);
     Result<StartedQuery> start_query(std::string_view name, BytesView payload, const QueryOptions& options,
                                      ReplyHandler on_reply);
+    // Reports the events that still wait, and stops the node.
+    void shutdown();
     // The node has stopped: nothing will call a completion any more.
     bool is_over() const {
         const std::lock_guard lock(mutex_);

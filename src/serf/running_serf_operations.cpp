@@ -136,6 +136,17 @@ Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView p
 
 // --- the end -------------------------------------------------------------------------------------
 
+// A timer that is canceled ends on the node's thread, and before the shutdown.
+void RunningSerf::shutdown() {
+    node_->cancel(
+        node_->start_timer(std::chrono::hours(1), [self = shared_from_this()](std::error_code error) {
+            if (error != Errc::operation_canceled) return;
+            self->with_core([](Core& core, TimePoint) { core.flush_events(); });
+            self->perform_outputs();
+        }));
+    node_->shutdown();
+}
+
 // The node has stopped. Ends what is open, and releases the application's functions, which may hold
 // a Serf.
 void RunningSerf::release() {

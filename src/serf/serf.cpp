@@ -200,7 +200,7 @@ void Serf::start_remove_failed_node(std::string_view name, bool prune, Completio
 void Serf::start_set_tags(Tags tags, Completion<> done) {
     impl_->running->start_set_tags(std::move(tags), std::move(done));
 }
-void Serf::shutdown() { impl_->running->node().shutdown(); }
+void Serf::shutdown() { impl_->running->shutdown(); }
 
 // --- looking -------------------------------------------------------------------------------------
 

@@ -257,6 +257,7 @@ void Core::note_clocks(const SnapshotClocks& clocks) {
 // The times of new events go into the snapshot before the events are reported, so that a node that
 // crashes does not report an event again.
 Outputs Core::take_outputs() {
+    delivery_.sort_outputs();
     Outputs& outputs = context_.outputs;
     if (context_.config.keeps_snapshot) {
         const auto count = outputs.end() - outputs.begin();

@@ -26,6 +26,8 @@ public:
     // Once, before any other function with a time.
     void start(TimePoint now);
     bool has_outputs() const { return !context_.outputs.empty(); }
+    // The user events and queries among them are in the order of their times. So take them only
+    // after the last message of a packet.
     Outputs take_outputs();
     void on_deadline(TimePoint now);
     std::optional<TimePoint> next_deadline() const;
@@ -79,6 +81,8 @@ public:
     void on_keys_saved(TimePoint now, const SaveKeys& change, const Result<void>& saved) {
         received_queries_.on_keys_saved(now, change, saved);
     }
+    // Before the node stops: reports the events that are being coalesced.
+    void flush_events() { delivery_.flush_all(); }
     // Reports an event in order with the others.
     void deliver(Event event) { context_.outputs.push_back(Deliver{std::move(event)}); }
 

@@ -12,10 +12,32 @@ namespace {
 constexpr std::size_t reported_bytes_per_step = 128 * 1024;
 constexpr std::size_t bytes_per_tag = 32;
 
-// The memory that a collected event takes, including its map entry, whose key is the name.
+// The memory that a collected event takes, including two map entries, whose keys have the name.
 std::size_t size_of(const UserEvent& event) {
-    constexpr std::size_t entry = 128;
-    return entry + sizeof(UserEvent) + 2 * event.name.size() + event.payload.size();
+    constexpr std::size_t entries = 256;
+    return entries + sizeof(UserEvent) + 3 * event.name.size() + event.payload.size();
+}
+
+template <class Kind>
+Kind* delivered_by(Output& output) {
+    auto* const delivery = std::get_if<Deliver>(&output);
+    return delivery == nullptr ? nullptr : std::get_if<Kind>(&delivery->event);
+}
+
+// The other outputs keep their places.
+template <class Kind>
+void sort_by_time(Outputs& outputs) {
+    std::vector<Kind*> places;
+    for (Output& output : outputs) {
+        if (Kind* const event = delivered_by<Kind>(output)) places.push_back(event);
+    }
+    if (places.size() < 2) return;
+    std::vector<Kind> events;
+    events.reserve(places.size());
+    for (Kind* const place : places) events.push_back(std::move(*place));
+    std::stable_sort(events.begin(), events.end(),
+                     [](const Kind& a, const Kind& b) { return a.time < b.time; });
+    for (std::size_t i = 0; i < places.size(); ++i) *places[i] = std::move(events[i]);
 }
 
 }  // namespace
@@ -33,6 +55,11 @@ void EventDelivery::add(TimePoint now, MemberChange change, const KnownMember& m
 
 void EventDelivery::flush(TimePoint now, FlushMembers flush) {
     if (!is_due(now, members_, flush)) return;
+    report_members();
+    go_on(now, members_, flush);
+}
+
+void EventDelivery::report_members() {
     std::map<MemberChange, std::vector<Member>> by_change;
     for (std::size_t bytes = 0; bytes < reported_bytes_per_step && !members_.due.empty();) {
         const MemberNews news = std::move(members_.due.extract(members_.due.begin()).mapped());
@@ -47,7 +74,6 @@ void EventDelivery::flush(TimePoint now, FlushMembers flush) {
     }
     for (auto& [change, members] : by_change)
         context_.outputs.push_back(Deliver{MemberEvent{change, std::move(members)}});
-    go_on(now, members_, flush);
 }
 
 // --- user events ---------------------------------------------------------------------------------
@@ -59,31 +85,76 @@ void EventDelivery::add(TimePoint now, UserEvent event) {
         context_.outputs.push_back(Deliver{std::move(event)});
         return;
     }
-    std::vector<UserEvent>& latest = user_events_.collected[event.name];
-    if (!latest.empty() && event.time < latest.front().time) return;
-    if (!latest.empty() && event.time > latest.front().time) {
-        for (const UserEvent& outdated : latest) user_event_bytes_ -= size_of(outdated);
-        latest.clear();
+    LamportTime& latest = latest_times_.try_emplace(event.name, event.time).first->second;
+    if (event.time < latest) return;
+    if (event.time > latest) {
+        const auto outdated = user_events_.collected.extract({latest, event.name});
+        if (!outdated.empty()) {
+            for (const UserEvent& each : outdated.mapped()) user_event_bytes_ -= size_of(each);
+        }
+        latest = event.time;
     }
-    user_event_bytes_ += size_of(event);
-    latest.push_back(std::move(event));
+    std::vector<UserEvent>& same = user_events_.collected[{event.time, event.name}];
+    user_event_bytes_ += size_of(same.emplace_back(std::move(event)));
     note(now, user_events_, FlushUserEvents{});
 }
 
 void EventDelivery::flush(TimePoint now, FlushUserEvents flush) {
     if (!is_due(now, user_events_, flush)) return;
-    for (std::size_t bytes = 0; bytes < reported_bytes_per_step && !user_events_.due.empty();) {
-        auto next = user_events_.due.extract(user_events_.due.begin());
-        for (UserEvent& event : next.mapped()) {
-            bytes += size_of(event);
-            user_event_bytes_ -= size_of(event);
-            context_.outputs.push_back(Deliver{std::move(event)});
-        }
-    }
+    if (user_events_.collected.empty()) latest_times_.clear();
+    report_user_events();
     go_on(now, user_events_, flush);
 }
 
+void EventDelivery::report_user_events() {
+    const std::size_t before = user_event_bytes_;
+    while (before - user_event_bytes_ < reported_bytes_per_step && !user_events_.due.empty())
+        report(user_events_.due.extract(user_events_.due.begin()).mapped());
+}
+
+void EventDelivery::report(std::vector<UserEvent>& events) {
+    for (const UserEvent& event : events) user_event_bytes_ -= size_of(event);
+    for (UserEvent& event : events) context_.outputs.push_back(Deliver{std::move(event)});
+}
+
+// --- the order -----------------------------------------------------------------------------------
+
+// Gossip puts the newest message first. Go happens to undo that by handling the messages of a
+// packet from last to first (memberlist: net.go getNextMessage).
+void EventDelivery::sort_outputs() {
+    Outputs& outputs = context_.outputs;
+    for (std::size_t i = outputs.size(); i > 0; --i) {
+        if (const UserEvent* const event = delivered_by<UserEvent>(outputs[i - 1]))
+            report_collected_before(event->name, event->time);
+    }
+    sort_by_time<UserEvent>(outputs);
+    sort_by_time<Query>(outputs);
+}
+
+// In Go, an event that is not coalesced overtakes an older one of its name, which then has the last
+// word. Events from a push/pull are never coalesced.
+void EventDelivery::report_collected_before(const std::string& name, LamportTime time) {
+    const auto latest = latest_times_.find(name);
+    if (latest == latest_times_.end() || latest->second >= time) return;
+    const auto older = user_events_.collected.extract({latest->second, name});
+    latest_times_.erase(latest);
+    if (!older.empty()) report(older.mapped());
+}
+
 // --- when to report ------------------------------------------------------------------------------
+
+// The tasks that are scheduled will find nothing to do.
+void EventDelivery::flush_all() {
+    latest_times_.clear();
+    while (!members_.due.empty() || !members_.collected.empty()) {
+        if (members_.due.empty()) members_.due.swap(members_.collected);
+        report_members();
+    }
+    while (!user_events_.due.empty() || !user_events_.collected.empty()) {
+        if (user_events_.due.empty()) user_events_.due.swap(user_events_.collected);
+        report_user_events();
+    }
+}
 
 template <class Events, class Flush>
 void EventDelivery::note(TimePoint now, Collection<Events>& events, Flush flush) {

@@ -3,12 +3,14 @@
 //
 // When events are coalesced, each member is reported with its last change only, and of the user
 // events with the same name, only those with the latest time are reported. Large batches are
-// reported in pieces, so that the node can answer pings in between. Not thread-safe.
+// reported in pieces, so that the node can answer pings in between. User events and queries that
+// are reported together are in the order of their Lamport times. Not thread-safe.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "serf/core/context.hpp"
@@ -24,6 +26,10 @@ public:
     void add(TimePoint now, UserEvent event);
     void flush(TimePoint now, FlushMembers);
     void flush(TimePoint now, FlushUserEvents);
+    // Reports all that is collected, because the node is about to stop.
+    void flush_all();
+    // Call it before the outputs are taken.
+    void sort_outputs();
 
 private:
     struct MemberNews {
@@ -41,6 +47,10 @@ private:
     };
 
     bool is_immediate() const { return context_.config.coalesce_period == Duration::zero(); }
+    void report_members();
+    void report_user_events();
+    void report(std::vector<UserEvent>& events);
+    void report_collected_before(const std::string& name, LamportTime time);
     // While a collection is open or has events that are due, exactly one task flushes it.
     template <class Events, class Flush>
     void note(TimePoint now, Collection<Events>& events, Flush flush);
@@ -53,7 +63,8 @@ private:
 
     Context& context_;
     Collection<std::map<std::string, MemberNews, std::less<>>> members_;
-    Collection<std::map<std::string, std::vector<UserEvent>, std::less<>>> user_events_;
+    Collection<std::map<std::pair<LamportTime, std::string>, std::vector<UserEvent>>> user_events_;
+    std::map<std::string, LamportTime> latest_times_;  // of the collected user events, by name
     std::size_t user_event_bytes_ = 0;
 };
 

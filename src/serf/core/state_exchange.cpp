@@ -176,10 +176,13 @@ void StateExchange::advance(TimePoint now, Merge& merge, std::size_t& work) {
         context_.drop(Limit::received_state);
         return;
     }
-    if (merge.list.reader.has_failed() || (merge.list.left == 0 && merge.slot.left == 0))
-        return begin_stage(merge, static_cast<Stage>(static_cast<std::uint8_t>(merge.stage) + 1));
+    if (merge.list.reader.has_failed() || merge.list.left == 0) {
+        const auto next = static_cast<Stage>(static_cast<std::uint8_t>(merge.stage) + 1);
+        return begin_stage(merge, merge.slots.empty() ? next : Stage::events);
+    }
     switch (merge.stage) {
-        case Stage::events: return read_events(now, merge, work);
+        case Stage::slots: return note_slot(merge, work);
+        case Stage::events: return apply_event(now, merge, work);
         case Stage::status_times: return apply_status_time(now, merge);
         default: return apply_name(now, merge);
     }
@@ -187,11 +190,16 @@ void StateExchange::advance(TimePoint now, Merge& merge, std::size_t& work) {
 
 void StateExchange::begin_stage(Merge& merge, Stage stage) {
     merge.stage = stage;
-    merge.slot = {};
     switch (stage) {
         case Stage::left_members:
         case Stage::lone_leaves: merge.list = open_array(merge.fields.left_members); break;
-        case Stage::events: merge.list = open_array(merge.fields.events); break;
+        case Stage::slots: merge.list = open_array(merge.fields.events); break;
+        case Stage::events:  // once for each slot, the oldest first
+            if (merge.slots.empty()) return;
+            merge.slot_time = merge.slots.begin()->first;
+            merge.list = open_array(merge.slots.begin()->second);
+            merge.slots.erase(merge.slots.begin());
+            break;
         case Stage::status_times:
             merge.list = {};
             if (merge.fields.status_times.empty()) return;
@@ -257,31 +265,38 @@ void StateExchange::apply_status_time(TimePoint now, Merge& merge) {
     }
 }
 
-// Reads on in the next event of the current slot, or else in the next slot.
-void StateExchange::read_events(TimePoint now, Merge& merge, std::size_t& work) {
-    const bool is_event = merge.slot.left > 0;
-    List& list = is_event ? merge.slot : merge.list;
-    const BytesView rest = list.reader.rest();
-    if (!merge.scan) merge.scan = is_event ? scan_event(rest) : scan_slot(rest);
-    if (!merge.scan->advance(work)) return;
-    const FieldScan fields = *merge.scan;
-    merge.scan.reset();
-    list.reader = msgpack::Reader(fields.rest(), 0);
-    --list.left;
-    if (is_event) {
-        const auto event = read_event(fields);
-        if (!event) merge.slot = {};
-        if (event) {
-            constexpr std::size_t payload_bytes_per_work = 10;
-            work -= std::min(work, event->payload.bytes.size() / payload_bytes_per_work);
-            events_.on_event(now, {.time = merge.slot_time, .name = event->name, .payload = event->payload});
-        }
-    } else {
-        const auto slot = read_slot(fields);
-        if (!slot) merge.list = {};
-        merge.slot_time = slot ? slot->time : 0;
-        merge.slot = slot ? open_array(slot->events) : List();
+// Reads on in the next slot or event of the list. Returns its fields when they are complete.
+std::optional<FieldScan> StateExchange::scan_element(Merge& merge, std::size_t& work) {
+    const BytesView rest = merge.list.reader.rest();
+    if (!merge.scan) merge.scan = merge.stage == Stage::slots ? scan_slot(rest) : scan_event(rest);
+    if (!merge.scan->advance(work)) return std::nullopt;
+    merge.list.reader = msgpack::Reader(merge.scan->rest(), 0);
+    --merge.list.left;
+    return std::exchange(merge.scan, std::nullopt);
+}
+
+// Keeps as many slots as our history has. It would refuse the events of older ones.
+void StateExchange::note_slot(Merge& merge, std::size_t& work) {
+    const auto fields = scan_element(merge, work);
+    if (!fields) return;
+    const auto slot = read_slot(*fields);
+    if (!slot) merge.list = {};
+    if (!slot || slot->events.empty()) return;
+    merge.slots.emplace(slot->time, slot->events);
+    if (merge.slots.size() > History<UserEvents::Past>::slots) merge.slots.erase(merge.slots.begin());
+}
+
+void StateExchange::apply_event(TimePoint now, Merge& merge, std::size_t& work) {
+    const auto fields = scan_element(merge, work);
+    if (!fields) return;
+    const auto event = read_event(*fields);
+    if (!event) {
+        merge.list = {};
+        return;
     }
+    constexpr std::size_t payload_bytes_per_work = 10;
+    work -= std::min(work, event->payload.bytes.size() / payload_bytes_per_work);
+    events_.on_event(now, {.time = merge.slot_time, .name = event->name, .payload = event->payload});
 }
 
 }  // namespace memberlist::serf

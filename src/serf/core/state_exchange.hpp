@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -40,7 +41,7 @@ private:
         msgpack::Reader reader{BytesView(), 0};
         std::size_t left = 0;
     };
-    enum class Stage : std::uint8_t { fields, left_members, status_times, lone_leaves, events, end };
+    enum class Stage : std::uint8_t { fields, left_members, status_times, lone_leaves, slots, events, end };
     struct Merge {
         Bytes state;
         std::uint64_t number = 0;
@@ -51,9 +52,9 @@ private:
         std::optional<FieldScan> scan;
         PushPullState fields;
         List list;
-        // The events of the current slot.
-        List slot;
-        LamportTime slot_time = 0;
+        // The encoded events of each time. The state has them in a ring, which begins anywhere.
+        std::multimap<LamportTime, BytesView> slots;
+        LamportTime slot_time = 0;  // of the events in `list`
         // Members that left and that we do not know.
         std::set<std::string, std::less<>> strangers;
     };
@@ -70,7 +71,9 @@ private:
     void note_left(std::string_view name, Merge& merge);
     bool take_left(std::string_view name, Merge& merge);
     void apply_status_time(TimePoint now, Merge& merge);
-    void read_events(TimePoint now, Merge& merge, std::size_t& work);
+    static std::optional<FieldScan> scan_element(Merge& merge, std::size_t& work);
+    static void note_slot(Merge& merge, std::size_t& work);
+    void apply_event(TimePoint now, Merge& merge, std::size_t& work);
 
     Context& context_;
     Membership& membership_;

@@ -269,9 +269,10 @@ TEST_CASE("an event is reported once, however often it arrives, and not if it is
     event(1'000, "a");
     event(1'000, "a");
     event(1'000, "b");
+    CHECK(f.told() == Names{"user e a", "user e b"});
     event(500, "late");
     event(400, "too late");
-    CHECK(f.told() == Names{"user e a", "user e b", "user e late"});
+    CHECK(f.told() == Names{"user e late"});
 }
 
 TEST_CASE("coalesced, only the last event about a member or a name is reported") {
