@@ -49,6 +49,7 @@ constexpr Help help_texts[] = {
     {"serf.events", "User events received, including our own."},
     {"serf.events.", "User events with this name."},
     {"serf.failed_members", "Members that Serf lists as failed."},
+    {"serf.handlers.dropped", "Events that the agent's event handlers missed, because their queue was full."},
     {"serf.member.failed", "Members that failed."},
     {"serf.member.flap", "Members that returned within a minute after failing."},
     {"serf.member.join", "Members that joined or returned."},

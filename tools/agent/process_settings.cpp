@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "agent/child_processes.hpp"
+
 namespace memberlist::agent {
 
 namespace {
@@ -51,6 +53,7 @@ void apply_process_settings() {
     bound_malloc();
     bound_stacks();
     raise_descriptor_limit();
+    watch_children();
 }
 
 void return_free_memory() {

@@ -1,4 +1,4 @@
-// Settings of the agent's process: memory, stacks of threads, file descriptors.
+// Settings of the agent's process: memory, stacks of threads, file descriptors, children.
 #pragma once
 
 namespace memberlist::agent {

@@ -14,6 +14,8 @@ bounded_test(loopback "memberlist-agent --serf, commands, keys and the RPC" ${he
 foreach(mode plain serf)
     interop_test(loopback "memberlist-agent, leaving on signals, ${mode}" ${here}/agent_leaving.sh ${bin} ${mode})
 endforeach()
+interop_test(loopback "memberlist-agent --serf, handlers at exit" ${here}/serf/handlers.py ${bin} at_exit)
+interop_test(loopback "memberlist-agent --serf, as process 1" ${here}/serf/handlers.py ${bin} process_1)
 interop_test(loopback "hosts of a service as seeds" ${here}/service_seed.sh ${bin})
 interop_test(loopback "the address on the default route is advertised" ${here}/default_route.sh ${bin})
 

@@ -3,9 +3,6 @@
 
 #include <csignal>
 
-#include "agent/error_output.hpp"
-#include "captured_output.hpp"
-#include "serf/testing.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 
@@ -51,13 +48,13 @@ TEST_CASE("a command can use Serf's command line, because it inherits the agent'
 }
 
 TEST_CASE("a command that takes too long is killed, whatever it does with its output", "[tools][loopback]") {
-    CHECK(run("sleep 100", {}, 200ms).error().code == Errc::timed_out);
-    CHECK(run("exec >/dev/null 2>&1; sleep 100", {}, 200ms).error().code == Errc::timed_out);
-    CHECK(run("sleep 100 & wait", {}, 200ms).error().code == Errc::timed_out);
+    CHECK(run("sleep 100", {}, 200ms)->end == ShellEnd::timed_out);
+    CHECK(run("exec >/dev/null 2>&1; sleep 100", {}, 200ms)->end == ShellEnd::timed_out);
+    CHECK(run("sleep 100 & wait", {}, 200ms)->end == ShellEnd::timed_out);
 }
 
 TEST_CASE("a command that prints without end is killed long before its time is over", "[tools][loopback]") {
-    CHECK(run("yes", {}, 100s).error().code == Errc::limit_exceeded);
+    CHECK(run("yes", {}, 100s)->end == ShellEnd::printed_too_much);
 }
 
 TEST_CASE("commands are told about events as by Serf's agent", "[tools]") {
@@ -76,25 +73,6 @@ TEST_CASE("commands are told about events as by Serf's agent", "[tools]") {
     CHECK(about_user.input == "v1\n");
     CHECK(has(about_user, "SERF_USER_EVENT=deploy"));
     CHECK(has(about_user, "SERF_USER_LTIME=7"));
-}
-
-TEST_CASE("events that wait for a slow command take bounded memory, and one complaint", "[tools][loopback]") {
-    testing::Network network;
-    serf::Config config = serf::Config::lan();
-    config.node.name = "us";
-    config.node.log = nullptr;
-    const serf::Serf node = serf::create_in(network, std::move(config)).value();
-    const test::Captured errors(STDERR_FILENO);
-    {
-        EventHandlers handlers({{.filter = {}, .command = "sleep 100"}}, 100s);
-        const serf::Event event = serf::UserEvent{.name = "deploy", .payload = Bytes(1'000'000, 'x')};
-        for (int i = 0; i < 100; ++i) handlers.handle(node, event);
-    }
-    finish_errors(memberlist::test::patience);
-    const std::string text = errors.text();
-    const auto complaint = text.find("too many events are queued");
-    REQUIRE(complaint != std::string::npos);
-    CHECK(text.find("too many events are queued", complaint + 1) == std::string::npos);
 }
 
 TEST_CASE("a filter chooses the events of a command", "[tools]") {

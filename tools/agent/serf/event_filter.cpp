@@ -17,8 +17,10 @@ bool is_event(const std::string& text) {
            std::find(kinds.begin(), kinds.end(), text) != kinds.end();
 }
 
+// "user:" is about all names, like "user". Go: event_handler.go Invoke.
 bool is_about(const std::string& wanted, const std::string& subject) {
-    return wanted == "*" || wanted == subject || wanted == subject.substr(0, subject.find(':'));
+    const std::string kind = subject.substr(0, subject.find(':'));
+    return wanted == "*" || wanted == subject || wanted == kind || wanted == kind + ':';
 }
 
 }  // namespace
@@ -33,10 +35,13 @@ std::string event_subject(const serf::Event& event) {
 
 bool EventFilter::wants(const serf::Event& event) const { return wants(event_subject(event)); }
 
-bool EventFilter::wants(const std::string& subject) const {
-    if (subject.empty()) return false;
-    return events.empty() || std::any_of(events.begin(), events.end(),
-                                         [&](const auto& wanted) { return is_about(wanted, subject); });
+bool EventFilter::wants(const std::string& subject) const { return matches(subject) > 0; }
+
+std::size_t EventFilter::matches(const std::string& subject) const {
+    if (subject.empty()) return 0;
+    if (events.empty()) return 1;
+    return static_cast<std::size_t>(std::count_if(
+        events.begin(), events.end(), [&](const auto& wanted) { return is_about(wanted, subject); }));
 }
 
 Result<EventFilter> parse_event_filter(const std::string& text) {

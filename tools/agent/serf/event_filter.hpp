@@ -17,6 +17,9 @@ struct EventFilter {
     bool wants(const serf::Event& event) const;
     // The same for an event of which only event_subject() is known.
     bool wants(const std::string& subject) const;
+    // How many of `events` match. Go runs a handler once for each (event_handler.go
+    // ParseEventScript).
+    std::size_t matches(const std::string& subject) const;
 };
 
 // Returns "member-join", "user:NAME" or "query:NAME", for example; empty for events that Serf's

@@ -1,10 +1,9 @@
 #include "agent/serf/event_handlers.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
-#include "agent/error_output.hpp"
+#include "agent/worker.hpp"
 #include "base/overloaded.hpp"
 #include "serf/consul.hpp"
 
@@ -12,8 +11,9 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::size_t waiting_max = 256;
-constexpr std::size_t waiting_input_max = 8 * 1024 * 1024;
+// Four times the events that a push/pull can bring at once.
+constexpr std::size_t room_mib = 32;
+constexpr std::chrono::seconds drop_log_interval{10};
 
 // So that a field ends at a tab, and a member at a line break.
 std::string escaped(std::string_view text) {
@@ -45,14 +45,72 @@ std::string member_line(const serf::Member& member) {
            escaped(role == member.tags.end() ? "" : role->second) + '\t' + escaped(tags) + '\n';
 }
 
-// SERF_TAG_DATA_CENTER for "data-center".
+// SERF_TAG_DATA_CENTER for "data-center". Go: invoke.go invokeEventScript, which changes the name
+// to upper case, and then each character other than A-Z and 0-9 to one underscore.
 std::string variable_of(std::string_view tag) {
+    const std::string text = render_text(tag, tag.size(), TextForm::utf8);
     std::string name = "SERF_TAG_";
-    for (const char c : tag) {
-        const auto byte = static_cast<unsigned char>(c);
-        name += std::isalnum(byte) != 0 ? static_cast<char>(std::toupper(byte)) : '_';
+    for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(1)) {
+        const char c = rest.front();
+        if (c >= 'a' && c <= 'z') {
+            name += static_cast<char>(c - 'a' + 'A');
+        } else if ((c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) {
+            name += c;
+        } else if (rest.starts_with("\u0131")) {  // the dotless i
+            name += 'I';
+        } else if (rest.starts_with("\u017f")) {  // the long s
+            name += 'S';
+        } else if ((static_cast<unsigned char>(c) & 0xc0U) != 0x80) {  // begins a character
+            name += '_';
+        }
     }
     return name;
+}
+
+// An estimate of the memory that the event takes outside of its variant.
+std::size_t bytes_held_by(const serf::Event& event) {
+    if (const auto* user = std::get_if<serf::UserEvent>(&event))
+        return user->name.size() + user->payload.size();
+    if (const auto* query = std::get_if<serf::Query>(&event))
+        return query->name.size() + query->source.size() + query->payload.size();
+    std::size_t bytes = 0;
+    if (const auto* change = std::get_if<serf::MemberEvent>(&event)) {
+        constexpr std::size_t tag_entry = 112;
+        for (const serf::Member& member : change->members) {
+            bytes += sizeof(member) + member.name.size();
+            for (const auto& [name, value] : member.tags) bytes += tag_entry + name.size() + value.size();
+        }
+    }
+    return bytes;
+}
+
+std::string end_in_words(const ShellResult& result) {
+    switch (result.end) {
+        case ShellEnd::timed_out: return "took longer than --event-handler-timeout and was killed";
+        case ShellEnd::printed_too_much:
+            return "printed more than " + std::to_string(shell_output_mib_max) + " MiB and was killed";
+        case ShellEnd::stopped:
+            return "was cut off, because the agent stops; --event-handler-grace gives it more time";
+        case ShellEnd::exited: break;
+    }
+    return "exited with code " + std::to_string(result.exit_code);
+}
+
+// The log cuts long messages, so long output takes several, which end where its lines do.
+void log_result(const Logger& log, LogLevel level, const std::string& about, const ShellResult& result) {
+    constexpr std::size_t bytes_per_message = 750;  // escaped, up to four times as many
+    std::string_view rest = result.output;
+    std::string head = about + end_in_words(result);
+    if (rest.empty()) log.write(level, head, std::span<const LogField>());
+    for (head += "; "; !rest.empty(); head = about + "further ") {
+        std::string_view part = rest.substr(0, bytes_per_message);
+        if (const auto end = part.rfind('\n'); part.size() < rest.size() && end != std::string_view::npos)
+            part = part.substr(0, end + 1);
+        rest.remove_prefix(part.size());
+        if (part.ends_with('\n')) part.remove_suffix(1);
+        log.write(level, head + "output: " + render_text(part, part.size(), TextForm::quoted),
+                  std::span<const LogField>());
+    }
 }
 
 }  // namespace
@@ -95,59 +153,119 @@ ShellCommand shell_command_for(const serf::Event& event, const std::string& ours
     return command;
 }
 
-EventHandlers::EventHandlers(std::vector<EventHandler> handlers, Duration timeout)
-    : handlers_(std::move(handlers)), timeout_(timeout) {
-    if (!handlers_.empty()) thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+EventHandlers::EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log,
+                             MetricsSink& metrics)
+    : handlers_(std::move(handlers)), timeout_(timeout), log_(std::move(log)), metrics_(metrics) {
+    if (!handlers_.empty()) thread_ = start_worker([this](const std::stop_token& stop) { run(stop); });
 }
 
+EventHandlers::~EventHandlers() {
+    thread_ = {};
+    log_drops();
+    if (!waiting_.empty())
+        log_.warn(
+            "--event-handler: the agent stops before {count} of the events are handled; "
+            "--event-handler-grace gives them more time",
+            {{"count", waiting_.size()}});
+}
+
+EventHandlers::Room& EventHandlers::room_for(const serf::Event& event) {
+    return std::holds_alternative<serf::MemberEvent>(event) ? members_ : others_;
+}
+
+// Others decide how many events there are, so only the first drop is logged at once.
 void EventHandlers::handle(const serf::Serf& serf, const serf::Event& event) {
-    for (const EventHandler& handler : handlers_) {
-        if (!handler.filter.wants(event) || !has_room()) continue;
-        ShellCommand command = shell_command_for(event, serf.memberlist().local_node().name, serf.tags());
-        command.command = handler.command;
-        command.timeout = timeout_;
-        const auto* const query = std::get_if<serf::Query>(&event);
-        const std::lock_guard lock(mutex_);
-        waiting_bytes_ += command.input.size();
-        waiting_.push_back(
-            {serf, query == nullptr ? std::nullopt : std::optional(*query), std::move(command)});
+    const auto wants = [&](const EventHandler& handler) { return handler.filter.wants(event); };
+    if (std::none_of(handlers_.begin(), handlers_.end(), wants)) return;
+    const std::size_t bytes = sizeof(Waiting) + bytes_held_by(event);
+    std::unique_lock lock(mutex_);
+    Room& room = room_for(event);
+    if (room.bytes + bytes <= room_mib * 1024 * 1024) {
+        waiting_.push_back({serf, event, bytes});
+        room.bytes += bytes;
         changed_.notify_all();
+        return;
+    }
+    const bool is_first = ++room.dropped == 1;
+    lock.unlock();
+    metrics_.counter("serf.handlers.dropped", 1, {});
+    if (is_first)
+        log_.warn(std::string("--event-handler: too many events are queued; beyond {limit} MiB, ") +
+                      room.events + " are dropped",
+                  {{"limit", room_mib}});
+}
+
+void EventHandlers::log_drops() {
+    for (Room* const room : {&members_, &others_}) {
+        std::unique_lock lock(mutex_);
+        const std::size_t count = std::exchange(room->dropped, 0);
+        lock.unlock();
+        if (count == 0) continue;
+        log_.warn("--event-handler: {count} events were dropped, because the queue was full",
+                  {{"count", count}});
     }
 }
 
-// Others decide how many events there are, so the complaint is not repeated before all have been
-// handled.
-bool EventHandlers::has_room() {
-    const std::lock_guard lock(mutex_);
-    const bool is_full = waiting_.size() >= waiting_max || waiting_bytes_ >= waiting_input_max;
-    if (is_full && !std::exchange(has_complained_, true))
-        complain("--event-handler: too many events are queued; new ones are dropped");
-    return !is_full;
+bool EventHandlers::wait_until_idle(std::chrono::steady_clock::time_point end) {
+    std::unique_lock lock(mutex_);
+    return changed_.wait_until(lock, end, [this] { return waiting_.empty(); });
 }
 
 void EventHandlers::run(const std::stop_token& stop) {
+    auto drops_logged = std::chrono::steady_clock::now();
     while (true) {
         std::unique_lock lock(mutex_);
         if (!changed_.wait(lock, stop, [this] { return !waiting_.empty(); })) return;
-        Waiting next = std::move(waiting_.front());
-        waiting_.pop_front();
-        waiting_bytes_ -= next.command.input.size();
-        has_complained_ = has_complained_ && !waiting_.empty();
+        Waiting& next = waiting_.front();  // a deque keeps it in place while others are added
         lock.unlock();
-        run(next, stop);
+        if (!run_all(next, stop)) return;
+        lock.lock();
+        room_for(next.event).bytes -= next.bytes;
+        const Waiting done = std::move(next);
+        waiting_.pop_front();
+        const auto now = std::chrono::steady_clock::now();
+        if (!waiting_.empty() && now - drops_logged < drop_log_interval) continue;
+        changed_.notify_all();
+        lock.unlock();
+        drops_logged = now;
+        log_drops();
     }
 }
 
-void EventHandlers::run(Waiting& next, const std::stop_token& stop) {
-    const auto result = run_shell(next.command, stop);
-    if (stop.stop_requested()) return;
-    const std::string about = "--event-handler " + next.command.command + ": ";
-    if (!result) return complain(about + result.error().message());
-    if (result->exit_code != 0)
-        return complain(about + "exited with code " + std::to_string(result->exit_code));
-    if (!next.query || result->output.empty()) return;
-    if (const auto answered = next.serf.respond(*next.query, as_bytes(result->output)); !answered)
-        complain(about + answered.error().message());
+// Returns false if it was stopped. As in Go, the variables have the tags of this moment, which the
+// handler of an earlier event may have set.
+bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
+    ShellCommand command =
+        shell_command_for(next.event, next.serf.memberlist().local_node().name, next.serf.tags());
+    command.timeout = timeout_;
+    const std::string subject = event_subject(next.event);
+    for (const EventHandler& handler : handlers_) {
+        command.command = handler.command;
+        for (std::size_t runs = handler.filter.matches(subject); runs > 0; --runs) {
+            if (stop.stop_requested() || !run_one(command, next, stop)) return false;
+        }
+    }
+    return true;
+}
+
+// Returns false if it was stopped.
+bool EventHandlers::run_one(const ShellCommand& command, Waiting& next, const std::stop_token& stop) const {
+    const std::string about =
+        "--event-handler " + render_text(command.command, payload_bytes_shown, TextForm::printable) +
+        " for " + render_text(event_subject(next.event), name_bytes_shown, TextForm::field) + ": ";
+    const auto result = run_shell(command, stop);
+    if (!result) {
+        log_.warn(about + result.error().message());
+        return true;
+    }
+    const bool has_failed = result->end != ShellEnd::exited || result->exit_code != 0;
+    log_result(log_, has_failed ? LogLevel::warn : LogLevel::debug, about, *result);
+    if (has_failed) return result->end != ShellEnd::stopped;
+    const auto* const query = std::get_if<serf::Query>(&next.event);
+    if (query == nullptr || result->output.empty()) return true;
+    if (const auto answered = next.serf.respond(*query, as_bytes(result->output)); !answered)
+        log_.warn(about + answered.error().message());
+    return true;
 }
 
 }  // namespace memberlist::agent

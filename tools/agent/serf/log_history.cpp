@@ -24,38 +24,69 @@ std::string lost_line(std::uint64_t count) {
                   std::chrono::system_clock::now()}));
 }
 
+// Go: serf.go handleNodeJoin, handleNodeLeave, handleNodeUpdate, reap.
+std::string member_note(serf::MemberChange change, const serf::Member& member) {
+    const std::string name = render_text(member.name, name_bytes_shown, TextForm::sentence);
+    const std::string with_address = name + ' ' + member.address.ip.to_string();
+    switch (change) {
+        case serf::MemberChange::join: return "serf: EventMemberJoin: " + with_address;
+        case serf::MemberChange::leave: return "serf: EventMemberLeave: " + with_address;
+        case serf::MemberChange::failed: return "serf: EventMemberFailed: " + with_address;
+        case serf::MemberChange::update: return "serf: EventMemberUpdate: " + name;
+        case serf::MemberChange::reap: return "serf: EventMemberReap: " + name;
+    }
+    return {};
+}
+
 }  // namespace
 
 LogSink LogHistory::keep(LogSink next) {
     return [this, next = std::move(next)](const LogRecord& record) {
         next(record);
-        add(record);
+        if (record.level > LogLevel::debug || admit(debug_lines_, record.time))
+            add(record.level, without_line_break(log_line(record)));
     };
+}
+
+void LogHistory::note(const std::string& text) {
+    const auto now = std::chrono::system_clock::now();
+    if (!admit(notes_, now)) return;
+    const std::string empty = log_line({LogLevel::info, {}, {}, {}, now});
+    add(LogLevel::info, empty.substr(0, empty.find(']')) + "] " + text);
+}
+
+// Go: agent.go eventLoop.
+void LogHistory::note(const serf::Event& event) {
+    const auto received = [this](const char* kind, std::string_view name) {
+        note("agent: Received event: " + (kind + render_text(name, name_bytes_shown, TextForm::sentence)));
+    };
+    if (const auto* members = std::get_if<serf::MemberEvent>(&event)) {
+        for (const serf::Member& member : members->members) note(member_note(members->change, member));
+        received("", member_change_name(members->change));
+    }
+    if (const auto* user = std::get_if<serf::UserEvent>(&event)) received("user-event: ", user->name);
+    if (const auto* query = std::get_if<serf::Query>(&event)) received("query: ", query->name);
 }
 
 // Called before the line is rendered, on the thread of the node. Readers see from the numbers how
 // many lines are missing.
-bool LogHistory::admit(const LogRecord& record) {
-    constexpr std::size_t debug_lines_max = 256;
-    if (record.level > LogLevel::debug) return true;
+bool LogHistory::admit(Quota& quota, std::chrono::system_clock::time_point time) {
     const std::lock_guard lock(mutex_);
-    const auto second = std::chrono::floor<std::chrono::seconds>(record.time);
-    if (std::exchange(second_, second) != second) debug_lines_ = 0;
-    if (debug_lines_ == debug_lines_max) {
+    const auto second = std::chrono::floor<std::chrono::seconds>(time);
+    if (std::exchange(quota.second, second) != second) quota.lines = 0;
+    if (quota.lines == quota.lines_per_second) {
         ++last_;
         return false;
     }
-    ++debug_lines_;
+    ++quota.lines;
     return true;
 }
 
-void LogHistory::add(const LogRecord& record) {
+void LogHistory::add(LogLevel level, std::string line) {
     constexpr std::size_t lines_max = 512;  // as in Go
-    if (!admit(record)) return;
-    std::string text = without_line_break(log_line(record));
     {
         const std::lock_guard lock(mutex_);
-        lines_.push_back({++last_, record.level, std::move(text)});
+        lines_.push_back({++last_, level, std::move(line)});
         if (lines_.size() > lines_max) lines_.pop_front();
     }
     changed_.notify_all();

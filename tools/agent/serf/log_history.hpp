@@ -1,5 +1,6 @@
 // LogHistory: the agent's last log lines, for clients that ask for them later. Peers can cause any
-// number of lines at debug level, so only some of these are stored per second. Thread-safe.
+// number of events and of lines at debug level, so only some of these are stored per second.
+// Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -12,6 +13,7 @@
 
 #include "memberlist/log.hpp"
 #include "memberlist/result.hpp"
+#include "serf/event.hpp"
 
 namespace memberlist::agent {
 
@@ -26,6 +28,10 @@ public:
     // Returns a sink that stores each line and passes it on to `next`. This object must outlive the
     // sink.
     LogSink keep(LogSink next);
+    // Both store lines that only Go's agent has in its log: ours prints events on standard output.
+    // `text` is printable and begins with Go's prefix, such as "agent: ".
+    void note(const std::string& text);
+    void note(const serf::Event& event);
     // Returns the stored lines after line `number`. If there are none, waits up to `limit` for the
     // next one.
     std::vector<Line> after(std::uint64_t number, std::chrono::milliseconds limit) const;
@@ -33,14 +39,20 @@ public:
     void watch(std::function<void()> on_line);
 
 private:
-    void add(const LogRecord& record);
-    bool admit(const LogRecord& record);
+    struct Quota {
+        std::size_t lines_per_second;
+        std::chrono::sys_seconds second{};
+        std::size_t lines = 0;  // in that second
+    };
+
+    void add(LogLevel level, std::string line);
+    bool admit(Quota& quota, std::chrono::system_clock::time_point time);
 
     mutable std::mutex mutex_;  // guards the members up to `changed_`
     std::deque<Line> lines_;
     std::uint64_t last_ = 0;  // the number of the last line, stored or not
-    std::chrono::sys_seconds second_{};
-    std::size_t debug_lines_ = 0;  // in that second
+    Quota debug_lines_{256};
+    Quota notes_{1'024};
     mutable std::condition_variable changed_;
     std::mutex watch_mutex_;  // guards on_line_, also while it is called
     std::function<void()> on_line_;

@@ -17,8 +17,11 @@ namespace memberlist::agent {
 
 namespace {
 
-// Serf's leave, memberlist's, and a second in which this node still answers.
-constexpr std::chrono::seconds stop_timeout = std::chrono::seconds(5 + 5 + 1 + 2) + output_timeout;
+Duration stop_timeout(const SerfOptions& options) {
+    // Serf's leave, memberlist's, and a second in which this node still answers.
+    constexpr std::chrono::seconds leave{5 + 5 + 1 + 2};
+    return leave + output_timeout + (options.handlers.empty() ? Duration::zero() : options.handler_grace);
+}
 
 serf::Config serf_config(const Options& options) {
     serf::Config config;
@@ -48,6 +51,7 @@ void keep_log(LogHistory& log, Config& config) {
     config.log = log.keep([shown, next = std::move(config.log)](const LogRecord& record) {
         if (record.level >= shown) next(record);
     });
+    log.note("agent: Serf agent starting");
 }
 
 // Returns null without --rpc.
@@ -101,13 +105,30 @@ StopCause wait_until_stopped(const serf::Serf& serf, const Options& options, Age
     return cause;
 }
 
+// Handlers may need the node and its RPC, so these wait for them. The shutdown reports the events
+// that were still being coalesced, and ends what clients and other threads wait for.
+void shut_down(serf::Serf& serf, EventHandlers& handlers, Duration grace) {
+    const auto end = std::chrono::steady_clock::now() + grace;
+    handlers.wait_until_idle(end);
+    serf.shutdown();
+    handlers.wait_until_idle(end);
+}
+
+// Reports no further events. A client of the control socket may already wait for the node.
+ExitCode refuse_to_serve(const serf::Serf& serf, const Error& error, const Options& options) {
+    Memberlist(serf.memberlist()).shutdown();
+    return refuse(error, options);
+}
+
 }  // namespace
 
 ExitCode run_serf(Options options) {
-    AgentProcess process(options, stop_timeout);
+    AgentProcess process(options, stop_timeout(options.serf));
     LogHistory log;
     keep_log(log, options.config);
-    EventHandlers handlers(options.serf.handlers, options.serf.handler_timeout);
+    EventHandlers handlers(options.serf.handlers, options.serf.handler_timeout,
+                           {options.config.log, options.config.log_level, options.config.name},
+                           *process.metrics);
     std::atomic<bool> has_lost_name{false};
     std::atomic<bool> has_left{false};
     auto rpc = open_rpc(options.serf);
@@ -123,6 +144,7 @@ ExitCode run_serf(Options options) {
         process.feed.on_event(event, members);
         process.readiness.on_event(event, members);
         process.peers->on_event(event);
+        log.note(event);
         handlers.handle(serf, event);
         if (*rpc != nullptr) (*rpc)->on_event(event);
         if (!std::holds_alternative<serf::NameLost>(event)) return;
@@ -135,12 +157,9 @@ ExitCode run_serf(Options options) {
     {
         const Controlled node = controlled(*serf, options, log, process);
         const auto control = open_control(options, node);
-        if (!control) return refuse(control.error(), options);
+        if (!control) return refuse_to_serve(*serf, control.error(), options);
         const auto http = open_http(options, node);
-        if (!http) {
-            serf->shutdown();  // a client of the control socket may already wait for the node
-            return refuse(http.error(), options);
-        }
+        if (!http) return refuse_to_serve(*serf, http.error(), options);
         const auto stop = [&] {
             has_left = true;
             process.stop_request->on_signal();
@@ -155,8 +174,7 @@ ExitCode run_serf(Options options) {
         const bool leaves = options.leaves_after(wait_until_stopped(*serf, options, process));
         consul.request_stop();
         if (leaves && !has_lost_name && !has_left) left = serf->leave();
-        // Ends what clients and the thread above still wait for.
-        serf->shutdown();
+        shut_down(*serf, handlers, options.serf.handler_grace);
         rpc->reset();
     }
     const ExitCode code = finish(process, left);

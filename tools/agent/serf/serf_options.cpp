@@ -87,6 +87,10 @@ void add_handlers(Settings& settings) {
         settings, "--event-handler-timeout", "DURATION", tools::parse_duration,
         [](Options& to, Duration time) { to.serf.handler_timeout = time; },
         "Time after which an event handler is killed (default 60s)");
+    add_setting(
+        settings, "--event-handler-grace", "DURATION", tools::parse_duration,
+        [](Options& to, Duration time) { to.serf.handler_grace = time; },
+        "Time that running and queued event handlers get when the agent stops (default 10s)");
 }
 
 void add_size(Settings& settings, const char* name, std::optional<std::size_t> SerfOptions::*field,
@@ -135,6 +139,7 @@ constexpr const char* only_with_serf[] = {"--tag",
                                           "--keyring-file",
                                           "--event-handler",
                                           "--event-handler-timeout",
+                                          "--event-handler-grace",
                                           "--serf-protocol",
                                           "--rpc",
                                           "--user-event-size",

@@ -34,6 +34,7 @@ struct SerfOptions {
     ConsulOptions consul;
     std::vector<EventHandler> handlers;
     Duration handler_timeout = std::chrono::seconds(60);
+    Duration handler_grace = std::chrono::seconds(10);
     std::string rpc;      ///< HOST:PORT to serve Serf's RPC on; empty: none.
     std::string rpc_key;  ///< That its clients need; empty: none.
 };

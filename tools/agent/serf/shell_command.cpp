@@ -4,23 +4,22 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <functional>
-#include <thread>
+
+#include "agent/child_processes.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-constexpr std::size_t output_bytes_max = 64 * 1024;
 constexpr std::size_t output_bytes_kept = 8 * 1024;  // as in Go
-constexpr int signalled = 128;
+// After the end of the shell, for a filter through which it has printed, such as tee.
+constexpr std::chrono::milliseconds last_output_time{100};
 
 Error system_error(int code) {
     return {std::error_code(code, std::generic_category()),
@@ -67,17 +66,23 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
     return all;
 }
 
-// In a process group of its own, and without the signals that we block.
-int spawn(const ShellCommand& command, const Pipe& input, const Pipe& output, pid_t& process) {
+// In a process group of its own, and without the signals that we block. A service that outlives us
+// must not hold our sockets and files. `output`: -1 for ours.
+int spawn(const ShellCommand& command, int input, int output, pid_t& process) {
     std::vector<std::string> arguments{"sh", "-c", command.command};
     std::vector<std::string> environment = environment_of(command);
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     ::posix_spawn_file_actions_init(&files);
     ::posix_spawnattr_init(&attributes);
-    ::posix_spawn_file_actions_adddup2(&files, input.ends[0], STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&files, output.ends[1], STDOUT_FILENO);
-    ::posix_spawn_file_actions_adddup2(&files, output.ends[1], STDERR_FILENO);
+    ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
+    if (output >= 0) {
+        ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+        ::posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
+    }
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 34
+    ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+#endif
     sigset_t none;
     sigset_t all;
     ::sigemptyset(&none);
@@ -94,70 +99,97 @@ int spawn(const ShellCommand& command, const Pipe& input, const Pipe& output, pi
     return error;
 }
 
-// Writes the input and reads the output until the command has closed it. Returns false if it has to
-// stop before, or if the output is too long.
-bool exchange(std::string_view text, Pipe& input, Pipe& output, const std::function<bool()>& must_stop,
-              std::string& collected) {
-    ::fcntl(input.ends[1], F_SETFL, O_NONBLOCK);
-    while (true) {
-        if (text.empty()) input.close(1);
-        if (must_stop()) return false;
-        std::array<pollfd, 2> waiting{{{output.ends[0], POLLIN, 0}, {input.ends[1], POLLOUT, 0}}};
-        constexpr int pause_ms = 100;
-        ::poll(waiting.data(), waiting.size(), pause_ms);
-        if (waiting[1].revents != 0) {
-            const ssize_t written = ::write(input.ends[1], text.data(), text.size());
-            // A command need not read its input.
-            text.remove_prefix(written < 0 ? text.size() : static_cast<std::size_t>(written));
-        }
-        if (waiting[0].revents == 0) continue;
-        std::array<char, 4'096> buffer{};
-        const ssize_t bytes = ::read(output.ends[0], buffer.data(), buffer.size());
-        if (bytes <= 0) return true;
-        collected.append(buffer.data(), static_cast<std::size_t>(bytes));
-        if (collected.size() > output_bytes_max) return false;
-    }
-}
+// Our ends of the pipes of a command.
+class ShellPipes {
+public:
+    explicit ShellPipes(std::string_view text) : unwritten_(text) {}
 
-// Waits until the process has ended, or must stop. A command may close its output long before it
-// ends.
-bool await_end(pid_t process, const std::function<bool()>& must_stop, int& status) {
-    constexpr std::chrono::milliseconds pause{10};
-    while (::waitpid(process, &status, WNOHANG) == 0) {
-        if (must_stop()) return false;
-        std::this_thread::sleep_for(pause);
+    // Returns 0, or an error number.
+    int start(const ShellCommand& command, ChildProcess& shell) {
+        if (!input_.is_open || !output_.is_open) return errno;
+        const int error = shell.start(
+            [&](pid_t& process) { return spawn(command, input_.ends[0], output_.ends[1], process); });
+        input_.close(0);
+        output_.close(1);
+        ::fcntl(input_.ends[1], F_SETFL, O_NONBLOCK);
+        return error;
     }
-    return true;
+
+    // Writes and reads what it can. If there is nothing to do, waits a little, and longer each time.
+    void exchange() {
+        constexpr int pause_ms_max = 50;
+        if (unwritten_.empty()) input_.close(1);
+        std::array<pollfd, 2> ends{{{output_.ends[0], POLLIN, 0}, {input_.ends[1], POLLOUT, 0}}};
+        pause_ms_ =
+            ::poll(ends.data(), ends.size(), pause_ms_) > 0 ? 1 : std::min(2 * pause_ms_, pause_ms_max);
+        if (ends[1].revents != 0) {
+            const ssize_t written = ::write(input_.ends[1], unwritten_.data(), unwritten_.size());
+            // A command need not read its input.
+            unwritten_.remove_prefix(written < 0 ? unwritten_.size() : static_cast<std::size_t>(written));
+        }
+        if (ends[0].revents != 0) read();
+    }
+
+    // A service that writes to a pipe without a reader dies of SIGPIPE. This reader lives as long
+    // as the service, even if we end.
+    void discard_further_output() const {
+        const ShellCommand reader{"exec 3<&0 >/dev/null 2>&1; cd /; cat <&3 &", {}, {}, {}};
+        ChildProcess shell;
+        if (shell.start([&](pid_t& process) { return spawn(reader, output_.ends[0], -1, process); }) == 0)
+            shell.wait();
+    }
+
+    bool is_output_open() const { return output_.ends[0] >= 0; }
+    bool has_printed_too_much() const { return printed_ > shell_output_mib_max * 1024 * 1024; }
+    const std::string& last_output() const { return last_output_; }
+
+private:
+    // As much as a pipe holds.
+    void read() {
+        std::array<char, 64 * 1024> buffer{};
+        const ssize_t bytes = ::read(output_.ends[0], buffer.data(), buffer.size());
+        if (bytes <= 0) return output_.close(0);
+        printed_ += static_cast<std::size_t>(bytes);
+        last_output_.append(buffer.data(), static_cast<std::size_t>(bytes));
+        last_output_.erase(0, last_output_.size() - std::min(last_output_.size(), output_bytes_kept));
+    }
+
+    Pipe input_;
+    Pipe output_;
+    std::string_view unwritten_;
+    std::string last_output_;
+    std::size_t printed_ = 0;
+    int pause_ms_ = 1;
+};
+
+ShellEnd await_shell(ChildProcess& shell, ShellPipes& pipes, Duration timeout, const std::stop_token& stop) {
+    const auto start = std::chrono::steady_clock::now();
+    for (; !shell.has_ended(); pipes.exchange()) {
+        if (stop.stop_requested()) return ShellEnd::stopped;
+        if (std::chrono::steady_clock::now() - start > timeout) return ShellEnd::timed_out;
+        if (pipes.has_printed_too_much()) return ShellEnd::printed_too_much;
+    }
+    return ShellEnd::exited;
 }
 
 }  // namespace
 
+// Go waits until nobody holds the output any more (invoke.go invokeEventScript), so a service that
+// a handler starts holds up all later events.
 Result<ShellResult> run_shell(const ShellCommand& command, const std::stop_token& stop) {
-    Pipe input;
-    Pipe output;
-    if (!input.is_open || !output.is_open) return system_error(errno);
-    pid_t process = 0;
-    if (const int error = spawn(command, input, output, process); error != 0) return system_error(error);
-    input.close(0);
-    output.close(1);
-    ShellResult result;
-    const auto end = std::chrono::steady_clock::now() + command.timeout;
-    const auto must_stop = [&] { return stop.stop_requested() || std::chrono::steady_clock::now() > end; };
-    int status = 0;
-    bool is_done = exchange(command.input, input, output, must_stop, result.output);
-    input.close(1);
-    is_done = is_done && await_end(process, must_stop, status);
-    if (!is_done) {
-        ::kill(-process, SIGKILL);
-        ::waitpid(process, &status, 0);
-        if (result.output.size() > output_bytes_max)
-            return Error{Errc::limit_exceeded, "the command printed more than 64 KiB and was killed"};
-        return Error{Errc::timed_out, "the command took too long and was killed"};
+    ShellPipes pipes(command.input);
+    ChildProcess shell;
+    if (const int error = pipes.start(command, shell); error != 0) return system_error(error);
+    const ShellEnd end = await_shell(shell, pipes, command.timeout, stop);
+    if (end != ShellEnd::exited) shell.kill_group();
+    const int exit_code = shell.wait();
+    const auto last = std::chrono::steady_clock::now() + last_output_time;
+    for (bool has_time = true; has_time && pipes.is_output_open();) {
+        pipes.exchange();
+        has_time = std::chrono::steady_clock::now() < last;
     }
-    if (result.output.size() > output_bytes_kept)
-        result.output.erase(0, result.output.size() - output_bytes_kept);
-    result.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : signalled + WTERMSIG(status);
-    return result;
+    if (pipes.is_output_open()) pipes.discard_further_output();
+    return ShellResult{end, exit_code, pipes.last_output()};
 }
 
 }  // namespace memberlist::agent

@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+"""handlers.py BIN at_exit|process_1
+
+Checks the event handlers of a real agent: when it stops, and when it is process 1, as in a container."""
+import pathlib
+import sys
+import tempfile
+
+from nodes import CppNode, Failed, run, wait_until
+
+
+def at_exit(node: CppNode, folder: pathlib.Path) -> int:
+    """Handlers finish, also for an event that is still being coalesced. One that does not is named in the log."""
+    done = folder / "done"
+    node.start("--event-handler-grace", "120s", "--event-handler", f"user=echo $SERF_USER_EVENT >>{done}",
+               "--event-handler", f"member-leave=cut -f1 >>{done}")
+    node.must("event", "last")
+    node.leave()
+    if sorted(done.read_text().split()) != ["last", "us"]:
+        raise Failed(f"handled: {done.read_text()}")
+    node.start("--event-handler-grace", "100ms", "--event-handler", "member-leave=sleep 1000")
+    node.leave()
+    if "--event-handler-grace gives them more time" not in node.log():
+        raise Failed(f"nothing is said to be cut off: {node.log()}")
+    return 0
+
+
+def process_1(node: CppNode, folder: pathlib.Path) -> int:
+    """An orphan disappears while the handler that waits for that still runs."""
+    unshare = ["unshare", "--map-root-user", "--pid", "--fork", "--kill-child"]
+    if run([*unshare, "true"])[0] != 0:
+        print("SKIPPED: no namespace for processes can be created")
+        return 77
+    handler = f"(true & echo $! >{folder}/orphan); while kill -0 $(cat {folder}/orphan); do sleep 0.1; done; exit 7"
+    node.launch([*unshare, node.program, "--serf", "--name", node.member, "--bind", node.address, "--control", node.control,
+                 "--event-handler", f"member-join={handler}"])
+    wait_until("the handler ends", lambda: "exited with code 7" in node.log())
+    return 0
+
+
+def main() -> int:
+    with tempfile.TemporaryDirectory(prefix="handlers.") as folder:
+        node = CppNode(f"{sys.argv[1]}/memberlist-agent", f"{folder}/us", "us")
+        try:
+            code = {"at_exit": at_exit, "process_1": process_1}[sys.argv[2]](node, pathlib.Path(folder))
+        except Failed as failure:
+            print(f"FAIL: {failure}")
+            return 1
+        finally:
+            if node.process:
+                node.kill()
+    if code == 0:
+        print("PASS")
+    return code
+
+
+if __name__ == "__main__":
+    sys.exit(main())
