@@ -1,6 +1,7 @@
 #include "sim/scenario_parser.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <sstream>
 
 #include "core/timing_profiles.hpp"
@@ -110,7 +111,8 @@ ScenarioParser::Step ScenarioParser::tries(Words& words) {
 
 ScenarioParser::Step ScenarioParser::timing(Words& words) {
     require_setup(words);
-    const std::string name = words.word("lan, wan or local");
+    std::string name = words.word("lan, wan or local");
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     core::SwimConfig& swim = scenario_.setup.swim;
     swim = {};
     if (name == "local") {
@@ -275,16 +277,18 @@ Scenario parse_scenario(const std::string& file, std::string_view text) {
     bool is_head = true;
     for (std::string line; std::getline(stream, line);) {
         ++number;
-        if (is_head && line == dashes) {
+        const std::string_view content(line.data(), line.find_last_not_of(" \t\r") + 1);
+        if (is_head && content == dashes) {
             is_head = false;
             scenario.trace_line = number + 1;
         } else if (is_head) {
             scenario.head += line + "\n";
             parse_line(scenario, parser, number, line);
         } else {
-            scenario.trace.push_back(line);
+            scenario.trace.emplace_back(content);
         }
     }
+    while (!scenario.trace.empty() && scenario.trace.back().empty()) scenario.trace.pop_back();
     if (!scenario.chaos && scenario.statements.empty())
         throw ScenarioError(file + ": contains no statements");
     return scenario;

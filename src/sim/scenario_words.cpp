@@ -4,13 +4,13 @@
 #include <optional>
 #include <sstream>
 
+#include "base/go_duration.hpp"
+
 namespace memberlist::sim {
 
 namespace {
 
 using namespace std::chrono_literals;
-
-constexpr std::size_t decimals_max = 9;
 
 // Parses "12.5" with three decimals as 12500. Returns nothing if `text` is not a number or has more
 // decimals.
@@ -62,26 +62,10 @@ std::uint64_t Words::number(std::string_view what, std::uint64_t min, std::uint6
 }
 
 Duration Words::duration(std::string_view what) {
-    struct Unit {
-        std::string_view name;
-        Duration length;
-    };
-    static constexpr Unit units[] = {{"min", 60s}, {"ms", 1ms}, {"s", 1s}};
     const std::string& text = word(what);
-    for (const Unit& unit : units) {
-        if (text.size() <= unit.name.size() || !std::string_view(text).ends_with(unit.name)) continue;
-        const std::string_view digits(text.data(), text.size() - unit.name.size());
-        const auto value = fixed_point(digits, decimals_max);
-        // For example "5ms" ends in "s" but "5m" is not a number.
-        if (!value) continue;
-        constexpr std::int64_t scale = 1'000'000'000;
-        constexpr std::int64_t count_max = 30 * 86'400;  // cannot overflow in any unit
-        if (*value < 0 || *value / scale > count_max) break;
-        const Duration whole = *value / scale * unit.length;
-        const Duration rest(*value % scale * (unit.length / 1ms) / 1'000);
-        if (whole + rest > 30 * 24h) break;
-        return whole + rest;
-    }
+    const std::size_t spelled_out = text.ends_with("min") ? 2 : 0;  // Go has only "m"
+    const auto time = parse_go_duration(std::string_view(text).substr(0, text.size() - spelled_out));
+    if (time && *time >= 0s && *time <= 30 * 24h) return *time;
     fail("expected " + std::string(what) + " such as 30s, 1.5s, 200ms or 10min, at most 30 days, found '" +
          text + "'");
 }

@@ -142,3 +142,9 @@ TEST_CASE("times are written to the nanosecond and parsed back", "[sim][scenario
     CHECK(words.duration("a time") == 90s);
     CHECK(words.duration("a time") == 250'500us);
 }
+
+TEST_CASE("a scenario may have Go's durations, and blanks at the ends of its lines", "[sim][scenario]") {
+    CHECK(Words("scenario.txt", 1, "1m30s").duration("a time") == 90s);
+    const Scenario scenario = parse_scenario("scenario.txt", "nodes 2\ntiming WAN\nrun 1s\n---- \na b \n\n");
+    CHECK(scenario.trace == std::vector<std::string>{"a b"});
+}

@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "agent/wiped.hpp"
+#include "base/go_duration.hpp"
 #include "common/text_codec.hpp"
 #include "frame/packet_budget.hpp"
 #include "memberlist/host_address.hpp"
@@ -50,9 +51,10 @@ struct Choice {
 
 template <class T, std::size_t N>
 Result<T> one_of(const Choice<T> (&choices)[N], std::string_view text) {
+    const std::string lower = tools::in_lower_case(text);
     std::string names;
     for (const Choice<T>& choice : choices) {
-        if (choice.name == text) return choice.value;
+        if (choice.name == lower) return choice.value;
         names.append(names.empty() ? "" : ", ").append(choice.name);
     }
     return must_be("one of " + names, text);
@@ -211,7 +213,8 @@ Result<Limit> parse_limit(const std::string& text) {
 }
 
 Result<std::uint32_t> parse_incarnation(const std::string& text) {
-    if (text == "clock") return incarnation_from_clock(std::chrono::system_clock::now());
+    if (tools::in_lower_case(text) == "clock")
+        return incarnation_from_clock(std::chrono::system_clock::now());
     const auto number = parse_number<std::uint32_t>(text);
     if (!number || *number < 1 || *number > first_incarnation_max)
         return must_be("'clock' or a number from 1 to " + std::to_string(first_incarnation_max), text);
@@ -229,6 +232,9 @@ Result<LogLevel> parse_log_level(const std::string& text) {
                                        {"info", LogLevel::info},
                                        {"debug", LogLevel::debug},
                                        {"trace", LogLevel::trace}};
+    // As in the log, and in other programs' options.
+    const Choice<LogLevel> spellings[] = {{"err", LogLevel::error}, {"warning", LogLevel::warn}};
+    if (auto level = one_of(spellings, text)) return level;
     return one_of(levels, text);
 }
 
@@ -248,7 +254,7 @@ Result<std::size_t> parse_packet_bytes(const std::string& text) {
 }
 
 Result<Duration> parse_duration_or_zero(const std::string& text) {
-    if (text == "0") return Duration::zero();
+    if (parse_go_duration(text) == Duration::zero()) return Duration::zero();
     return tools::parse_duration(text);
 }
 

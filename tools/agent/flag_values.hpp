@@ -1,5 +1,5 @@
 // Parsers for the values of the command line flags. Every error says what is allowed. None repeats
-// a key.
+// a key. Names such as those of levels may be in any case.
 #pragma once
 
 #include <array>
@@ -58,7 +58,7 @@ Result<OutputFormat> parse_output_format(const std::string& text);
 Result<std::size_t> parse_payload_bytes(const std::string& text);
 Result<std::size_t> parse_packet_bytes(const std::string& text);
 Result<std::uint32_t> parse_pings(const std::string& text);
-// Accepts a duration, or "0".
+// Accepts a duration, or zero, such as "0" or "0s".
 Result<Duration> parse_duration_or_zero(const std::string& text);
 // Accepts any text.
 Result<std::string> parse_path(const std::string& text);

@@ -20,8 +20,11 @@ std::optional<Number> parse_number(std::string_view text) {
     return number;
 }
 
-// Parses "500ms", "1s", "2m" or "1h", from one millisecond to a million hours.
+// Parses Go's forms, such as "500ms", "1.5s" or "1h30m", from one millisecond to a million hours.
 Result<Duration> parse_duration(std::string_view text);
+
+// Changes only the letters of ASCII.
+std::string in_lower_case(std::string_view text);
 
 // The end of an error about a value: `, not "text"`, or nothing if the text is long.
 std::string but_not(std::string_view text);

@@ -15,7 +15,7 @@ TEST_CASE("a duration is a number above zero with a unit, at most a million hour
     CHECK(parse_duration("3600000000000ms").value() == 1'000'000h);
     CHECK(parse_duration("60000001m").error().message().find("from 1ms to 1000000h") != std::string::npos);
     for (const char* wrong :
-         {"", "10", "0s", "-1s", "1d", "s", "1.5s", "99999999999s", "1000001h", "3600000000001ms"}) {
+         {"", "10", "0s", "-1s", "1d", "s", "99999999999s", "1000001h", "3600000000001ms"}) {
         CHECK_FALSE(parse_duration(wrong));
     }
 }
