@@ -8,4 +8,7 @@ namespace memberlist::agent {
 // `app` must outlive its parsing. An error names the line.
 void add_config_file(CLI::App& app);
 
+// Returns the path of the configuration file if it sets the option, or else an empty string.
+std::string config_file_with(const CLI::App& app, const CLI::Option& option);
+
 }  // namespace memberlist::agent

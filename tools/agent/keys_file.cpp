@@ -2,22 +2,36 @@
 
 #include <sys/stat.h>
 
-#include "agent/small_file.hpp"
+#include "common/saved_text.hpp"
+#include "common/small_file.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {
 
-Result<Keys> read_keys_file(const std::string& path) {
-    auto read = read_small_file(path);
+namespace {
+
+Result<Keys> read_keys(const std::string& path, tools::Pipes pipes) {
+    auto read = tools::read_text_file(path, pipes);
     if (!read) return read.error();
+    tools::blank_comments(*read);
     const Wiped text(std::move(*read));
     auto keys = parse_keys(*text);
-    if (!keys) return keys.error();
-    return Keys(std::move(*keys));
+    if (keys) return Keys(std::move(*keys));
+    Error error = keys.error();
+    if (tools::trimmed(*text).starts_with('[')) {
+        error.detail += "; a JSON list is for --keyring-file";
+    } else if (text->find_first_of("\"'") != std::string::npos) {
+        error.detail += ", without quotes";
+    }
+    return error;
 }
 
+}  // namespace
+
+Result<Keys> read_keys_file(const std::string& path) { return read_keys(path, tools::Pipes::read); }
+
 Result<std::size_t> reread_keys_file(const std::string& path, Keyring& ring) {
-    const auto keys = read_keys_file(path);
+    const auto keys = read_keys(path, tools::Pipes::refuse);
     if (!keys) return keys.error();
     if (auto replaced = ring.replace(**keys); !replaced) return replaced.error();
     const Keys now(ring.keys());

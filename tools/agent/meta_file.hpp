@@ -5,12 +5,14 @@
 
 #include "agent/agent_delegate.hpp"
 #include "agent/options.hpp"
+#include "common/small_file.hpp"
 #include "memberlist/memberlist.hpp"
 
 namespace memberlist::agent {
 
-// Returns the text of the file without a final line feed, at most 512 bytes.
-Result<std::string> read_meta_file(const std::string& path);
+// Returns at most 512 bytes: binary data as it is, or text as decode_text() makes it, without its
+// final line break. Warns about blanks and comments, which are part of the metadata.
+Result<std::string> read_meta_file(const std::string& path, tools::Pipes pipes = tools::Pipes::read);
 
 // Refuses metadata that does not fit into the gossip packets of a node with this configuration. The
 // node would cut what a delegate supplies. Error: `invalid_argument`.

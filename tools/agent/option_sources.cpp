@@ -4,6 +4,8 @@
 #include <span>
 #include <string_view>
 
+#include "agent/config_file.hpp"
+
 namespace memberlist::agent {
 
 namespace {
@@ -19,20 +21,10 @@ bool is_typed(const CommandLine& line, const std::string& name) {
     });
 }
 
-// Returns the path of the configuration file if it sets the option, or else an empty string.
-std::string file_with(const CLI::App& app, const CLI::Option& option) {
-    const CLI::Option* const config = app.get_config_ptr();
-    if (config == nullptr || config->count() == 0) return {};
-    const auto path = config->as<std::string>();
-    const auto items = app.get_config_formatter()->from_file(path);
-    const auto is_it = [&](const CLI::ConfigItem& item) { return item.name == option.get_single_name(); };
-    return std::any_of(items.begin(), items.end(), is_it) ? path : std::string();
-}
-
 // Like CLI11, looks at the command line first, then at the file, then at the environment.
 std::string as_given(const CommandLine& line, const CLI::Option& option) {
     if (is_typed(line, option.get_name())) return option.get_name();
-    if (const std::string file = file_with(line.app, option); !file.empty())
+    if (const std::string file = config_file_with(line.app, option); !file.empty())
         return "'" + option.get_single_name() + "' in " + file;
     return "the environment variable " + option.get_envname();
 }

@@ -14,8 +14,8 @@
 #include "agent/meta_file.hpp"
 #include "agent/option_sources.hpp"
 #include "agent/setting.hpp"
-#include "agent/small_file.hpp"
 #include "common/arguments.hpp"
+#include "common/small_file.hpp"
 #include "common/standard_streams.hpp"
 #include "common/text_codec.hpp"
 
@@ -265,7 +265,7 @@ void add_test_traffic(Settings& settings) {
         "and streams");
     add_setting(
         settings, "--stream-file", "FILE",
-        [](const std::string& path) { return read_file(path, stream_file_bytes_max); },
+        [](const std::string& path) { return tools::read_file(path, stream_file_bytes_max); },
         [](Options& to, auto& text) { to.on_streams = text; },
         "With --send-every: payload of the messages on streams, at most 16 MiB");
     add_setting(

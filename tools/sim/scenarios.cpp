@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iostream>
-#include <sstream>
 
+#include "common/small_file.hpp"
+#include "common/write_back.hpp"
 #include "sim/scenario.hpp"
 
 namespace memberlist::sim {
@@ -32,11 +32,9 @@ std::vector<std::string> files_of(const std::vector<std::string>& paths) {
 }
 
 std::string read(const std::string& file) {
-    std::ifstream stream(file, std::ios::binary);
-    std::ostringstream text;
-    text << stream.rdbuf();
-    if (!stream || !text) throw ScenarioError(file + ": cannot be read");
-    return text.str();
+    auto text = tools::read_text_file(file);
+    if (!text) throw ScenarioError(file + ": " + text.error().message());
+    return std::move(*text);
 }
 
 // Returns the failure, or an empty string. If a rule was broken or an expectation was not met,
@@ -49,9 +47,8 @@ std::string run_file(const std::string& file, bool rewrites) {
     }
     const bool differs = !trace_difference(scenario, result.trace).empty();
     if (!rewrites || result.is_broken || !differs) return result.failure;
-    std::ofstream stream(file, std::ios::binary);
-    stream << with_trace(scenario, result.trace) << std::flush;
-    if (!stream) throw ScenarioError(file + ": cannot be written");
+    if (const auto written = tools::write_back(file, with_trace(scenario, result.trace)); !written)
+        throw ScenarioError(written.error().message());
     std::cout << "rewritten  " << file << "\n";
     return {};
 }

@@ -178,7 +178,7 @@ TEST_CASE("an error in the configuration file names the line and says what is wr
     }
 }
 
-TEST_CASE("a pipe cannot be the configuration file, and does not make the agent wait", "[tools][loopback]") {
+TEST_CASE("a pipe that nobody writes to is refused as the configuration file", "[tools][loopback]") {
     const TextFile pipe("config", "");
     std::filesystem::remove(pipe.path());
     REQUIRE(::mkfifo(pipe.path(), 0600) == 0);

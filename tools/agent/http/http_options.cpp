@@ -4,7 +4,8 @@
 #include <cctype>
 
 #include "agent/setting.hpp"
-#include "agent/small_file.hpp"
+#include "common/saved_text.hpp"
+#include "common/small_file.hpp"
 
 namespace memberlist::agent {
 
@@ -35,9 +36,11 @@ Result<std::string> parse_host_name(const std::string& text) {
 
 // The characters are those of a Bearer token (RFC 6750).
 Result<std::string> read_http_token(const std::string& path) {
-    auto text = read_small_file(path);
+    auto text = tools::read_text_file(path);
     if (!text) return text;
-    text->erase(text->find_last_not_of(" \t\r\n") + 1);
+    tools::blank_comments(*text);
+    text = tools::only_line(*text);
+    if (!text) return text;
     const bool is_token = text->size() >= token_bytes_min && text->size() <= token_bytes_max &&
                           std::all_of(text->begin(), text->end(), [](unsigned char c) {
                               return std::isalnum(c) != 0 ||

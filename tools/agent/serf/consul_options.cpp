@@ -1,11 +1,12 @@
 #include "agent/serf/consul_options.hpp"
 
 #include <filesystem>
-#include <fstream>
 #include <random>
 
 #include "agent/setting.hpp"
-#include "agent/small_file.hpp"
+#include "common/saved_text.hpp"
+#include "common/small_file.hpp"
+#include "common/write_back.hpp"
 
 namespace memberlist::agent {
 
@@ -35,22 +36,24 @@ std::string new_uuid() {
     return uuid;
 }
 
+// The error does not repeat the line: the file may be another one, with a secret.
+Result<std::string> read_uuid(const std::string& path) {
+    auto text = tools::read_text_file(path);
+    if (!text) return text;
+    tools::blank_comments(*text);
+    auto line = tools::only_line(*text);
+    if (!line || parse_uuid(*line)) return line;
+    return Error{Errc::invalid_argument, tools::line_at(*text, text->find(*line)) +
+                                             " must be a UUID, without quotes or braces: 8-4-4-4-12 "
+                                             "hexadecimal digits"};
+}
+
 // The first start writes the file; the id must outlive a restart.
 Result<std::string> read_or_create_uuid(const std::string& path) {
     std::error_code error;  // reading says what is wrong
-    if (std::filesystem::exists(path, error) || error) {
-        auto text = read_small_file(path);
-        if (!text) return text;
-        text->erase(text->find_last_not_of(" \t\r\n") + 1);
-        return parse_uuid(*text);
-    }
+    if (std::filesystem::exists(path, error) || error) return read_uuid(path);
     const std::string uuid = new_uuid();
-    std::ofstream file(path);
-    file << uuid << '\n' << std::flush;
-    if (!file) {
-        std::filesystem::remove(path, error);  // the next start would refuse an empty file
-        return Error{Errc::invalid_argument, "cannot write '" + path + "'"};
-    }
+    if (auto written = tools::write_back(path, uuid + "\n", 0666); !written) return written.error();
     return uuid;
 }
 

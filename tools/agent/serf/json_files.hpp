@@ -12,10 +12,10 @@ namespace memberlist::agent {
 
 // Errors: `invalid_argument`, if the file cannot be read or holds no keys.
 Result<std::vector<Bytes>> read_keyring_file(const std::string& path);
-// Replaces the file at once, readable for its owner only. Errors are those of the system.
+// Errors: those of tools::write_back().
 Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes>& keys);
 
-// No file: no tags. Errors: `invalid_argument`.
+// No file, or `null`: no tags. Errors: `invalid_argument`.
 Result<serf::Tags> read_tags_file(const std::string& path);
 Result<void> write_tags_file(const std::string& path, const serf::Tags& tags);
 

@@ -4,10 +4,13 @@
 #include <cstdlib>
 #include <iterator>
 
+#include "agent/error_output.hpp"
 #include "agent/serf/json_files.hpp"
 #include "agent/setting.hpp"
-#include "agent/small_file.hpp"
+#include "common/saved_text.hpp"
+#include "common/small_file.hpp"
 #include "common/text_codec.hpp"
+#include "memberlist/text.hpp"
 
 namespace memberlist::agent {
 
@@ -19,7 +22,15 @@ Result<Tag> parse_tag(const std::string& text) {
     const std::size_t equals = text.find('=');
     if (equals == 0 || equals == std::string::npos)
         return Error{Errc::invalid_argument, "'" + text + "' must be NAME=VALUE; the value may be empty"};
-    return Tag(text.substr(0, equals), text.substr(equals + 1));
+    Tag tag(text.substr(0, equals), text.substr(equals + 1));
+    if (tools::trimmed(tag.first) != tag.first || tools::trimmed(tag.second) != tag.second) {
+        const auto quoted = [](std::string_view part) {
+            return render_text(part, name_bytes_shown, TextForm::quoted);
+        };
+        complain("--tag: the blanks are part of the tag " + quoted(tag.first) + " and its value " +
+                 quoted(tag.second) + "; write NAME=VALUE without them");
+    }
+    return tag;
 }
 
 Result<std::uint8_t> parse_serf_protocol(const std::string& text) {
@@ -160,11 +171,21 @@ Result<void> use_delegate_versions(Options& options) {
 }  // namespace
 
 Result<std::string> read_rpc_key(const std::string& path) {
-    auto text = read_small_file(path);
-    if (!text) return text;
-    text->erase(text->find_last_not_of(" \t\r\n") + 1);
-    if (text->empty()) return Error{Errc::invalid_argument, "'" + path + "' is empty"};
-    return text;
+    auto bytes = tools::read_file(path);
+    if (!bytes) return bytes;
+    // Random bytes are a key, too, whatever line breaks are among them.
+    if (!tools::is_text(*bytes)) {
+        complain("--rpc-auth-file " + path + ": this is not text, so its bytes are the key");
+        return bytes->erase(bytes->find_last_not_of(" \t\r\n") + 1);
+    }
+    const auto text = tools::decode_text(std::move(*bytes));
+    if (!text) return text.error();
+    auto key = tools::only_line(*text);
+    // A key may contain any character, so these may be meant.
+    if (key && (key->find(" #") != key->npos || (key->starts_with('"') && key->ends_with('"'))))
+        complain("--rpc-auth-file " + path + ": quotes and comments in " +
+                 tools::line_at(*text, text->find(*key)) + " are part of the key");
+    return key;
 }
 
 void add_serf(Settings& settings) {

@@ -41,7 +41,7 @@ struct SerfOptions {
 
 void add_serf(Settings& settings);
 
-// Reads the key of the RPC from a file, without the white space at its end.
+// Reads the key of the RPC from a file: its only line, without white space around it.
 Result<std::string> read_rpc_key(const std::string& path);
 
 // Checks what concerns several options, and completes them. Error: `invalid_argument`.
