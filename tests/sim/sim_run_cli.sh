@@ -50,7 +50,7 @@ for option in --seed=1 --seeds=1..2 --nodes=5 --ticks=10 --jobs=2 --hostile --tw
         --measure 2 "$option"
 done
 refuses "--measure beside --scenario" "--measure.*--scenario|--scenario.*--measure" "excludes" --measure 2 --scenario "$dir"
-refuses "a scenario that is not there" "$dir/absent" "cannot be read" --scenario "$dir/absent"
+refuses "a scenario that is not there" "$dir/absent" "cannot read" --scenario "$dir/absent"
 refuses "a folder without scenarios" "scenario" "." --scenario "$dir"
 
 # takes WHAT CODE PATTERN ARGUMENTS...
@@ -64,6 +64,10 @@ takes() {
     report "$what" "${problem:+$problem; it said: $(head -c 600 "$dir/out" "$dir/err")}"
 }
 
+printf '\xef\xbb\xbfnodes 2\r\nrun 1s\r\n' >"$dir/windows.txt"
+takes "a scenario that was saved on Windows" 0 "^rewritten" --scenario "$dir/windows.txt" --rewrite
+sed -i 's/$/\r/' "$dir/windows.txt"
+takes "a trace that was saved on Windows" 0 "^as expected" --scenario "$dir/windows.txt"
 takes "the last seed" 0 "^1 seeds" --seed 1000000000000000000 --nodes 3 --ticks 1
 takes "the smallest cluster" 0 "^1 seeds" --seed 1 --nodes 2 --ticks 1
 takes "the smallest cluster, measured" 0 "^quiet: settled" --measure 2

@@ -12,11 +12,13 @@ if(NOT MEMBERLIST_DEVELOPER_MODE)
     return()
 endif()
 find_package(Pcap MODULE REQUIRED)
+find_package(ZLIB REQUIRED)
 add_library(memberlist_tools_debug STATIC
-    capture_frame.cpp capture_writer.cpp codec_app.cpp decode_command.cpp encode_command.cpp encode_form.cpp
-    encode_manual.cpp envelope.cpp member_list.cpp packet_pinger.cpp pcap_command.cpp ping_report.cpp receiver.cpp round_trips.cpp selftest_command.cpp
+    capture_frame.cpp capture_input.cpp capture_reader.cpp capture_writer.cpp codec_app.cpp decode_command.cpp encode_command.cpp encode_form.cpp
+    encode_manual.cpp envelope.cpp hex_text.cpp member_list.cpp packet_pinger.cpp pcap_command.cpp pcapng_reader.cpp
+    ping_report.cpp receiver.cpp round_trips.cpp selftest_command.cpp
     stream_assembly.cpp stream_pinger.cpp)
-target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_doctor Pcap::Pcap PRIVATE memberlist_warnings)
+target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_doctor Pcap::Pcap ZLIB::ZLIB PRIVATE memberlist_warnings)
 
 foreach(tool codec recv ping members)
     add_executable(memberlist-debug-${tool} ${tool}_main.cpp)

@@ -3,13 +3,16 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <memory>
 
+#include "common/descriptor.hpp"
+#include "common/saved_text.hpp"
+#include "common/small_file.hpp"
 #include "common/tree_json.hpp"
 #include "common/tree_text.hpp"
 #include "debug/codec_name.hpp"
+#include "debug/hex_text.hpp"
 #include "memberlist/encoding.hpp"
 
 namespace memberlist::tools {
@@ -27,34 +30,32 @@ struct DecodeOptions {
     std::optional<std::string> file;
 };
 
-class Descriptor {
-public:
-    explicit Descriptor(int number) : number_(number) {}
-    ~Descriptor() {
-        if (number_ > STDIN_FILENO) ::close(number_);
-    }
-    Descriptor(const Descriptor&) = delete;
-    Descriptor& operator=(const Descriptor&) = delete;
-    int number() const { return number_; }
+// Unlike read_file(), waits as long as it takes, and reads devices, too.
+Result<std::string> read_all(int descriptor, std::size_t limit) {
+    if (descriptor < 0) return Error(Errc::invalid_argument, std::generic_category().message(errno));
+    auto bytes = read_to_end(descriptor, limit);
+    if (!bytes && bytes.error().code == Errc::limit_exceeded)
+        return Error(Errc::invalid_argument, "larger than any message");
+    return bytes;
+}
 
-private:
-    int number_;
-};
+Result<Bytes> read_raw(const std::string& path, std::size_t limit) {
+    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const auto bytes = read_all(file.number(), limit);
+    if (!bytes) return bytes.error();
+    return to_bytes(*bytes);
+}
 
-// Reads everything, or fails if it exceeds `limit`. Reading can fail after a successful open, for
-// example for a directory. `name` appears in the error.
-Result<Bytes> read_all(const Descriptor& input, const std::string& name, std::size_t limit) {
-    Bytes bytes;
-    std::array<std::uint8_t, 65'536> block{};
-    while (true) {
-        const ssize_t got = input.number() < 0 ? -1 : ::read(input.number(), block.data(), block.size());
-        if (got == 0) return bytes;
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0)
-            return Error(Errc::invalid_argument, name + ": " + std::generic_category().message(errno));
-        append(bytes, BytesView(block).first(static_cast<std::size_t>(got)));
-        if (bytes.size() > limit) return Error(Errc::invalid_argument, name + ": larger than any message");
-    }
+Result<Bytes> decode_hex(Result<std::string> input) {
+    if (input) input = decode_text(std::move(*input));
+    if (!input) return input.error();
+    return parse_hex_list_or_dump(*input);
+}
+
+// The program base64 breaks its lines.
+std::string without_blanks(std::string text) {
+    std::erase_if(text, [](char c) { return c == ' ' || c == '\r' || c == '\n'; });
+    return text;
 }
 
 // Prefixes an error with the name of the input.
@@ -65,15 +66,11 @@ Result<Bytes> naming(const std::string& input, Result<Bytes> parsed) {
 
 Result<Bytes> read_input(const DecodeOptions& options) {
     const std::size_t limit = options.tree.limits.stream_message_bytes;
-    if (options.file) {
-        const Descriptor file(::open(options.file->c_str(), O_RDONLY | O_CLOEXEC));
-        return read_all(file, "--file " + *options.file, limit);
-    }
-    if (options.base64) return naming("--base64", parse_base64(*options.base64));
-    if (options.hex != standard_input) return naming("HEX", parse_hex(options.hex));
-    const std::size_t text_limit = 3 * limit;  // two digits and a space per byte
-    const auto text = read_all(Descriptor(STDIN_FILENO), "standard input", text_limit);
-    return text ? naming("standard input", parse_hex(as_text(*text))) : text.error();
+    if (options.file) return naming("--file " + *options.file, read_raw(*options.file, limit));
+    if (options.base64) return naming("--base64", parse_base64(without_blanks(*options.base64)));
+    if (options.hex != standard_input) return naming("HEX", decode_hex(options.hex));
+    const std::size_t text_limit = 6 * limit;  // "0x00, " per byte
+    return naming("standard input", decode_hex(read_all(STDIN_FILENO, text_limit)));
 }
 
 ExitCode decode(const DecodeOptions& options) {
@@ -125,9 +122,9 @@ void add_decode_command(CLI::App& app, ExitCode& exit_code) {
     CLI::App& command = *app.add_subcommand("decode");
     const auto options = std::make_shared<DecodeOptions>();
     auto* input = command.add_option_group("INPUT", "one of:");
-    input->add_option(
-        "HEX", options->hex,
-        "The bytes in hexadecimal; white space is ignored; - reads the text from standard input");
+    input->add_option("HEX", options->hex,
+                      "The bytes in hexadecimal, also with colons, with 0x, or as a dump with offsets; - "
+                      "reads the text from standard input");
     input->add_option("--base64", options->base64, "The bytes in base64, instead of HEX")->type_name("TEXT");
     input->add_option("--file", options->file, "A file with the raw bytes, instead of HEX")
         ->type_name("FILE");

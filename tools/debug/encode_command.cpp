@@ -7,6 +7,7 @@
 #include "debug/encode_form.hpp"
 #include "debug/encode_manual.hpp"
 #include "debug/envelope.hpp"
+#include "debug/hex_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "wire/compound.hpp"
 #include "wire/encode.hpp"
@@ -68,7 +69,7 @@ void add_field_options(CLI::App& app, MessageType kind, const std::shared_ptr<En
 }
 
 Result<Bytes> parse_nonce(const std::string& text) {
-    auto nonce = parse_hex(text);
+    auto nonce = parse_hex_list(text);
     if (nonce && nonce->size() != nonce_bytes)
         return Error(Errc::invalid_argument, "must be 12 bytes in hexadecimal");
     return nonce;
@@ -205,7 +206,7 @@ void add_push_pull_type(CLI::App& encode, ExitCode& exit_code) {
 }
 
 Result<Bytes> parse_part(const std::string& text) {
-    auto part = parse_hex(text);
+    auto part = parse_hex_list(text);
     if (part && (part->empty() || part->size() > wire::compound_part_bytes_max)) {
         return Error(Errc::invalid_argument, "must be a message of 1 to 65535 bytes");
     }

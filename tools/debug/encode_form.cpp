@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/text_codec.hpp"
+#include "debug/hex_text.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/node.hpp"
@@ -63,7 +64,8 @@ Result<Bytes> parse_nilable(std::string_view key, std::string_view text) {
 
 Result<Bytes> parse_bytes(std::string_view text) {
     constexpr std::string_view prefix = "hex:";
-    return text.starts_with(prefix) ? parse_hex(text.substr(prefix.size())) : Result<Bytes>(to_bytes(text));
+    return text.starts_with(prefix) ? parse_hex_list(text.substr(prefix.size()))
+                                    : Result<Bytes>(to_bytes(text));
 }
 
 Result<void> TextFields::set(std::string_view key, std::string_view text, bool& field, std::deque<Bytes>&) {

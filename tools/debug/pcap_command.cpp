@@ -1,9 +1,12 @@
 #include "debug/pcap_command.hpp"
 
-#include <array>
+#include <pcap.h>
+
+#include <algorithm>
+#include <set>
 
 #include "common/arrival_printer.hpp"
-#include "debug/capture_handle.hpp"
+#include "debug/capture_reader.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/stream_assembly.hpp"
 
@@ -18,30 +21,21 @@ struct PcapOptions {
     std::uint16_t port = 7946;  // 0: all ports
 };
 
-// libpcap puts the file name into some of its messages. Ours always contain it.
-std::string without_name(const std::string& path, const std::string& why) {
-    const std::string name = path + ": ";
-    return why.starts_with(name) ? why.substr(name.size()) : why;
+std::string unsupported(int link_type) {
+    const char* name = pcap_datalink_val_to_name(link_type);
+    return std::string("unsupported link type ") + (name != nullptr ? name : "unknown") +
+           "; must be Ethernet, Linux cooked, loopback or raw IP";
 }
 
-// libpcap reads pcap and pcapng.
-Result<CaptureHandle> open_capture(const std::string& path) {
-    std::array<char, PCAP_ERRBUF_SIZE> why{};
-    CaptureHandle capture(pcap_open_offline(path.c_str(), why.data()));
-    if (!capture) return Error(Errc::invalid_argument, without_name(path, why.data()));
-    if (!is_known_link(pcap_datalink(capture.get()))) {
-        const char* name = pcap_datalink_val_to_name(pcap_datalink(capture.get()));
-        return Error(Errc::invalid_argument, std::string("unsupported link type ") +
-                                                 (name != nullptr ? name : "unknown") +
-                                                 "; must be Ethernet, Linux cooked, loopback or raw IP");
-    }
+Result<std::unique_ptr<CaptureReader>> open_capture(CaptureInput& input, const std::string& path) {
+    auto file = input.open(path);
+    if (!file) return file.error();
+    auto capture = read_capture(std::move(*file));
+    if (!capture) return capture;
+    const std::vector<int> types = (*capture)->link_types();
+    if (std::none_of(types.begin(), types.end(), is_known_link))
+        return Error(Errc::invalid_argument, unsupported(types.front()));
     return capture;
-}
-
-WallTime time_of(const pcap_pkthdr& header) {
-    const auto since_epoch =
-        std::chrono::seconds(header.ts.tv_sec) + std::chrono::microseconds(header.ts.tv_usec);
-    return WallTime(std::chrono::duration_cast<WallTime::duration>(since_epoch));
 }
 
 bool is_wanted(const Segment& segment, std::uint16_t port) {
@@ -49,44 +43,52 @@ bool is_wanted(const Segment& segment, std::uint16_t port) {
 }
 
 // Prints the whole capture. Returns why it could not be read completely, if so.
-std::optional<std::string> print_capture(pcap_t* capture, std::uint16_t port, ArrivalPrinter& printer) {
-    const int link_type = pcap_datalink(capture);
+Result<void> print_capture(CaptureReader& capture, const PcapOptions& options, ArrivalPrinter& printer) {
     StreamAssembly streams([&](const Arrival& stream) { printer.print(stream); });
-    pcap_pkthdr* header = nullptr;
-    const u_char* data = nullptr;
-    int got = 0;
-    while (!output_error() && (got = pcap_next_ex(capture, &header, &data)) == 1) {
-        const auto segment = parse_frame(link_type, BytesView(data, header->caplen));
-        if (!segment || !is_wanted(*segment, port)) continue;
+    std::set<int> skipped_types;
+    Result<void> outcome;
+    while (!output_error()) {
+        const auto next = capture.next();
+        if (!next) outcome = next.error();
+        const std::optional<CapturedFrame> frame = next ? *next : std::nullopt;
+        if (!frame) break;
+        if (!is_known_link(frame->link_type) && skipped_types.insert(frame->link_type).second)
+            complain(codec_name, options.file + ": skipping frames of the " + unsupported(frame->link_type));
+        const auto segment = parse_frame(frame->link_type, frame->bytes);
+        if (!segment || !is_wanted(*segment, options.port)) continue;
         if (segment->carrier == Carrier::tcp) {
-            streams.add(time_of(*header), *segment);
+            streams.add(frame->time, *segment);
         } else {
             printer.print({Carrier::udp,
                            segment->from,
                            segment->to,
-                           time_of(*header),
+                           frame->time,
                            to_bytes(segment->payload),
                            {},
                            segment->missing});
         }
     }
     streams.finish();
-    if (got == PCAP_ERROR) return pcap_geterr(capture);
-    return std::nullopt;
+    return outcome;
 }
 
 ExitCode decode_capture(const PcapOptions& options) {
-    const auto capture = open_capture(options.file);
+    CaptureInput input;
+    const auto report = [&](const Error& error) {
+        complain(codec_name,
+                 options.file + ": " + (input.failure().empty() ? error.message() : input.failure()));
+    };
+    const auto capture = open_capture(input, options.file);
     if (!capture) {
-        complain(codec_name, options.file + ": " + capture.error().message());
+        report(capture.error());
         return ExitCode::usage;
     }
     TreeReader reader(options.tree);
     ArrivalPrinter printer(reader, options.print);
-    const auto broken_file = print_capture(capture->get(), options.port, printer);
+    const auto printed = print_capture(**capture, options, printer);
     printer.print_summary({});
-    if (broken_file) complain(codec_name, options.file + ": " + *broken_file);
-    return broken_file || printer.broken() + printer.cut() > 0 ? ExitCode::failure : ExitCode::success;
+    if (!printed) report(printed.error());
+    return !printed || printer.broken() + printer.cut() > 0 ? ExitCode::failure : ExitCode::success;
 }
 
 Manual pcap_manual() {
@@ -97,7 +99,7 @@ Manual pcap_manual() {
             "Prints one line per packet, in the order of the capture, and one line per direction of a TCP "
             "connection when that direction ends. The last line gives totals.\n"
             "\n"
-            "FILE is a pcap or pcapng capture, as tcpdump and Wireshark write it, in either byte order. "
+            "FILE is a pcap or pcapng capture, as tcpdump and Wireshark write it, plain or gzipped. "
             "Frames may be Ethernet (with VLAN tags), Linux cooked, loopback or raw IP. Other traffic is "
             "skipped. Packets that the capture cut short are shown as far as they go and marked as cut. IP "
             "fragments are not reassembled: the first fragment is shown and marked as cut, and the others "

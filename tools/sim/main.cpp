@@ -102,7 +102,7 @@ CLI::Option* add_sizing_options(CLI::App& app, Options& options) {
     app.add_option("--profile", options.profile, "with --size, the timing: lan (default), wan or local")
         ->type_name("NAME")
         ->needs(sized)
-        ->check(CLI::IsMember(sizing_profiles()));
+        ->transform(CLI::IsMember(sizing_profiles(), CLI::ignore_case));
     return sized;
 }
 

@@ -1,4 +1,6 @@
 // memberlist-debug-codec pcap on captures that the tests build byte by byte.
+#include <zlib.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -165,6 +167,78 @@ TEST_CASE("a capture with an unsupported link type is refused", "[tools][pcap]")
         CHECK(run.code == 2);
         CHECK(run.out.empty());
         CHECK_THAT(run.err, Contains("link type IEEE802_11"));
+    }
+}
+
+Bytes gzipped(Bytes plain) {
+    z_stream zlib{};
+    REQUIRE(deflateInit2(&zlib, Z_NO_COMPRESSION, Z_DEFLATED, MAX_WBITS + 16, 8, Z_DEFAULT_STRATEGY) == Z_OK);
+    Bytes packed(deflateBound(&zlib, plain.size()));
+    zlib.next_in = plain.data();
+    zlib.avail_in = static_cast<uInt>(plain.size());
+    zlib.next_out = packed.data();
+    zlib.avail_out = static_cast<uInt>(packed.size());
+    CHECK(deflate(&zlib, Z_FINISH) == Z_STREAM_END);
+    packed.resize(zlib.total_out);
+    deflateEnd(&zlib);
+    return packed;
+}
+
+TEST_CASE("a gzipped capture gives the same output, and damage to it is named", "[tools][pcap]") {
+    const std::vector<Frame> frames(500, Frame(ethernet_frame("0800", udp_v4(ack))));
+    for (const Bytes& file : {pcapng(frames), classic(frames)}) {
+        const std::string plain = run_pcap(file).out;
+        CHECK_THAT(plain, Contains("500 packets"));
+        Bytes packed = gzipped(file);
+        CHECK(run_pcap(packed).out == plain);
+        const auto middle = file.begin() + 1'001;
+        const auto in_two =
+            run_pcap(joined({gzipped({file.begin(), middle}), gzipped({middle, file.end()})}));
+        CHECK(in_two.out == plain);
+        CHECK(in_two.code == 0);
+
+        packed[packed.size() - 5] ^= 1;  // the checksum
+        CHECK_THAT(run_pcap(packed).err, Contains("damaged gzip file"));
+        packed.resize(packed.size() - 20);
+        const auto cut = run_pcap(packed);
+        CHECK(cut.code == 1);
+        CHECK_THAT(cut.out, Contains("499 packets"));
+        CHECK_THAT(cut.err, Contains("truncated gzip file"));
+    }
+}
+
+TEST_CASE("each interface of a capture has its own link type and clock", "[tools][pcap]") {
+    constexpr auto little = ByteOrder::little;
+    const auto frame_on = [](std::uint32_t interface, const Bytes& bytes) {
+        const Bytes size = number(static_cast<std::uint32_t>(bytes.size()), 4, little);
+        return block(6, joined({number(interface, 4, little), number(0, 4), number(2'500, 4, little), size,
+                                size, bytes}));
+    };
+    // Raw IP, with milliseconds and an offset of a minute.
+    const Bytes raw = block(1, from_hex("6500 0000 00000000 0900 0100 03000000 0e00 0800 3c00000000000000"));
+    const Bytes wireless = block(1, from_hex("6900 0000 00000000"));
+    const Bytes first = pcapng({Frame(ethernet_frame("0800", udp_v4(ack)))});
+    const Bytes big_endian_section = from_hex(
+        "0a0d0d0a 0000001c 1a2b3c4d 0001 0000 ffffffffffffffff 0000001c"
+        "00000001 00000014 0065 0000 00000000 00000014 00000003 00000040 0000002e");
+    const auto run = run_pcap(joined({first, raw, wireless, frame_on(1, udp_v4(ack)), frame_on(2, ack),
+                                      big_endian_section, udp_v4(ack), from_hex("0000 00000040")}));
+    CHECK(run.code == 0);
+    CHECK_THAT(run.out,
+               Contains("00:00:01.000 udp") && Contains("00:01:02.500 udp") && Contains("3 packets"));
+    CHECK_THAT(run.err, Contains("skipping frames of the unsupported link type IEEE802_11"));
+    CHECK_THAT(run_pcap(joined({first, frame_on(1, ack)})).err, Contains("interface that is not described"));
+}
+
+TEST_CASE("a pcapng file with any byte changed is read or refused with a reason", "[tools][pcap]") {
+    const Bytes file = pcapng({Frame(ethernet_frame("0800", udp_v4(ack)))});
+    for (std::size_t i = 0; i < file.size(); ++i) {
+        Bytes changed = file;
+        changed[i] ^= 0xfc;
+        const auto run = run_pcap(changed);
+        CAPTURE(i);
+        CHECK(
+            (run.code == 2 ? run.out.empty() && !run.err.empty() : run.out.find(" broken") != run.out.npos));
     }
 }
 
