@@ -81,9 +81,10 @@ std::string help_for(std::string_view name) {
 
 // Go: go-metrics, prometheus.go flattenKey, which replaces fewer characters. The names of Serf's
 // events may contain any others, too.
-std::string exported(std::string_view name) {
-    const auto is_allowed = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+std::string exported(std::string_view name, bool keeps_colons) {
+    const auto is_allowed = [&](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               (c == ':' && keeps_colons);
     };
     std::string text(name);
     std::replace_if(
@@ -107,8 +108,15 @@ public:
     void update(std::string_view name, const Use& use) try {
         const std::lock_guard lock(mutex_);
         auto found = metrics_.find(name);
-        if (found == metrics_.end()) found = metrics_.emplace(name, add<Metric>(name)).first;
-        if (Metric* const* const metric = std::get_if<Metric*>(&found->second)) use(**metric);
+        if (found == metrics_.end()) {
+            const bool has_colons = name.find(':') != name.npos;
+            const Spellings added{add<Metric>(name, false),
+                                  has_colons ? add<Metric>(name, true) : AnyMetric()};
+            found = metrics_.emplace(name, added).first;
+        }
+        for (const AnyMetric& spelling : found->second) {
+            if (Metric* const* const metric = std::get_if<Metric*>(&spelling)) use(**metric);
+        }
     } catch (const std::exception&) {
     }
 
@@ -116,7 +124,7 @@ public:
         const std::lock_guard lock(mutex_);
         const auto found = metrics_.find(counter);
         if (found == metrics_.end()) return 0;
-        Counter* const* const metric = std::get_if<Counter*>(&found->second);
+        Counter* const* const metric = std::get_if<Counter*>(&found->second.front());
         return metric == nullptr ? 0 : (*metric)->Value();
     }
 
@@ -124,10 +132,12 @@ public:
 
 private:
     using AnyMetric = std::variant<std::monostate, Counter*, Gauge*, Summary*>;
+    // A name with colons is exported twice: with underscores, and as in Go.
+    using Spellings = std::array<AnyMetric, 2>;
 
     template <class Metric>
-    AnyMetric add(std::string_view name) {
-        const std::string exported_name = exported(name);
+    AnyMetric add(std::string_view name, bool keeps_colons) {
+        const std::string exported_name = exported(name, keeps_colons);
         if (in_stats_.contains(exported_name)) return {};
         const auto family = [&](auto builder) -> auto& {
             return builder.Name(exported_name).Help(help_for(name)).Register(registry_);
@@ -150,7 +160,7 @@ private:
     const std::set<std::string> in_stats_ = names_in_stats();
     mutable std::mutex mutex_;
     prometheus::Registry registry_;
-    std::map<std::string, AnyMetric, std::less<>> metrics_;  // owned by `registry_`
+    std::map<std::string, Spellings, std::less<>> metrics_;  // owned by `registry_`
 };
 
 CollectedMetrics::CollectedMetrics() : impl_(std::make_unique<Impl>()) {}
