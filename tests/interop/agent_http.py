@@ -45,7 +45,7 @@ FAILURES = {
     "/v1/keys/install": 400,
     "/v1/keys/use": 400,
     "/v1/keys/remove": 400,
-    "/v1/respond": 500,
+    "/v1/respond": 404,
 }
 # The same with --serf: the agent uses no topics, has no keys and no other live member.
 SERF_FAILURES = {"/v1/broadcast": 400, "/v1/send": 400, "/v1/keys": 500, "/v1/reachability": 400}

@@ -7,7 +7,6 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::size_t answers_max = 16;
-constexpr std::size_t records_max = 512;               // as in Go
 constexpr std::size_t client_bytes_max = 1024 * 1024;  // of answers, and of records
 
 }  // namespace
@@ -47,7 +46,7 @@ bool ClientOutput::has_room_for_record() {
 
 // With the lock. The last record that fits may exceed the limit on bytes.
 bool ClientOutput::admit_record() {
-    const bool has_room = records_.size() < records_max && record_bytes_ < client_bytes_max;
+    const bool has_room = records_.size() < records_max_ && record_bytes_ < client_bytes_max;
     if (!has_room) ++dropped_;
     has_stalled_ = !has_room;
     return has_room;

@@ -15,10 +15,12 @@ namespace memberlist::agent {
 class ClientOutput {
 public:
     static constexpr std::chrono::seconds usual_patience{3};
+    static constexpr std::size_t usual_records_max = 512;  // as in Go, for each stream
 
     ClientOutput() = default;
     // `patience`: how long answer() waits for a client that does not read.
-    explicit ClientOutput(std::chrono::milliseconds patience) : patience_(patience) {}
+    explicit ClientOutput(std::chrono::milliseconds patience, std::size_t records_max = usual_records_max)
+        : patience_(patience), records_max_(records_max) {}
 
     // Adds an answer to a request. If too many wait, blocks until the client has read some of them,
     // or closes this object if it does not.
@@ -64,6 +66,7 @@ private:
     bool may_take_record() const { return !records_.empty() && !is_paused_; }
 
     const std::chrono::milliseconds patience_ = usual_patience;
+    const std::size_t records_max_ = usual_records_max;
     mutable std::mutex mutex_;  // guards the members below
     std::condition_variable changed_;
     std::deque<Bytes> answers_;

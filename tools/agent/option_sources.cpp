@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "agent/config_file.hpp"
+#include "common/arguments.hpp"
 
 namespace memberlist::agent {
 
@@ -41,6 +42,18 @@ std::string explain_exclusion(const CLI::App& app, const CLI::ExcludesError& err
         }
     }
     return error.what();
+}
+
+std::string explain_value(const CLI::App& app, const CLI::ParseError& error, int argc,
+                          const char* const* argv) {
+    const CommandLine line{app, {argv, static_cast<std::size_t>(argc)}};
+    std::string text = tools::explain_parse_error(app, error, argc, argv);
+    for (const CLI::Option* option : app.get_options()) {
+        const std::string name = option->get_name();
+        if (!option->get_envname().empty() && text.starts_with(name + ": "))
+            return as_given(line, *option) + text.substr(name.size());
+    }
+    return text;
 }
 
 }  // namespace memberlist::agent

@@ -12,4 +12,9 @@ namespace memberlist::agent {
 std::string explain_exclusion(const CLI::App& app, const CLI::ExcludesError& error, int argc,
                               const char* const* argv);
 
+// Returns the message for `error`. If it is about a value from the environment, it names the
+// variable instead of the option.
+std::string explain_value(const CLI::App& app, const CLI::ParseError& error, int argc,
+                          const char* const* argv);
+
 }  // namespace memberlist::agent

@@ -364,7 +364,7 @@ std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* 
         complain(explain_exclusion(app, error, argc, argv));
         return ExitCode::bad_input;
     } catch (const CLI::ParseError& error) {
-        complain(tools::explain_parse_error(app, error, argc, argv));
+        complain(explain_value(app, error, argc, argv));
         return ExitCode::bad_input;
     }
     Options options;

@@ -12,10 +12,35 @@ namespace memberlist::agent {
 
 namespace {
 
-void warn_about_permissions(const std::string& keys_file) {
-    if (!keys_file.empty() && is_open_to_everyone(keys_file))
-        complain("--keys-file " + keys_file +
-                 ": every user of this host can read or change the keys; run 'chmod 600' on the file");
+void warn_about_permissions(const std::string& option, const std::string& file, const char* secret) {
+    if (!file.empty() && is_open_to_everyone(file))
+        complain(option + ' ' + file + ": every user of this host can read or change the " + secret +
+                 "; run 'chmod 600' on the file");
+}
+
+// Returns the option that sets the field of the configuration with which `text` begins. Empty if
+// there is none, or if the option's parser has checked the value already.
+std::string option_behind(std::string_view text, const Options& options) {
+    const SerfOptions& serf = options.serf;
+    const std::pair<std::string_view, std::string> fields[] = {
+        {"tags ", serf.tags_file.empty() ? "--tag" : "--tags-file " + serf.tags_file},
+        {"metadata ", options.meta_file.empty() ? "--meta" : "--meta-file " + options.meta_file},
+        {"name ", "--name"},
+        {"seeds", "--join"},
+        {"allowed_networks ", "--allow-network"},
+        {"limits.", "--limit"},
+        {"first_incarnation ", "--incarnation"},
+        {"udp_buffer_size ", "--udp-buffer-size"},
+        {"dead_node_reclaim_time ", "--dead-node-reclaim-time"},
+        {"seed_rejoin_interval ", "--seed-rejoin-interval"},
+        {"push_pull_interval ", "--push-pull-interval"},
+        {"heal_interval ", "--heal-interval"},
+        {"heal_retention ", "--heal-retention"},
+    };
+    for (const auto& [field, option] : fields) {
+        if (text.starts_with(field)) return option;
+    }
+    return {};
 }
 
 // The log comes first, because the thread that waits for signals uses it.
@@ -47,11 +72,9 @@ AgentProcess::AgentProcess(Options& options, Duration stop_limit)
       feed(1'000, options.payload_bytes),
       readiness(!options.config.seeds.empty()),
       peer_list(options.config) {
-    const std::string& keyring_file = options.serf.keyring_file;
-    warn_about_permissions(keyring_file.empty() ? options.keys_file : keyring_file);
-    if (is_open_to_everyone(options.http.token_file))
-        complain("--http-token-file " + options.http.token_file +
-                 ": every user of this host can read or change the token; run 'chmod 600' on the file");
+    warn_about_permissions("--keys-file", options.keys_file, "keys");
+    warn_about_permissions("--keyring-file", options.serf.keyring_file, "keys");
+    warn_about_permissions("--http-token-file", options.http.token_file, "token");
     if (!options.http.address.empty()) feed.keep_history();
     options.config.metrics = metrics;
     if (!options.refuse_merge.empty())
@@ -64,16 +87,18 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
         if (!options.control) report_no_control(options.config);
         return std::unique_ptr<ControlServer>();
     }
+    node.metrics_prefix = options.http.metrics_prefix;
     auto server = ControlServer::open(path, std::move(node));
     if (server) return server;
-    const std::string text = "--control " + path + ": " + server.error().message();
-    if (options.control) return Error{Errc::invalid_argument, text};
-    complain(text + "; to control this agent, choose another path with --control");
+    const std::string text = path + ": " + server.error().message();
+    if (options.control) return Error{Errc::invalid_argument, "--control " + text};
+    complain("the control socket " + text + "; to control this agent, choose another path with --control");
     return std::unique_ptr<ControlServer>();
 }
 
 Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node) {
     if (options.http.address.empty()) return std::unique_ptr<HttpServer>();
+    node.metrics_prefix = options.http.metrics_prefix;
     auto server = HttpServer::open(options.http, std::move(node));
     if (!server)
         return Error{Errc::invalid_argument,
@@ -84,17 +109,29 @@ Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled
     return server;
 }
 
-ExitCode refuse(const Error& error, const Options& options) {
-    if (error.code != Errc::bind_failed) {
-        complain(error.message(), LogLevel::error);
-        return error.code == Errc::invalid_argument ? ExitCode::bad_input : ExitCode::failure;
+std::string explain_refusal(const Error& error, const Options& options) {
+    std::string text = error.message();
+    if (error.code == Errc::bind_failed) {
+        if (text.ends_with("set the address to advertise")) return text + " with --advertise";
+        return "--bind " + options.config.bind_host + ": " + text;
     }
-    complain("--bind " + options.config.bind_host + ": " + error.message(), LogLevel::error);
-    return ExitCode::bad_input;
+    constexpr std::string_view prefix = "config: ";
+    if (!text.starts_with(prefix)) return text;
+    const std::string option = option_behind(std::string_view(text).substr(prefix.size()), options);
+    if (option.empty()) return text;
+    // One such error may quote another.
+    if (const std::size_t again = text.find(prefix, 1); again != text.npos) text.erase(again, prefix.size());
+    return option + ": " + text.substr(prefix.size());
+}
+
+ExitCode refuse(const Error& error, const Options& options) {
+    complain(explain_refusal(error, options), LogLevel::error);
+    const bool is_bad_input = error.code == Errc::invalid_argument || error.code == Errc::bind_failed;
+    return is_bad_input ? ExitCode::bad_input : ExitCode::failure;
 }
 
 void reread_keys(const Options& options, EventPrinter& events) {
-    warn_about_permissions(options.keys_file);
+    warn_about_permissions("--keys-file", options.keys_file, "keys");
     const auto count = reread_keys_file(options.keys_file, *options.config.keyring);
     if (count) {
         events.print_keys(*count);

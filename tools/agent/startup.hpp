@@ -44,6 +44,10 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
 // Returns null without --http.
 Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node);
 
+// Returns why the node could not be created. Names the option that was given, where the library
+// names a field of its configuration.
+std::string explain_refusal(const Error& error, const Options& options);
+
 // Reports why the node could not be created and returns the exit code.
 ExitCode refuse(const Error& error, const Options& options);
 

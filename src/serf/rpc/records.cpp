@@ -14,8 +14,9 @@ constexpr std::array statuses{MemberStatus::alive, MemberStatus::leaving, Member
 constexpr std::array changes{MemberChange::join, MemberChange::leave, MemberChange::failed,
                              MemberChange::update, MemberChange::reap};
 
-Value to_value(const Member& member) {
-    return {{"Addr", binary(member.address.ip.wire_bytes())},
+Value to_value(const Member& member, AddressForm form) {
+    const IpAddress& ip = member.address.ip;
+    return {{"Addr", binary(form == AddressForm::mapped ? ip.mapped_bytes() : ip.wire_bytes())},
             {"DelegateCur", member.versions.delegate},
             {"DelegateMax", member.versions.delegate_max},
             {"DelegateMin", member.versions.delegate_min},
@@ -57,9 +58,9 @@ Bytes bytes_of(const Value& value, const char* field) { return to_bytes(as_bytes
 
 // --- members and events --------------------------------------------------------------------------
 
-Value to_value(const std::vector<Member>& members) {
+Value to_value(const std::vector<Member>& members, AddressForm form) {
     Value all = Value::array();
-    for (const Member& member : members) all.push_back(to_value(member));
+    for (const Member& member : members) all.push_back(to_value(member, form));
     return all;
 }
 
@@ -71,29 +72,29 @@ std::vector<Member> members_of(const Value& body) {
     return members;
 }
 
-Value to_value(const Event& event, std::uint64_t query_id) {
-    return std::visit(
-        Overloaded{
-            [](const MemberEvent& change) -> Value {
-                return {{"Event", member_change_name(change.change)}, {"Members", to_value(change.members)}};
-            },
-            [](const UserEvent& user) -> Value {
-                return {{"Coalesce", user.coalesce},
-                        {"Event", "user"},
-                        {"LTime", user.time},
-                        {"Name", user.name},
-                        {"Payload", binary(user.payload)}};
-            },
-            [&](const Query& query) -> Value {
-                return {{"Event", "query"},
-                        {"ID", query_id},
-                        {"LTime", query.time},
-                        {"Name", query.name},
-                        {"Payload", binary(query.payload)}};
-            },
-            [](const auto&) { return Value(); },
-        },
-        event);
+Value to_value(const Event& event, std::uint64_t query_id, AddressForm form) {
+    return std::visit(Overloaded{
+                          [&](const MemberEvent& change) -> Value {
+                              return {{"Event", member_change_name(change.change)},
+                                      {"Members", to_value(change.members, form)}};
+                          },
+                          [](const UserEvent& user) -> Value {
+                              return {{"Coalesce", user.coalesce},
+                                      {"Event", "user"},
+                                      {"LTime", user.time},
+                                      {"Name", user.name},
+                                      {"Payload", binary(user.payload)}};
+                          },
+                          [&](const Query& query) -> Value {
+                              return {{"Event", "query"},
+                                      {"ID", query_id},
+                                      {"LTime", query.time},
+                                      {"Name", query.name},
+                                      {"Payload", binary(query.payload)}};
+                          },
+                          [](const auto&) { return Value(); },
+                      },
+                      event);
 }
 
 Event event_of(const Value& record) {

@@ -13,10 +13,12 @@
 namespace memberlist::serf::rpc {
 
 // --- for the agent ---
-Value to_value(const std::vector<Member>& members);
+// How IPv4 addresses are written: as the member announced them, or always with 16 bytes.
+enum class AddressForm { announced, mapped };
+Value to_value(const std::vector<Member>& members, AddressForm form = AddressForm::announced);
 // `query_id`: by which the client may answer, if the event is a query. Null for events that are not
 // Serf's.
-Value to_value(const Event& event, std::uint64_t query_id);
+Value to_value(const Event& event, std::uint64_t query_id, AddressForm form = AddressForm::announced);
 Value to_value(const QueryReply& reply);
 Value to_value(const KeyReport& report);
 Value to_value(const std::optional<Coordinate>& coordinate);

@@ -16,3 +16,4 @@ interop_test(slow "the dashboard and the alerts use metrics that exist" ${dashbo
 interop_test(slow "Prometheus evaluates the dashboard and the alerts" ${dashboard} prometheus)
 interop_test(slow "the dashboard and the alerts use metrics that exist, with --serf" ${dashboard} --serf metrics)
 interop_test(slow "Prometheus evaluates the dashboard and the alerts, with --serf" ${dashboard} --serf prometheus)
+interop_test(slow "memberlist-agent behind HAProxy" ${here}/agent_haproxy.sh ${bin})

@@ -10,6 +10,7 @@ interop_test(loopback "memberlist-agent, secrets" ${here}/agent_secrets.sh ${bin
 bounded_test(loopback "memberlist-agent, output that cannot be written" ${here}/agent_output.sh ${bin}/memberlist-agent)
 bounded_test(loopback "memberlist-agent, commands for a running agent" ${here}/agent_control.sh ${bin})
 bounded_test(loopback "memberlist-agent, HTTP on TCP" ${here}/agent_http.sh ${bin})
+interop_test(loopback "memberlist-agent names the option that was given" ${here}/agent_option_names.sh ${bin})
 bounded_test(loopback "memberlist-agent --serf, commands, keys and the RPC" ${here}/agent_serf.sh ${bin})
 foreach(mode plain serf)
     interop_test(loopback "memberlist-agent, leaving on signals, ${mode}" ${here}/agent_leaving.sh ${bin} ${mode})

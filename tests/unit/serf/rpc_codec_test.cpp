@@ -32,8 +32,8 @@ TEST_CASE("values that are too long, too deep or malformed are refused") {
         Value value;
         return reader.next(value);
     };
-    CHECK(read(Bytes(8, 0x91)) == Errc::truncated);
-    CHECK(read(Bytes(9, 0x91)) == Errc::limit_exceeded);  // as deep as it is long
+    CHECK(read(Bytes(64, 0x91)) == Errc::truncated);
+    CHECK(read(Bytes(65, 0x91)) == Errc::limit_exceeded);  // as deep as it is long
     CHECK(read({0xc1}) == Errc::malformed_message);
     Bytes endless{0xdb, 0xff, 0xff, 0xff, 0xff};  // a text of 4 GiB
     CHECK(read(endless) == Errc::truncated);

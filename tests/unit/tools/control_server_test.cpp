@@ -20,7 +20,7 @@ using test::SlowReader;
 struct FollowedAgent : test::AgentNode {
     explicit FollowedAgent(HttpPatience patience = test::patient) {
         node.peers = &peers;
-        server = ControlServer::open(path, node, patience).value();
+        server = ControlServer::open(path, node, patience, 6).value();
     }
 
     const std::string path =

@@ -44,7 +44,7 @@ TEST_CASE("an event for a client that does not read is counted, but not formatte
     const auto follower = feed.follow(std::nullopt);
     const Event event = NodeJoined{};
     while (follower->messages.dropped() == 0) feed.on_event(event, 1);
-    test::Allocations none(1);
+    memberlist::test::Allocations none(1);
     CHECK(none.suffice_for([&] { feed.on_event(event, 1); }));
     CHECK(follower->messages.dropped() == 2);
 }

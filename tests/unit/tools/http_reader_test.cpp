@@ -91,8 +91,8 @@ TEST_CASE("a malformed request has no method", "[tools]") {
 
 TEST_CASE("a request with more than 32 KiB before its body is not read, however it arrives", "[tools]") {
     const std::string line = "GET / HTTP/1.1\r\n";
-    CHECK(read_head(line + fields_of(32'000) + "\r\n"));
-    CHECK_FALSE(read_head(line + fields_of(40'000) + "\r\n"));
+    CHECK_FALSE(read_head(line + fields_of(32'000) + "\r\n").value().fault);
+    CHECK(read_head(line + fields_of(40'000) + "\r\n").value().fault.value().status == 431);
     // Each part ends with a field, so that the parser can consume it at once.
     std::size_t sent = 0;
     const auto endless = [&](std::string& text) {
@@ -100,7 +100,7 @@ TEST_CASE("a request with more than 32 KiB before its body is not read, however 
         sent = std::max(line.size(), sent + fields_of(100).size());
         return sent < 1'000'000;
     };
-    CHECK_FALSE(RequestReader(endless).read_head());
+    CHECK(RequestReader(endless).read_head().value().fault.value().status == 431);
     CHECK(sent < 40'000);
 }
 

@@ -44,7 +44,7 @@ struct SerfHttpAgent : HttpAgent {
         config.node.name = "serf";
         config.node.log = nullptr;
         node.serf = serf::create_in(network, std::move(config)).value();
-        server = HttpServer::open({.address = "127.0.0.1:0"}, node, test::patient).value();
+        server = HttpServer::open({.address = "127.0.0.1:0", .clients_max = 16}, node, test::patient).value();
     }
 };
 
@@ -182,7 +182,7 @@ TEST_CASE("a request whose head does not end is cut off", "[tools][loopback]") {
     test::send_text(talker, "GET /v1/stats HTTP/1.1\r\n");
     for (int i = 0; i < 40 && ::send(talker, field.data(), field.size(), MSG_NOSIGNAL) > 0; ++i) {
     }
-    CHECK(test::read_answer(talker).empty());
+    CHECK_THAT(test::read_answer(talker), StartsWith("HTTP/1.1 431"));
 }
 
 TEST_CASE("a request may arrive one byte at a time", "[tools][loopback]") {

@@ -59,7 +59,7 @@ struct Agent {
 
     std::shared_ptr<StoppedClock> clock = std::make_shared<StoppedClock>();
     LogHistory log;
-    std::unique_ptr<RpcServer> server = RpcServer::open("127.0.0.1:0", false).value();
+    std::unique_ptr<RpcServer> server = RpcServer::open("127.0.0.1:0", false, 64).value();
     std::optional<serf::Serf> serf;
 };
 

@@ -182,8 +182,9 @@ TEST_CASE("streams and queries that are not allowed are refused in Serf's words"
         return client.error();
     };
     CHECK(error_of("stream", {{"Type", "party"}}) == "Invalid event filter");
-    for (int i = 0; i < 16; ++i) CHECK(error_of("stream", {{"Type", "*"}}).empty());
-    CHECK(error_of("stream", {{"Type", "*"}}) == "Too many streams");
+    for (int i = 0; i < 4'096; ++i) REQUIRE(error_of("stream", {{"Type", "*"}}).empty());
+    CHECK(error_of("stream", {{"Type", "*"}}) ==
+          "Too many streams: the filters of one connection may have at most 4096 entries");
     client.last_id -= 2;  // the next request has the number of the last stream
     CHECK(error_of("stream", {{"Type", "*"}}) == "Stream with given sequence exists");
     CHECK(error_of("query", {{"Name", "_serf_conflict"}}) == "Queries cannot contain the '_serf_' prefix");
@@ -193,12 +194,14 @@ TEST_CASE("a client has a limited number of open queries, which end with it", "[
     Client client;
     client.shake_hands();
     const rpc::Value query{{"Name", "load"}, {"Timeout", 3'600'000'000'000}};
-    for (int i = 0; i < 16; ++i) {
-        CHECK(client.send("query", query));
-        CHECK(client.error().empty());
+    int open = -1;
+    std::string error;
+    for (; error.empty() && open < 100'000; ++open) {
+        REQUIRE(client.send("query", query));
+        error = client.error();
     }
-    CHECK(client.send("query", query));
-    CHECK(client.error() == "Too many open queries");
+    CHECK(open >= 1'024);
+    CHECK_THAT(error, Catch::Contains("queries"));
     CHECK_FALSE(client.session.is_idle());
     client.session.end();
     CHECK(client.send("query", query));

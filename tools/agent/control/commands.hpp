@@ -36,6 +36,7 @@ struct Controlled {
     PeerObservations* peers = nullptr;        ///< For the command `details`.
     PeerList* peer_list = nullptr;            ///< For the command `compare`.
     CollectedMetrics* metrics = nullptr;      ///< For GET /metrics, besides those of `list`.
+    std::string metrics_prefix = {};          ///< With --metrics-prefix.
     /// Returns why the node does not take part in its cluster, or an empty text. Null: it does.
     std::function<std::string()> why_not_ready = {};
     /// Returns why the node sends nothing on topics, or an empty text. Null: it may send.

@@ -14,10 +14,6 @@ namespace memberlist::agent {
 
 namespace {
 
-// Each follower holds a thread, so some are left for commands.
-constexpr std::size_t threads = 6;
-constexpr int followers_max = 4;
-
 Result<serf::rpc::Socket> listen_on(const std::string& path) {
     sockaddr_un address{};
     if (path.size() >= sizeof address.sun_path)
@@ -41,9 +37,11 @@ Result<serf::rpc::Socket> listen_on(const std::string& path) {
 }  // namespace
 
 struct ControlServer::State {
-    State(const std::string& path, serf::rpc::Socket socket, Controlled node, HttpPatience patience)
-        : routes(std::move(node), {.followers_max = followers_max}),
-          listener(std::move(socket), threads, routes, patience),
+    // Each follower holds a thread, so some are left for commands.
+    State(const std::string& path, serf::rpc::Socket socket, Controlled node, HttpPatience patience,
+          int threads)
+        : routes(std::move(node), {.followers_max = threads * 2 / 3}),
+          listener(std::move(socket), static_cast<std::size_t>(threads), routes, patience),
           file(path) {}
 
     Routes routes;
@@ -52,11 +50,11 @@ struct ControlServer::State {
 };
 
 Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& path, Controlled node,
-                                                           HttpPatience patience) {
+                                                           HttpPatience patience, int threads) {
     auto socket = listen_on(path);
     if (!socket) return socket.error();
-    return std::unique_ptr<ControlServer>(
-        new ControlServer(std::make_unique<State>(path, std::move(*socket), std::move(node), patience)));
+    return std::unique_ptr<ControlServer>(new ControlServer(
+        std::make_unique<State>(path, std::move(*socket), std::move(node), patience, threads)));
 }
 
 ControlServer::ControlServer(std::unique_ptr<State> state) : state_(std::move(state)) {}

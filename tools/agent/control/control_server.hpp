@@ -18,7 +18,7 @@ public:
     // Errors:
     // - `bind_failed`: the path is too long, in use or not writable.
     static Result<std::unique_ptr<ControlServer>> open(const std::string& path, Controlled node,
-                                                       HttpPatience patience = {});
+                                                       HttpPatience patience = {}, int threads = 96);
     // Ends all streams, completes the answers that are under way, and removes the socket.
     ~ControlServer();
     ControlServer(const ControlServer&) = delete;

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "agent/http/http_writer.hpp"
+
 namespace memberlist::agent {
 
 namespace {
@@ -13,6 +15,7 @@ using namespace std::chrono_literals;
 // The largest head and body, and some more, because chunks are longer than what they hold.
 constexpr std::size_t request_bytes_max = std::size_t{1120} * 1024;
 constexpr auto end_limit = 1s;  // for the rest of the answer
+constexpr auto pauses_limit = 1min;
 constexpr auto usual_wait = 250ms;
 constexpr auto check_interval = 250ms;  // of `stop`, and of whether others wait
 
@@ -65,6 +68,12 @@ std::optional<HttpRequest> HttpConnection::receive_head() {
 
 int HttpConnection::receive_body(HttpRequest& request) {
     deadline_ = accepted_ + patience_.request;
+    // HTTP/1.0 has neither this header nor interim answers.
+    if (const std::string_view expected = request.field("Expect");
+        !expected.empty() && !request.is_http_1_0) {
+        if (!equals_ignoring_case(expected, "100-continue")) return 417;
+        if (reader_.wants_body() && !send_whole(answer_head(100, {}))) return 408;
+    }
     const int status = reader_.read_body(request.body);
     if (status == 200) return status;
     if (bytes_left_ == 0) return 413;  // chunks can be much longer than what they hold
@@ -88,6 +97,15 @@ HttpConnection::Sending HttpConnection::send(std::string_view& text) {
         if (*sent == 0 && !wait_for(Event::writable, client_.now() + patience_.pause)) return Sending::paused;
     }
     return Sending::complete;
+}
+
+bool HttpConnection::send_whole(std::string_view text) {
+    for (Clock::duration paused{0}; paused < pauses_limit; paused += patience_.pause) {
+        if (const Sending sending = send(text); sending != Sending::paused)
+            return sending == Sending::complete;
+        if (has_lost_place_) break;
+    }
+    return false;
 }
 
 // If we closed a connection with unread input, the system would discard the answer.

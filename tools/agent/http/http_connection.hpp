@@ -36,10 +36,10 @@ public:
     HttpConnection& operator=(const HttpConnection&) = delete;
 
     // Receives the request without its body, like RequestReader::read_head(). nullopt: the client
-    // has gone, is too slow or sends too much.
+    // has gone or is too slow.
     std::optional<HttpRequest> receive_head();
-    // Receives the body of that request, if it has one. Returns 200, or the status of HTTP that
-    // says what is wrong with it.
+    // Receives the body of that request, if it has one, after inviting a client that waits for that
+    // (Expect: 100-continue). Returns 200, or the status of HTTP that says what is wrong.
     int receive_body(HttpRequest& request);
 
     enum class Sending {
@@ -51,6 +51,9 @@ public:
     void keep_place() { is_place_needed_ = nullptr; }
     // Sends `text`, and removes from it what the system has taken.
     Sending send(std::string_view& text);
+    // Like send(), but lets the client pause for up to a minute in total unless others need its
+    // place. Returns whether all of `text` was sent.
+    bool send_whole(std::string_view text);
     // Ends the answer. The client can read it even if it sends more than we have read.
     void finish();
 

@@ -3,7 +3,9 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-#include <system_error>
+#include <exception>
+#include <memory>
+#include <utility>
 
 #include "agent/http/routes.hpp"
 #include "agent/http/socket_channel.hpp"
@@ -13,33 +15,53 @@ namespace memberlist::agent {
 
 HttpListener::HttpListener(serf::rpc::Socket socket, std::size_t threads, Routes& routes,
                            HttpPatience patience)
-    : socket_(std::move(socket)), routes_(routes), patience_(patience) {
-    try {
-        while (threads_.size() < threads)
-            threads_.push_back(start_worker([this](const std::stop_token& stop) { serve(stop); }));
-    } catch (const std::system_error& error) {
-        complain("only " + std::to_string(threads_.size()) +
-                 " threads could be started for HTTP: " + std::string(error.what()));
-    }
+    : socket_(std::move(socket)), routes_(routes), patience_(patience), threads_max_(threads) {
+    const std::lock_guard lock(mutex_);
+    add_thread();
 }
 
 HttpListener::~HttpListener() {
+    {
+        const std::lock_guard lock(mutex_);
+        threads_max_ = 0;
+    }
     routes_.end_streams();
     for (std::jthread& thread : threads_) thread.request_stop();
     socket_.wake();
     for (std::jthread& thread : threads_) thread.join();
 }
 
+// With the lock.
+void HttpListener::add_thread() {
+    if (threads_.size() >= threads_max_) return;
+    try {
+        threads_.reserve(threads_max_);  // a new thread must not be joined because the list cannot grow
+        threads_.push_back(start_worker([this](const std::stop_token& stop) { serve(stop); }));
+        ++free_threads_;
+    } catch (const std::exception& error) {
+        if (std::exchange(has_complained_, true)) return;
+        complain("only " + std::to_string(threads_.size()) +
+                 " threads could be started for HTTP: " + std::string(error.what()));
+    }
+}
+
+// Marks the calling thread as busy. If it is the last free one, starts another first.
+void HttpListener::take_thread() {
+    const std::lock_guard lock(mutex_);
+    if (free_threads_ == 1) add_thread();
+    --free_threads_;
+}
+
 void HttpListener::serve(const std::stop_token& stop) {
     constexpr std::chrono::milliseconds pause{100};
     while (!stop.stop_requested()) {
-        ++free_threads_;
         serf::rpc::Socket socket(::accept4(socket_.descriptor(), nullptr, nullptr, SOCK_CLOEXEC));
-        --free_threads_;
         if (!socket.is_open()) {
             pause_for(stop, pause);  // for example, if too many files are open
             continue;
         }
+        take_thread();
+        const std::shared_ptr<void> busy(nullptr, [this](void*) { ++free_threads_; });
         SocketChannel client(std::move(socket));
         HttpConnection connection(client, stop, patience_, [this] { return needs_thread(); });
         routes_.answer(connection);

@@ -1,9 +1,10 @@
-// HttpListener: accepts connections on a socket, and answers one request on each. If all threads
-// are busy and a client is waiting, it disconnects slow clients.
+// HttpListener: accepts connections on a socket, and answers one request on each. Starts threads
+// as it needs them. If it may start no more and a client is waiting, it disconnects slow clients.
 #pragma once
 
 #include <atomic>
 #include <cstddef>
+#include <mutex>
 #include <thread>
 #include <vector>
 
@@ -25,6 +26,8 @@ public:
     HttpListener& operator=(const HttpListener&) = delete;
 
 private:
+    void add_thread();
+    void take_thread();
     void serve(const std::stop_token& stop);
     bool needs_thread() const;
 
@@ -32,6 +35,9 @@ private:
     Routes& routes_;
     const HttpPatience patience_;
     std::atomic<int> free_threads_{0};
+    std::mutex mutex_;             // guards the members below
+    std::size_t threads_max_;      // 0 once this object is being destroyed
+    bool has_complained_ = false;  // that a thread could not be started
     std::vector<std::jthread> threads_;
 };
 

@@ -53,13 +53,28 @@ struct IsCalled {
 }  // namespace
 
 void HttpRequest::decode_target(std::string_view target) {
+    authority.reset();
+    const std::size_t scheme_bytes = target.find("://");
+    const std::string_view scheme = target.substr(0, scheme_bytes);
+    if (scheme_bytes != target.npos &&
+        (equals_ignoring_case(scheme, "http") || equals_ignoring_case(scheme, "https"))) {
+        target.remove_prefix(scheme_bytes + 3);
+        target.remove_prefix(authority.emplace(target.substr(0, target.find_first_of("/?"))).size());
+    }
     path = percent_decoded(take_until('?', target));
+    if (authority && path.empty()) path = "/";
     parameters.clear();
     while (!target.empty()) {
         std::string_view value = take_until('&', target);
         const std::string_view name = take_until('=', value);
         if (!name.empty()) parameters.push_back({decoded_parameter(name), decoded_parameter(value)});
     }
+}
+
+std::optional<std::string_view> HttpRequest::host() const {
+    if (authority) return *authority;
+    if (std::none_of(fields.begin(), fields.end(), IsCalled{"Host"})) return std::nullopt;
+    return only_field("Host");
 }
 
 std::string_view HttpRequest::field(std::string_view name) const {

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cctype>
 
+#include "agent/http/metrics_prefix.hpp"
 #include "agent/setting.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
+#include "common/text_codec.hpp"
 
 namespace memberlist::agent {
 
@@ -30,6 +32,12 @@ Result<std::string> parse_host_name(const std::string& text) {
                          });
     if (is_name) return text;
     return Error{Errc::invalid_argument, "'" + text + "' must be a host name without a port"};
+}
+
+Result<int> parse_http_clients(const std::string& text) {
+    const auto count = tools::parse_number<unsigned>(text);
+    if (count && *count >= 8 && *count <= 4'096) return static_cast<int>(*count);
+    return Error{Errc::invalid_argument, "must be a number from 8 to 4096" + tools::but_not(text)};
 }
 
 }  // namespace
@@ -76,6 +84,17 @@ void add_http(Settings& settings) {
         [](Options& to, const std::string& name) { to.http.hosts.push_back(name); },
         "With --http: also answer requests to this host name. IP addresses and localhost always work; "
         "other names are refused, because any web site could point its own name at this address");
+    add_setting(
+        settings, "--http-clients", "NUMBER", parse_http_clients,
+        [](Options& to, int count) { to.http.clients_max = count; },
+        "With --http: number of clients to serve at a time, 8 to 4096 (default 128). Half of them may follow "
+        "events or the log")
+        ->needs("--http");
+    add_setting(
+        settings, "--metrics-prefix", "PREFIX", parse_metrics_prefix,
+        [](Options& to, const std::string& prefix) { to.http.metrics_prefix = prefix; },
+        "Begin the name of every metric with PREFIX and an underscore. With consul, the names are those in "
+        "Consul's dashboards, such as consul_serf_member_join");
     settings.app.get_option("--http-token-file")->needs("--http");
     settings.app.get_option("--http-host")->needs("--http");
 }

@@ -15,6 +15,8 @@ struct HttpOptions {
     std::vector<std::string> hosts = {};  ///< Its names, besides localhost and addresses.
     std::string token = {};               ///< Required for commands; empty: none.
     std::string token_file = {};          ///< Where the token comes from.
+    int clients_max = 128;                ///< How many are served at a time.
+    std::string metrics_prefix = {};      ///< Of every name in /metrics, also on the control socket.
 };
 
 void add_http(Settings& settings);

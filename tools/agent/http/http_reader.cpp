@@ -20,6 +20,37 @@ constexpr std::uint64_t body_bytes_max = 1024 * 1024;
 
 std::string copy_of(Text text) { return {text.data(), text.size()}; }
 
+Refusal fault_for(const error_code& error) {
+    if (error == http::error::header_limit)
+        return {431, "the headers may have at most " + std::to_string(head_bytes_max) + " bytes"};
+    if (error == http::error::buffer_overflow)
+        return {414, "the URL may have at most " + std::to_string(target_bytes_max) + " bytes"};
+    return {400, "the request cannot be handled: " + error.message()};
+}
+
+// Beast accepts only CRLF, but shell scripts often end the lines of a head with LF, which RFC 9112
+// lets a server accept. Leaves the body as it is.
+class LineEndRepair {
+public:
+    explicit LineEndRepair(ReceiveHttp receive) : receive_(std::move(receive)) {}
+
+    bool operator()(std::string& text) {
+        std::size_t next = text.size();
+        if (!receive_(text)) return false;
+        for (; next < text.size() && line_ends_ < 2; ++next) {
+            if (text[next] == '\n' && !is_after_cr_) text.insert(next++, 1, '\r');
+            is_after_cr_ = text[next] == '\r';
+            if (!is_after_cr_) line_ends_ = text[next] == '\n' ? line_ends_ + 1 : 0;
+        }
+        return true;
+    }
+
+private:
+    ReceiveHttp receive_;
+    bool is_after_cr_ = false;
+    int line_ends_ = 0;  // in a row; two end the head
+};
+
 }  // namespace
 
 // Keeps what Beast finds in a message.
@@ -31,8 +62,9 @@ public:
     std::string body;     // the part that nobody has taken yet
 
 private:
-    void on_request_impl(http::verb, Text method, Text target, int, error_code& error) override {
-        if (target.size() > target_bytes_max) error = http::error::bad_target;
+    void on_request_impl(http::verb, Text method, Text target, int version, error_code& error) override {
+        if (target.size() > target_bytes_max) error = http::error::buffer_overflow;
+        request.is_http_1_0 = version == 10;
         request.method = copy_of(method);
         request.decode_target({target.data(), target.size()});
     }
@@ -101,20 +133,22 @@ private:
 };
 
 RequestReader::RequestReader(ReceiveHttp receive)
-    : message_(std::make_unique<MessageReader<true>>(std::move(receive))) {}
+    : message_(std::make_unique<MessageReader<true>>(LineEndRepair(std::move(receive)))) {}
 
 RequestReader::~RequestReader() = default;
 
 std::optional<HttpRequest> RequestReader::read_head() {
     while (!message_->error && !message_->parser.is_header_done()) message_->advance();
     const error_code error = message_->error;
-    if (error == http::error::partial_message || error == http::error::header_limit) return std::nullopt;
+    if (error == http::error::partial_message) return std::nullopt;
     // read_body() reports a body that is too large, after the caller has checked the head.
-    if (error && error != http::error::body_limit) return HttpRequest();
+    if (error && error != http::error::body_limit) return HttpRequest{.fault = fault_for(error)};
     return std::move(message_->parser.request);
 }
 
 bool RequestReader::is_complete() const { return message_->parser.is_done(); }
+
+bool RequestReader::wants_body() const { return !message_->is_over(); }
 
 int RequestReader::read_body(std::string& body) {
     while (!message_->is_over()) message_->advance();

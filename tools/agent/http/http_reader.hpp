@@ -26,11 +26,13 @@ public:
     RequestReader(const RequestReader&) = delete;
     RequestReader& operator=(const RequestReader&) = delete;
 
-    // Reads the request up to its body. Its method is empty if it is malformed, or if its target is
-    // longer than 8 KiB. nullopt: it ends earlier, or has more than 32 KiB before its body.
+    // Reads the request up to its body. It has a fault if it is malformed, if its target is longer
+    // than 8 KiB, or if it has more than 32 KiB before its body. nullopt: it ends earlier.
     std::optional<HttpRequest> read_head();
     // Whether nothing of the request is missing.
     bool is_complete() const;
+    // Whether a body is still to come, and not known to be too large.
+    bool wants_body() const;
     // Reads the body, if there is one. Returns 200, or the status of HTTP that says what is wrong:
     // 413 if it has more than 1 MiB.
     int read_body(std::string& body);

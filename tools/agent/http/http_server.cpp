@@ -8,26 +8,27 @@ namespace memberlist::agent {
 
 namespace {
 
-// Each client that follows events or waits for a list of members holds a thread. Some are always
-// left for commands and for monitoring.
-constexpr std::size_t tcp_threads = 24;
-constexpr int tcp_followers_max = 16;
-constexpr int listers_max = 6;
-static_assert(std::size_t{tcp_followers_max + listers_max} < tcp_threads);
-
 // Listing the keys is one, too: with --serf, it asks all members.
-bool is_command(const HttpRequest& request) {
-    return (request.method != "GET" && request.method != "HEAD") || request.path == "/v1/keys";
-}
+bool is_command(const HttpRequest& request) { return !request.only_looks() || request.path == "/v1/keys"; }
 
 std::optional<Refusal> check(const AccessRules& rules, const HttpRequest& request) {
     return check_request(rules, {.is_command = is_command(request),
                                  .path = request.path,
-                                 .host = request.only_field("Host"),
+                                 .host = request.host(),
                                  .origin = request.field("Origin"),
                                  .authorization = request.only_field("Authorization"),
                                  .fetch_site = request.field("Sec-Fetch-Site"),
-                                 .fetch_destination = request.field("Sec-Fetch-Dest")});
+                                 .fetch_destination = request.field("Sec-Fetch-Dest"),
+                                 .is_http_1_0 = request.is_http_1_0});
+}
+
+// Each client that follows events or waits for a list of members holds a thread. An eighth of the
+// threads is always left for commands and for monitoring.
+Routes::Options route_options(int clients, const AccessRules& rules) {
+    return {.followers_max = clients / 2,
+            .listers_max = clients * 3 / 8,
+            .limit_option = "--http-clients",
+            .check = [&rules](const HttpRequest& request) { return check(rules, request); }};
 }
 
 }  // namespace
@@ -47,12 +48,8 @@ HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Con
                        HttpPatience patience)
     : address_(bound_address(socket)),
       rules_{.hosts = options.hosts, .token = options.token, .is_loopback = address_.ip.is_loopback()},
-      routes_(std::make_unique<Routes>(
-          std::move(node),
-          Routes::Options{.followers_max = tcp_followers_max,
-                          .listers_max = listers_max,
-                          .check = [this](const HttpRequest& request) { return check(rules_, request); }})),
-      listener_(std::move(socket), tcp_threads, *routes_, patience) {}
+      routes_(std::make_unique<Routes>(std::move(node), route_options(options.clients_max, rules_))),
+      listener_(std::move(socket), static_cast<std::size_t>(options.clients_max), *routes_, patience) {}
 
 HttpServer::~HttpServer() = default;
 

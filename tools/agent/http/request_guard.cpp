@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/http/http_message.hpp"
 #include "agent/secret.hpp"
 #include "memberlist/address.hpp"
 
@@ -22,8 +21,10 @@ bool is_own_host(const AccessRules& rules, std::string_view host) {
 // Browsers send no origin when they load our own page, and ours when that page sends a command. A
 // proxy may have received the request over TLS.
 bool is_own_origin(const RequestFields& request) {
-    const std::string host(request.host);
-    return request.origin.empty() || equals_ignoring_case(request.origin, "http://" + host) ||
+    if (request.origin.empty()) return true;
+    if (!request.host) return false;
+    const std::string host(*request.host);
+    return equals_ignoring_case(request.origin, "http://" + host) ||
            equals_ignoring_case(request.origin, "https://" + host);
 }
 
@@ -45,8 +46,10 @@ bool has_token(const AccessRules& rules, std::string_view authorization) {
 }  // namespace
 
 std::optional<Refusal> check_request(const AccessRules& rules, const RequestFields& request) {
-    if (!is_own_host(rules, request.host))
-        return Refusal{403, "'" + std::string(request.host) +
+    // Browsers always name the host. Health checks in HTTP/1.0, such as HAProxy's, do not.
+    if (!request.host && !request.is_http_1_0) return Refusal{400, "HTTP/1.1 requires the header Host"};
+    if (request.host && !is_own_host(rules, *request.host))
+        return Refusal{403, "'" + std::string(*request.host) +
                                 "' is not a known name of this agent; use its IP address, or start it with "
                                 "--http-host NAME"};
     if (!is_own_origin(request))

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "agent/http/http_message.hpp"
+
 namespace memberlist::agent {
 
 struct AccessRules {
@@ -19,16 +21,12 @@ struct AccessRules {
 struct RequestFields {
     bool is_command = false;  ///< Whether it does more than look at this agent.
     std::string_view path = {};
-    std::string_view host = {};
+    std::optional<std::string_view> host = {};  ///< See HttpRequest::host().
     std::string_view origin = {};
     std::string_view authorization = {};
     std::string_view fetch_site = {};         ///< Sec-Fetch-Site: which page asks.
     std::string_view fetch_destination = {};  ///< Sec-Fetch-Dest: what it wants to load.
-};
-
-struct Refusal {
-    int status = 0;  ///< Of HTTP.
-    std::string reason;
+    bool is_http_1_0 = false;
 };
 
 // Returns why the request is refused, or nothing if it may be answered. Compares the token in

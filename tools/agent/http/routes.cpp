@@ -9,6 +9,7 @@
 
 #include "agent/http/http_connection.hpp"
 #include "agent/http/http_writer.hpp"
+#include "agent/http/metrics_prefix.hpp"
 #include "agent/page/page_files.hpp"
 #include "memberlist/status.hpp"
 
@@ -27,8 +28,11 @@ void reply_error(HttpResponse& response, int status, const std::string& reason) 
 }
 
 int status_of(const Error& error) {
-    if (error.code == Errc::unknown_node || error.code == Errc::unknown_key) return 404;
     if (error.code == Errc::invalid_argument || error.code == Errc::invalid_key) return 400;
+    if (error.code == Errc::unknown_node || error.code == Errc::unknown_key) return 404;
+    if (error.code == Errc::primary_key_in_use) return 409;
+    if (error.code == Errc::message_too_large) return 413;
+    if (error.code == Errc::limit_exceeded) return 429;
     return error.code == Errc::shutting_down ? 503 : 500;
 }
 
@@ -37,7 +41,8 @@ void reply(HttpResponse& response, const Result<Json>& result) {
     reply_error(response, status_of(result.error()), result.error().message());
 }
 
-std::string head_of(const HttpResponse& response) {
+// A stream without chunks ends with the connection.
+std::string head_of(const HttpResponse& response, bool has_chunks) {
     std::vector<HttpField> fields{
         {"Content-Type", response.type},
         {"Cache-Control", "no-store"},
@@ -49,8 +54,9 @@ std::string head_of(const HttpResponse& response) {
         {"Connection", "close"},
     };
     if (response.status == 401) fields.push_back({"WWW-Authenticate", "Bearer"});
-    fields.push_back(response.next ? HttpField{"Transfer-Encoding", "chunked"}
-                                   : HttpField{"Content-Length", std::to_string(response.body.size())});
+    if (!response.allowed.empty()) fields.push_back({"Allow", response.allowed});
+    if (!response.next) fields.push_back({"Content-Length", std::to_string(response.body.size())});
+    if (response.next && has_chunks) fields.push_back({"Transfer-Encoding", "chunked"});
     return answer_head(response.status, fields);
 }
 
@@ -109,13 +115,18 @@ Result<std::optional<std::uint64_t>> last_event_id(const HttpRequest& request) {
 std::string reason_for(int status) {
     switch (status) {
         case 404: return "there is no such command";
-        case 408: return "the request did not arrive in time";
-        case 413: return "the request is too large";
+        case 408: return "the request did not arrive in time; it has 10 s, or less while other clients wait";
+        case 413: return "the request is too large; its body may have 1 MiB";
+        case 417: return "the header Expect must be 100-continue";
         default: return "the request cannot be handled";
     }
 }
 
-bool only_looks(const HttpRequest& request) { return request.method == "GET" || request.method == "HEAD"; }
+// GET /v1/members/NAME is GET /v1/members?name=NAME. Empty for other paths.
+std::string member_in(const std::string& path) {
+    constexpr std::string_view prefix = "/v1/members/";
+    return path.starts_with(prefix) ? path.substr(prefix.size()) : "";
+}
 
 }  // namespace
 
@@ -130,19 +141,17 @@ void Routes::answer(HttpConnection& connection) {
     auto request = connection.receive_head();
     if (!request) return;
     const HttpResponse response = respond(connection, *request);
-    const std::string head = head_of(response);
-    std::string_view rest = head;
-    if (connection.send(rest) != HttpConnection::Sending::complete || request->method == "HEAD") return;
+    const bool has_chunks = !request->is_http_1_0;
+    if (!connection.send_whole(head_of(response, has_chunks)) || request->method == "HEAD") return;
     if (response.next) {
         connection.keep_place();
-        return stream(response.next, connection);
+        return stream(response.next, has_chunks, connection);
     }
-    rest = response.body;
-    connection.send(rest);
+    connection.send_whole(response.body);
 }
 
 std::optional<Refusal> Routes::refuse(const HttpRequest& request) const {
-    if (request.method.empty()) return Refusal{400, reason_for(400)};
+    if (request.fault) return request.fault;
     return options_.check ? options_.check(request) : std::nullopt;
 }
 
@@ -163,27 +172,55 @@ HttpResponse Routes::respond(HttpConnection& connection, HttpRequest& request) {
 }
 
 void Routes::respond_to_valid(const HttpRequest& request, HttpResponse& response) {
-    const Handlers& handlers = only_looks(request) ? getters_ : posters_;
+    const std::string allowed = methods_for(request.path);
+    if (allowed.empty()) return reply_error(response, 404, reason_for(404));
+    if (request.method == "OPTIONS") {
+        response.allowed = allowed;
+        // HAProxy checks health with this method unless it is told otherwise.
+        if (request.path != "/readyz") return reply(response, 200, Json::object());
+    }
+    const Handlers& handlers = request.only_looks() ? getters_ : posters_;
     const auto found = handlers.find(request.path);
-    const bool is_known = found != handlers.end() && (only_looks(request) || request.method == "POST");
-    if (is_known) return found->second(request, response);
-    // GET /v1/members/NAME is GET /v1/members?name=NAME.
-    constexpr std::string_view prefix = "/v1/members/";
-    if (!only_looks(request) || !request.path.starts_with(prefix) || request.path == prefix)
-        return reply_error(response, 404, reason_for(404));
-    const Command& members = *find_command("members");
-    Json arguments = arguments_of(members, request);
-    arguments["name"] = request.path.substr(prefix.size());
-    run_command(members, arguments, response);
+    if (found != handlers.end() && (request.only_looks() || request.method == "POST"))
+        return found->second(request, response);
+    if (const std::string name = member_in(request.path); request.only_looks() && !name.empty()) {
+        const Command& members = *find_command("members");
+        Json arguments = arguments_of(members, request);
+        arguments["name"] = name;
+        return run_command(members, arguments, response);
+    }
+    response.allowed = allowed;
+    reply_error(response, 405, "the method must be one of " + allowed);
+}
+
+// Empty if the path is unknown. The path * stands for the whole server.
+std::string Routes::methods_for(const std::string& path) const {
+    std::string methods;
+    if (getters_.contains(path) || !member_in(path).empty()) methods += "GET, HEAD, ";
+    if (posters_.contains(path)) methods += "POST, ";
+    return methods.empty() && path != "*" ? "" : methods + "OPTIONS";
+}
+
+void Routes::reply_busy(HttpResponse& response, const char* what, int limit) const {
+    const std::string advice = options_.limit_option.empty() ? "" : ", or raise " + options_.limit_option;
+    reply_error(response, 503,
+                "too many clients " + std::string(what) + ": the limit is " + std::to_string(limit) +
+                    "; try again later" + advice);
 }
 
 void Routes::run_command(const Command& command, const Json& arguments, HttpResponse& response) {
-    if (!lists_members(command)) return reply(response, run(command, node_, arguments));
+    if (!lists_members(command)) {
+        const auto result = run(command, node_, arguments);
+        // For an answer, that error means that the id is not that of an open query.
+        if (!result && command.name == "respond" && result.error().code == Errc::timed_out)
+            return reply_error(response, 404, result.error().message());
+        return reply(response, result);
+    }
     const bool is_full = listers_.fetch_add(1) >= options_.listers_max;
     const std::shared_ptr<void> place(nullptr, [this](void*) { --listers_; });
-    if (is_full)
-        return reply_error(response, 503, "too many clients are waiting for a list of members; try again");
+    if (is_full) return reply_busy(response, "are waiting for a list of members", options_.listers_max);
     const std::lock_guard lock(list_);
+    if (is_ending_) return reply(response, Error(Errc::shutting_down));  // or else the end waits for all
     reply(response, run(command, node_, arguments));
 }
 
@@ -218,7 +255,7 @@ void Routes::add_monitoring() {
         // Serf turns partition healing off, so memberlist_node_lost stays 0.
         if (node_.serf && node_.metrics != nullptr)
             node_.metrics->gauge("serf.failed_members", static_cast<double>(node_.serf->stats().failed), {});
-        response.body = prometheus_text(node_.list, node_.metrics);
+        response.body = with_metrics_prefix(prometheus_text(node_.list, node_.metrics), node_.metrics_prefix);
     };
     getters_["/healthz"] = [](const HttpRequest&, HttpResponse& response) {
         reply(response, 200, {{"status", "alive"}});
@@ -245,22 +282,23 @@ void Routes::follow(const Result<NextMessages>& followed, HttpResponse& response
     if (!followed) return reply(response, followed.error());
     const bool is_full = followers_.fetch_add(1) >= options_.followers_max;
     const std::shared_ptr<void> place(nullptr, [this](void*) { --followers_; });
-    if (is_full) return reply_error(response, 503, "too many clients follow events or the log");
+    if (is_full) return reply_busy(response, "follow events or the log", options_.followers_max);
     response.type = "text/event-stream";
     response.next = [next = *followed, place] { return next(); };
 }
 
 // A client may pause for as long as it likes. A lack of memory ends the stream.
-void Routes::stream(const NextMessages& next, HttpConnection& connection) const {
+void Routes::stream(const NextMessages& next, bool has_chunks, HttpConnection& connection) const {
+    const auto framed = [&](const std::string& part) { return has_chunks ? body_chunk(part) : part; };
     try {
         std::string text;
         std::string_view rest;
         auto sending = HttpConnection::Sending::complete;
         while (!is_ending_ && sending != HttpConnection::Sending::ended) {
-            if (rest.empty()) rest = text = body_chunk(next());
+            if (rest.empty()) rest = text = framed(next());
             sending = connection.send(rest);
         }
-        text = std::string(rest) + body_chunk("");
+        text = std::string(rest) + framed("");
         rest = text;
         if (sending != HttpConnection::Sending::ended) connection.send(rest);
     } catch (const std::bad_alloc&) {

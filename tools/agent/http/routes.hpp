@@ -2,7 +2,7 @@
 //
 // Each command of commands.hpp has a path: GET with its arguments in the query string if it only
 // looks, otherwise POST with a JSON object. /v1/events and /v1/monitor are streams of server-sent
-// events. GET / is the status page. An error is a JSON object with the field `error`.
+// events. GET / is the status page. OPTIONS lists the methods of a path. An error is a JSON object with the field `error`.
 // docs/openapi.json describes all paths.
 #pragma once
 
@@ -27,7 +27,8 @@ struct HttpResponse {
     int status = 200;
     std::string type = {};  ///< For the field Content-Type.
     std::string body = {};
-    NextMessages next = {};  ///< If set, its results are sent instead, until the client has gone.
+    std::string allowed = {};  ///< For the field Allow; empty: none.
+    NextMessages next = {};    ///< If set, its results are sent instead, until the client has gone.
 };
 
 class Routes {
@@ -39,6 +40,8 @@ public:
         /// How many clients may wait for a list of members, including the one being served. Each
         /// holds a thread, too.
         int listers_max = std::numeric_limits<int>::max();
+        /// The option that raises these two limits, for the error; empty: there is none.
+        std::string limit_option = {};
         /// Called first for each request, before its body is read. Null: all are answered.
         std::function<std::optional<Refusal>(const HttpRequest&)> check = {};
     };
@@ -60,9 +63,11 @@ private:
     std::optional<Refusal> refuse(const HttpRequest& request) const;
     HttpResponse respond(HttpConnection& connection, HttpRequest& request);
     void respond_to_valid(const HttpRequest& request, HttpResponse& response);
+    std::string methods_for(const std::string& path) const;
+    void reply_busy(HttpResponse& response, const char* what, int limit) const;
     void run_command(const Command& command, const Json& arguments, HttpResponse& response);
     void follow(const Result<NextMessages>& followed, HttpResponse& response);
-    void stream(const NextMessages& next, HttpConnection& connection) const;
+    void stream(const NextMessages& next, bool has_chunks, HttpConnection& connection) const;
 
     Controlled node_;
     const Options options_;

@@ -27,7 +27,7 @@ std::string error_of(const Result<T>& result, const char* on_timeout) {
 // --- members and events --------------------------------------------------------------------------
 
 RpcAnswer list_members(RpcAgent& agent, const rpc::Value&) {
-    return {{}, {{"Members", rpc::to_value(agent.node.serf->members())}}};
+    return {{}, {{"Members", rpc::to_value(agent.node.serf->members(), agent.addresses)}}};
 }
 
 RpcAnswer filter_members(RpcAgent& agent, const rpc::Value& request) {
@@ -35,7 +35,7 @@ RpcAnswer filter_members(RpcAgent& agent, const rpc::Value& request) {
                                                          .status = rpc::text_of(request, "Status"),
                                                          .tags = rpc::map_of(request, "Tags")});
     return {error_of(members),
-            {{"Members", rpc::to_value(members ? *members : std::vector<serf::Member>())}}};
+            {{"Members", rpc::to_value(members ? *members : std::vector<serf::Member>(), agent.addresses)}}};
 }
 
 RpcAnswer send_event(RpcAgent& agent, const rpc::Value& request) {
@@ -123,22 +123,28 @@ RpcAnswer run_own_command(RpcAgent& agent, const rpc::Value& request) {
 }
 
 constexpr RpcCommand table[] = {
-    {"members", false, list_members},
-    {"members-filtered", true, filter_members},
-    {"event", true, send_event},
-    {"join", true, join},
-    {"force-leave", true, force_leave},
-    {"tags", true, change_tags},
-    {"install-key", true, change_keys<&serf::Serf::install_key>},
-    {"use-key", true, change_keys<&serf::Serf::use_key>},
-    {"remove-key", true, change_keys<&serf::Serf::remove_key>},
-    {"list-keys", false, list_keys},
-    {"stats", false, stats},
-    {"get-coordinate", true, find_coordinate},
-    {"memberlist-agent", true, run_own_command},
+    {"members", "", list_members},
+    {"members-filtered", "Tags Status Name", filter_members},
+    {"event", "Name Payload Coalesce", send_event},
+    {"join", "Existing Replay", join},
+    {"force-leave", "Node Prune", force_leave},
+    {"tags", "Tags DeleteTags", change_tags},
+    {"install-key", "Key", change_keys<&serf::Serf::install_key>},
+    {"use-key", "Key", change_keys<&serf::Serf::use_key>},
+    {"remove-key", "Key", change_keys<&serf::Serf::remove_key>},
+    {"list-keys", "", list_keys},
+    {"stats", "", stats},
+    {"get-coordinate", "Node", find_coordinate},
+    {"memberlist-agent", "Name Arguments", run_own_command},
 };
 
 }  // namespace
+
+rpc::AddressForm address_form_for(const Config& config) {
+    const auto bound = IpAddress::parse(config.bind_host);
+    const bool is_chosen = !config.advertise && bound && bound->is_unspecified();
+    return is_chosen ? rpc::AddressForm::mapped : rpc::AddressForm::announced;
+}
 
 const RpcCommand* find_rpc_command(std::string_view name) {
     const auto* const found = std::find_if(std::begin(table), std::end(table),

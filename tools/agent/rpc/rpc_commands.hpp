@@ -19,7 +19,13 @@ struct RpcAgent {
     Controlled node;             ///< With a Serf.
     std::string auth_key;        ///< Empty: none.
     std::function<void()> stop;  ///< Ends the agent, which has left.
+    rpc::AddressForm addresses = rpc::AddressForm::announced;
 };
+
+// Go's agents announce IPv4 addresses with 16 bytes if they choose them, as they do by default, and
+// some clients read no other length. Our nodes announce 4 bytes, so we convert all addresses in
+// that case. Go: net_transport.go FinalAdvertiseAddr.
+rpc::AddressForm address_form_for(const Config& config);
 
 struct RpcAnswer {
     std::string error;  ///< Empty: none.
@@ -28,7 +34,8 @@ struct RpcAnswer {
 
 struct RpcCommand {
     std::string_view name;
-    bool has_request = false;  ///< Whether a body follows the request's header.
+    /// The fields of the request's body, in Go's order. Empty: no body follows the header.
+    std::string_view fields;
     // Runs on any thread, and may block.
     RpcAnswer (*run)(RpcAgent& agent, const rpc::Value& request) = nullptr;
 };

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <new>
+#include <utility>
 
 #include "agent/error_output.hpp"
 
@@ -54,7 +55,12 @@ void RpcConnection::read() {
     try {
         std::array<std::uint8_t, 4'096> buffer{};
         const auto deadline = std::chrono::steady_clock::now() + handshake_limit;
-        while (session_.is_accepted() || std::chrono::steady_clock::now() < deadline) {
+        for (;;) {
+            if (!session_.is_accepted() && std::chrono::steady_clock::now() >= deadline) {
+                complain("a client of --rpc was disconnected: it has " +
+                         std::to_string(handshake_limit.count()) + " s for the handshake and the key");
+                break;
+            }
             const ssize_t bytes = ::recv(socket_.descriptor(), buffer.data(), buffer.size(), 0);
             if (bytes < 0 && (errno == EINTR || errno == EAGAIN)) continue;
             if (bytes <= 0 || !session_.receive(BytesView(buffer).first(static_cast<std::size_t>(bytes))))
@@ -83,6 +89,7 @@ void RpcConnection::write() {
 
 void RpcConnection::send_all() {
     bool is_reading = true;
+    bool has_complained = false;
     while (auto messages = output_->take()) {
         // Sent together, because a system call costs as much as an event.
         while (messages->size() < bytes_at_once) {
@@ -92,6 +99,8 @@ void RpcConnection::send_all() {
         }
         is_reading = is_reading && socket_.send(*messages);
         if (!is_reading) output_->close();
+        if (output_->dropped() > 0 && !std::exchange(has_complained, true))
+            complain("a client of --rpc reads too slowly; records beyond a queue of 1 MiB are dropped");
     }
 }
 

@@ -37,8 +37,12 @@ private:
     void set_options() const;
     void send_all();
 
+    // All streams and queries of a client share one queue, so mostly its bytes limit it.
+    static constexpr std::size_t queued_records_max = 16'384;
+
     rpc::Socket socket_;
-    const std::shared_ptr<ClientOutput> output_ = std::make_shared<ClientOutput>();
+    const std::shared_ptr<ClientOutput> output_ =
+        std::make_shared<ClientOutput>(ClientOutput::usual_patience, queued_records_max);
     RpcSession session_;
     std::mutex mutex_;  // held to end a thread, and to close the socket or wake it then
     std::atomic<int> running_threads_{2};

@@ -14,12 +14,12 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::size_t clients_max = 64;
 constexpr std::uint16_t usual_port = 7373;  // as in Go
 
 }  // namespace
 
-Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, bool has_key) {
+Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, bool has_key,
+                                                   std::size_t clients_max) {
     asio::io_context io;
     const auto resolved = tools::resolve(io, address, usual_port);
     if (!resolved) return resolved.error();
@@ -29,7 +29,7 @@ Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, b
             "other hosts can reach this address; give it a key with --rpc-auth-file, or use 127.0.0.1"};
     auto listener = listen_on(resolved->front());
     if (!listener) return listener.error();
-    return std::unique_ptr<RpcServer>(new RpcServer(std::move(*listener)));
+    return std::unique_ptr<RpcServer>(new RpcServer(std::move(*listener), clients_max));
 }
 
 std::uint16_t RpcServer::port() const { return bound_address(listener_).port; }
@@ -96,15 +96,14 @@ void RpcServer::add(rpc::Socket client) {
     std::erase_if(clients_, [](const auto& connection) { return connection->is_over(); });
     const auto disconnected = static_cast<std::size_t>(std::count_if(
         clients_.begin(), clients_.end(), [](const auto& other) { return other->is_disconnected(); }));
-    const bool is_full = clients_.size() - disconnected >= clients_max;
+    const bool is_full = clients_.size() - disconnected >= clients_max_;
     // Disconnected clients take threads until their commands have ended.
-    if (disconnected >= clients_max || (is_full && !make_room())) {
-        if (!std::exchange(has_complained_, true))
-            complain("--rpc has " + std::to_string(clients_max) +
-                     " busy clients; further ones are disconnected");
-        return;
-    }
-    if (!is_full) has_complained_ = false;
+    const bool is_crowded = is_full || disconnected >= clients_max_;
+    const bool was_crowded = std::exchange(is_crowded_, is_crowded);
+    if (is_crowded && !was_crowded)
+        complain("--rpc has reached its limit of " + std::to_string(clients_max_) +
+                 " clients; it disconnects idle ones, or else new ones");
+    if (disconnected >= clients_max_ || (is_full && !make_room())) return;
     try {
         clients_.push_back(std::make_unique<RpcConnection>(std::move(client), *agent_));
     } catch (const std::system_error& error) {

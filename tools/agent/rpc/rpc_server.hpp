@@ -15,11 +15,14 @@ namespace memberlist::agent {
 
 class RpcServer {
 public:
+    static constexpr std::size_t usual_clients_max = 1'024;
+
     // Listens on `address`, HOST:PORT. Clients wait until serve() is called.
     // Errors:
     // - `resolve_failed`, `bind_failed`.
     // - `invalid_argument`: other hosts can reach the address, and there is no key.
-    static Result<std::unique_ptr<RpcServer>> open(const std::string& address, bool has_key);
+    static Result<std::unique_ptr<RpcServer>> open(const std::string& address, bool has_key,
+                                                   std::size_t clients_max = usual_clients_max);
     // Disconnects all clients. Stop the node first, so that no command blocks. Allows half a second
     // to send the last answers.
     ~RpcServer();
@@ -33,16 +36,18 @@ public:
     void on_event(const serf::Event& event);
 
 private:
-    explicit RpcServer(rpc::Socket listener) : listener_(std::move(listener)) {}
+    RpcServer(rpc::Socket listener, std::size_t clients_max)
+        : listener_(std::move(listener)), clients_max_(clients_max) {}
     void accept(const std::stop_token& stop);
     void add(rpc::Socket client);
     bool make_room();
 
     const rpc::Socket listener_;
+    const std::size_t clients_max_;
     std::optional<RpcAgent> agent_;
     std::mutex mutex_;  // guards the two members below
     std::vector<std::unique_ptr<RpcConnection>> clients_;
-    bool has_complained_ = false;  // that there is no room
+    bool is_crowded_ = false;  // when the latest client came
     std::jthread thread_;
 };
 

@@ -3,16 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/error_output.hpp"
 #include "agent/secret.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-constexpr std::size_t streams_max = 16;
-constexpr std::size_t filter_events_max = 64;
-constexpr std::size_t seen_queries_max = 512;
-constexpr std::size_t queries_max = 16;  // open at a time
+constexpr std::size_t rpc_request_bytes_max = 1024 * 1024;
+// Of all streams of a client. The node's thread compares each event with each of them.
+constexpr std::size_t filter_entries_max = 4'096;
+
+std::size_t entries_of(const EventFilter& filter) { return std::max<std::size_t>(filter.events.size(), 1); }
 
 // Keeps a flag set during its lifetime.
 class IsHandling {
@@ -47,10 +49,14 @@ bool RpcSession::is_idle() const {
 // --- requests ------------------------------------------------------------------------------------
 
 const RpcSession::OwnCommand RpcSession::own_commands[] = {
-    {"handshake", true, &RpcSession::handshake}, {"auth", true, &RpcSession::authorize},
-    {"stream", true, &RpcSession::stream},       {"monitor", true, &RpcSession::monitor},
-    {"stop", true, &RpcSession::stop},           {"query", true, &RpcSession::query},
-    {"respond", true, &RpcSession::respond},     {"leave", false, &RpcSession::leave},
+    {"handshake", "Version", &RpcSession::handshake},
+    {"auth", "AuthKey", &RpcSession::authorize},
+    {"stream", "Type", &RpcSession::stream},
+    {"monitor", "LogLevel", &RpcSession::monitor},
+    {"stop", "Stop", &RpcSession::stop},
+    {"query", "FilterNodes FilterTags RequestAck RelayFactor Timeout Name Payload", &RpcSession::query},
+    {"respond", "ID Payload", &RpcSession::respond},
+    {"leave", "", &RpcSession::leave},
 };
 
 const RpcSession::OwnCommand* RpcSession::find_own_command(std::string_view name) {
@@ -62,29 +68,46 @@ const RpcSession::OwnCommand* RpcSession::find_own_command(std::string_view name
 bool RpcSession::receive(BytesView bytes) {
     input_.add(bytes);
     try {
-        for (rpc::Value value;;) {
+        for (;;) {
+            rpc::Value value;
             const Errc read = input_.next(value);
-            if (read != Errc::ok) return read == Errc::truncated;
-            if (!take(value) || output_->is_closed()) return false;
+            if (read == Errc::truncated) return true;
+            if (read == Errc::limit_exceeded)
+                return give_up("a request may have at most " + std::to_string(input_.value_bytes_max()) +
+                               " bytes and " + std::to_string(rpc::Reader::depth_max) + " levels");
+            if (read != Errc::ok) return give_up("a request must be msgpack");
+            if (!take(std::move(value)) || output_->is_closed()) return false;
+            if (is_accepted()) input_.set_value_bytes_max(rpc_request_bytes_max);
         }
-    } catch (const rpc::Value::exception&) {
-        return false;  // a field has another type; Go closes the connection, too
+    } catch (const rpc::Value::exception& wrong_type) {
+        return give_up(wrong_type.what());
     }
 }
 
-// Takes the header of a request, or its body.
-bool RpcSession::take(const rpc::Value& value) {
-    if (request_) {
-        request_->body = value;
+// Go closes the connection, too, but does not tell the client why. Strangers cannot fill the log.
+bool RpcSession::give_up(const std::string& reason) {
+    if (!body_fields_.empty()) answer(request_, {reason, {}});
+    if (is_accepted()) complain("a client of --rpc was disconnected: " + reason);
+    return false;
+}
+
+// Takes the header of a request, or its body. As in Go, a field that a header lacks keeps the value
+// that it had in the previous one.
+bool RpcSession::take(rpc::Value value) {
+    if (body_fields_.empty()) {
+        const rpc::Value header = rpc::as_struct(std::move(value), "Command Seq");
+        if (header.contains("Command")) request_.command = rpc::text_of(header, "Command");
+        if (header.contains("Seq")) request_.id = rpc::number_of<std::uint64_t>(header, "Seq");
+        if (const OwnCommand* const own = find_own_command(request_.command)) body_fields_ = own->fields;
+        if (const RpcCommand* const other = find_rpc_command(request_.command)) body_fields_ = other->fields;
+        if (!body_fields_.empty()) return true;
     } else {
-        request_ = Request{rpc::number_of<std::uint64_t>(value, "Seq"), rpc::text_of(value, "Command"), {}};
-        const OwnCommand* const own = find_own_command(request_->command);
-        const RpcCommand* const other = find_rpc_command(request_->command);
-        if (own != nullptr ? own->has_request : other != nullptr && other->has_request) return true;
+        request_.body = rpc::as_struct(std::move(value), body_fields_);
     }
-    const Request request = std::move(*request_);
-    request_.reset();
-    return handle(request);
+    const bool goes_on = handle(request_);
+    request_.body = nullptr;
+    body_fields_ = {};
+    return goes_on;
 }
 
 bool RpcSession::handle(const Request& request) {
@@ -110,7 +133,12 @@ bool RpcSession::handle(const Request& request) {
 }
 
 void RpcSession::answer(const Request& request, const RpcAnswer& answer) {
-    output_->answer(rpc::message(request.id, answer.error, answer.body));
+    Bytes message = rpc::message(request.id, answer.error, answer.body);
+    if (output_->is_closed()) return;
+    output_->answer(std::move(message));
+    if (output_->is_closed() && is_accepted())
+        complain("a client of --rpc was disconnected: it has not read its answers for " +
+                 std::to_string(ClientOutput::usual_patience.count()) + " s");
 }
 
 void RpcSession::handshake(const Request& request) {
@@ -138,14 +166,17 @@ void RpcSession::leave(const Request& request) {
 // lock.
 void RpcSession::stream(const Request& request) {
     auto filter = parse_event_filter(rpc::text_of(request.body, "Type"));
-    if (!filter || filter->events.size() > filter_events_max)
-        return answer(request, {"Invalid event filter", {}});
+    if (!filter) return answer(request, {"Invalid event filter", {}});
     std::unique_lock lock(mutex_);
     const bool is_known = streams_.contains(request.id);
-    const bool is_full = streams_.size() >= streams_max;
+    std::size_t entries = entries_of(*filter);
+    for (const auto& other : streams_) entries += entries_of(other.second);
     lock.unlock();
     if (is_known) return answer(request, {"Stream with given sequence exists", {}});
-    if (is_full) return answer(request, {"Too many streams", {}});
+    if (entries > filter_entries_max)
+        return answer(request, {"Too many streams: the filters of one connection may have at most " +
+                                    std::to_string(filter_entries_max) + " entries",
+                                {}});
     answer(request, {});
     lock.lock();
     streams_.emplace(request.id, std::move(*filter));
@@ -189,7 +220,8 @@ void RpcSession::on_event(const serf::Event& event) {
         if (!filter.wants(event) || !output_->has_room_for_record()) continue;
         if (record.empty()) {
             const auto* query = std::get_if<serf::Query>(&event);
-            record = rpc::Value::to_msgpack(rpc::to_value(event, query != nullptr ? note_query(*query) : 0));
+            const auto number = query != nullptr ? seen_queries_.add(agent_.node.list.now(), *query) : 0;
+            record = rpc::Value::to_msgpack(rpc::to_value(event, number, agent_.addresses));
         }
         Bytes message = rpc::message(id, {}, nullptr);
         append(message, record);
@@ -197,17 +229,10 @@ void RpcSession::on_event(const serf::Event& event) {
     }
 }
 
-// Returns the number by which the client can answer. With the lock.
-std::uint64_t RpcSession::note_query(const serf::Query& query) {
-    seen_queries_.emplace(++last_seen_, query);
-    if (seen_queries_.size() > seen_queries_max) seen_queries_.erase(seen_queries_.begin());
-    return last_seen_;
-}
-
 // --- queries -------------------------------------------------------------------------------------
 
+// Only the node limits how many queries are open, and for how long.
 void RpcSession::query(const Request& request) {
-    constexpr Duration timeout_max = std::chrono::hours(1);
     const std::string name = rpc::text_of(request.body, "Name");
     const std::string payload = rpc::text_of(request.body, "Payload");
     const serf::QueryOptions options{
@@ -215,12 +240,11 @@ void RpcSession::query(const Request& request) {
         .tags = rpc::map_of(request.body, "FilterTags"),
         .wants_acks = rpc::flag_of(request.body, "RequestAck"),
         .relay_factor = rpc::number_of<std::uint8_t>(request.body, "RelayFactor"),
-        .timeout = std::min(Duration(rpc::number_of<Duration::rep>(request.body, "Timeout")), timeout_max)};
+        .timeout = Duration(rpc::number_of<Duration::rep>(request.body, "Timeout"))};
     if (name.starts_with("_serf_") && name != "_serf_ping")
         return answer(request, {"Queries cannot contain the '_serf_' prefix", {}});
     const TimePoint now = agent_.node.list.now();
     std::erase_if(queries_, [&](const serf::StartedQuery& query) { return query.deadline < now; });
-    if (queries_.size() >= queries_max) return answer(request, {"Too many open queries", {}});
     const ClientOutput::Pause pause(*output_);  // the answer comes first
     const auto started = agent_.node.serf->start_query(
         name, as_bytes(payload), options,
@@ -239,14 +263,10 @@ void RpcSession::respond(const Request& request) {
     const auto id = rpc::number_of<std::uint64_t>(request.body, "ID");
     const std::string payload = rpc::text_of(request.body, "Payload");
     std::unique_lock lock(mutex_);
-    const auto found = seen_queries_.find(id);
-    if (found == seen_queries_.end()) {
-        lock.unlock();
-        return answer(request, {"No pending queries matching ID", {}});
-    }
-    const serf::Query query = found->second;
+    const auto query = seen_queries_.find(id);
     lock.unlock();
-    const auto responded = agent_.node.serf->respond(query, as_bytes(payload));
+    if (!query) return answer(request, {"No pending queries matching ID", {}});
+    const auto responded = agent_.node.serf->respond(*query, as_bytes(payload));
     answer(request, {responded ? "" : responded.error().message(), {}});
 }
 

@@ -14,6 +14,7 @@
 
 #include "agent/client_output.hpp"
 #include "agent/rpc/rpc_commands.hpp"
+#include "agent/rpc/seen_queries.hpp"
 #include "agent/serf/event_filter.hpp"
 #include "agent/serf/log_history.hpp"
 #include "serf/query.hpp"
@@ -59,13 +60,14 @@ private:
     // A command that belongs to the connection.
     struct OwnCommand {
         std::string_view name;
-        bool has_request;
+        std::string_view fields;  // as in RpcCommand
         void (RpcSession::*run)(const Request&);
     };
     static const OwnCommand own_commands[];
     static const OwnCommand* find_own_command(std::string_view name);
 
-    bool take(const rpc::Value& value);
+    bool take(rpc::Value value);
+    bool give_up(const std::string& reason);
     bool handle(const Request& request);
     void answer(const Request& request, const RpcAnswer& answer);
     void handshake(const Request& request);
@@ -76,14 +78,15 @@ private:
     void query(const Request& request);
     void respond(const Request& request);
     void leave(const Request& request);
-    std::uint64_t note_query(const serf::Query& query);
 
-    static constexpr std::size_t request_bytes_max = 16 * 1024;
+    // Until the client is accepted.
+    static constexpr std::size_t first_request_bytes_max = 16 * 1024;
 
     RpcAgent& agent_;
     const std::shared_ptr<ClientOutput> output_;
-    rpc::Reader input_{request_bytes_max};
-    std::optional<Request> request_;  // whose body has not come yet
+    rpc::Reader input_{first_request_bytes_max};
+    Request request_;               // the latest
+    std::string_view body_fields_;  // of `request_`, until it has been handled
     std::atomic<bool> has_handshake_{false};
     std::atomic<bool> is_authorized_;
     std::vector<serf::StartedQuery> queries_;
@@ -93,9 +96,7 @@ private:
     mutable std::mutex mutex_;  // guards the members below
     std::map<std::uint64_t, EventFilter> streams_;
     std::optional<Monitor> monitor_;
-    // Queries that the client has seen and may answer. Their numbers count from 1.
-    std::map<std::uint64_t, serf::Query> seen_queries_;
-    std::uint64_t last_seen_ = 0;
+    SeenQueries seen_queries_;
 };
 
 }  // namespace memberlist::agent

@@ -1,7 +1,10 @@
 #include "agent/serf/agent_info.hpp"
 
+#include <sched.h>
 #include <sys/utsname.h>
 
+#include <fstream>
+#include <limits>
 #include <thread>
 
 #include "memberlist/version.hpp"
@@ -12,13 +15,34 @@ namespace {
 
 using Section = std::map<std::string, std::string>;
 
+// The processors that this process may use.
+unsigned usable_processors() {
+    cpu_set_t usable;
+    if (::sched_getaffinity(0, sizeof usable, &usable) != 0) return std::thread::hardware_concurrency();
+    return static_cast<unsigned>(CPU_COUNT(&usable));
+}
+
+// Returns 0 without /proc.
+unsigned thread_count() {
+    std::ifstream status("/proc/self/status");
+    unsigned count = 0;
+    for (std::string name; status >> name; status.ignore(std::numeric_limits<std::streamsize>::max(), '\n')) {
+        if (name == "Threads:") status >> count;
+    }
+    return count;
+}
+
+// Go: util.go runtimeStats. Some clients need every field, so threads stand in for goroutines.
 Section runtime() {
     utsname system{};
     ::uname(&system);
+    const std::string processors = std::to_string(usable_processors());
     return {{"os", "linux"},
             {"arch", system.machine},
             {"version", "memberlist for C++ " MEMBERLIST_VERSION},
-            {"cpu_count", std::to_string(std::thread::hardware_concurrency())}};
+            {"max_procs", processors},
+            {"goroutines", std::to_string(thread_count())},
+            {"cpu_count", processors}};
 }
 
 Section counters(const serf::Serf& serf, bool is_encrypted) {
@@ -37,11 +61,12 @@ Section counters(const serf::Serf& serf, bool is_encrypted) {
             {"coordinate_resets", std::to_string(stats.coordinate_resets)}};
 }
 
-// Returns the command for each event, such as "user:deploy", or "*:" for all events.
+// Returns the command for each event, under Go's keys: "user:deploy", "member-join:" or "*:".
 Section handlers_of(const std::vector<EventHandler>& handlers) {
     Section all;
     for (const EventHandler& handler : handlers) {
-        for (const std::string& event : handler.filter.events) all[event] = handler.command;
+        for (const std::string& event : handler.filter.events)
+            all[event.find(':') == std::string::npos ? event + ':' : event] = handler.command;
         if (handler.filter.events.empty()) all["*:"] = handler.command;
     }
     return all;

@@ -95,6 +95,9 @@ auto suspicion_reporter(AgentProcess& process) {
 // Waits until there is a reason to stop.
 StopCause wait_until_stopped(const serf::Serf& serf, const Options& options, AgentProcess& process) {
     const auto reread = [&] {
+        if (!options.serf.keyring_file.empty())
+            return complain(
+                "SIGHUP: --keyring-file is not read again; change the keys with the command keys");
         if (options.keys_file.empty())
             return complain("SIGHUP: there is nothing to read again without --keys-file");
         reread_keys(options, process.events);
@@ -164,7 +167,8 @@ ExitCode run_serf(Options options) {
             has_left = true;
             process.stop_request->on_signal();
         };
-        if (*rpc != nullptr) (*rpc)->serve({node, options.serf.rpc_key, stop});
+        if (*rpc != nullptr)
+            (*rpc)->serve({node, options.serf.rpc_key, stop, address_form_for(options.config)});
         process.events.print_listening(options.config.name, serf->memberlist().bound_address());
         report_ready();
         std::jthread consul;

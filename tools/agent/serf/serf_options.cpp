@@ -163,7 +163,8 @@ Result<void> use_delegate_versions(Options& options) {
     const bool is_serf = config.delegate_version_min == 2 && config.delegate_version_max == 5 &&
                          (config.delegate_version == 4 || config.delegate_version == 5);
     if (!is_serf)
-        return Error{Errc::invalid_argument, "--delegate-versions must be 2,5,4 or 2,5,5 with --serf"};
+        return Error{Errc::invalid_argument, std::string("--delegate-versions must be 2,5,4 or 2,5,5 with ") +
+                                                 (options.serf.consul.is_on ? "--consul" : "--serf")};
     options.serf.protocol = config.delegate_version;
     return {};
 }
