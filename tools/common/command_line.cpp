@@ -5,7 +5,6 @@
 
 #include "common/arguments.hpp"
 #include "common/text_codec.hpp"
-#include "security/message_cipher.hpp"
 
 namespace memberlist::tools {
 
