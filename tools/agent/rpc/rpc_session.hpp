@@ -51,7 +51,7 @@ private:
     struct Request {
         std::uint64_t id = 0;
         std::string command;
-        rpc::Value body;
+        rpc::Value body = rpc::Value::object();
     };
     struct Monitor {
         std::uint64_t id;
