@@ -18,8 +18,9 @@ keeps_secret() {
 keeps_secret "the value of a wrong option" "no option --key$" "$program" --key hunter2
 keeps_secret "the same after an equals sign" "no option --key$" "$program" --key=hunter2
 keeps_secret "the second word of a secret" "argument 6 was not" "$program" --serf --rpc 127.0.0.1:0 --rpc-auth my hunter2
-keeps_secret "a key in the place of a file" "--keys-file.*<a key>" "$program" --keys-file "$key"
+keeps_secret "a key in the place of a file" "--keys-file.*not the key itself" "$program" --keys-file "$key"
 keeps_secret "a key for another option" "--compression.*<a key>" "$program" --compression="$key"
+keeps_secret "a second key for a command" "argument 4 was not" "$program" keys install "$key" hunter2
 keeps_secret "a wrong option of the RPC client" "no option --auth" "$program" serf members --auth hunter2
 keeps_secret "a wrong option of a debug tool" "no option --secret" "$codec" decode 00 --secret hunter2
 

@@ -42,8 +42,9 @@ std::vector<std::string> reversed_arguments(int argc, const char* const* argv) {
 std::string explain_parse_error(const CLI::App& app, const CLI::ParseError& error, int argc,
                                 const char* const* argv) {
     const auto arguments = std::span(argv, static_cast<std::size_t>(argc)).subspan(1);
-    std::string text =
-        error.get_name() == "ExtrasError" ? explain_unexpected(app.remaining(true), arguments) : error.what();
+    std::string text = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr
+                           ? explain_unexpected(app.remaining(true), arguments)
+                           : error.what();
     for (const std::string argument : arguments) {
         const std::string value =
             argument.starts_with('-') ? argument.substr(argument.find('=') + 1) : argument;

@@ -307,7 +307,7 @@ int run_client(int argc, const char* const* argv) {
         app.exit(help, text);
         tools::print_line(text.str().substr(0, text.str().size() - 1));
     } catch (const CLI::ParseError& error) {
-        const bool is_clear = !app.get_subcommands().empty() && error.get_name() != "ExtrasError";
+        const bool is_clear = !app.get_subcommands().empty();
         complain((is_clear ? tools::explain_parse_error(app, error, argc, argv)
                            : "unknown command, or too many arguments") +
                  std::string("; see --help"));
