@@ -44,8 +44,8 @@ public:
 
     // Starts a node. In the background, it joins Config::node.seeds and the members in its
     // snapshot. Errors:
-    // - `invalid_argument`: see Config::validate(). Or the snapshot is a pipe, a device, larger
-    //   than 128 MiB, or holds other data; it stays as it is.
+    // - `invalid_argument`: see Config::validate(). Or the snapshot is a pipe, a device, or larger
+    //   than 128 MiB. A file that holds other data is left alone, with a warning.
     // - A system error: the snapshot cannot be opened or read.
     // - Any error of Memberlist::create().
     //

@@ -16,12 +16,14 @@ Result<OpenSnapshot> open_snapshot(const std::string& path, bool keeps_left) {
     auto text = file->read();
     if (!text) return text.error();
     snapshot.content = parse_snapshot(*text, keeps_left);
-    if (snapshot.content.known_lines == 0 && !snapshot.content.foreign_text.empty()) {
+    const Snapshot& content = snapshot.content;
+    if (content.known_lines == 0 && content.unknown_lines != 0 && !content.foreign_text.empty()) {
         const bool is_utf16 = text->starts_with("\xff\xfe") || text->starts_with("\xfe\xff");
-        return Error{Errc::invalid_argument,
-                     "the snapshot '" + path + "' " +
-                         (is_utf16 ? "is in UTF-16; save it as UTF-8"
-                                   : "holds other data and is not a snapshot; choose another file")};
+        OpenSnapshot none;
+        none.why_unused = "the snapshot '" + path + "' " +
+                          (is_utf16 ? "is in UTF-16; save it as UTF-8"
+                                    : "holds other data and is not a snapshot; choose another file");
+        return none;
     }
     // If even that fails, the line stays and gets a line break.
     const std::size_t whole = text->size() - snapshot.content.cut_bytes;
@@ -37,6 +39,8 @@ SnapshotWriter::SnapshotWriter(OpenSnapshot& snapshot, Logger log, Metrics metri
       now_(std::move(now)),
       file_(std::move(snapshot.file)),
       first_lines_(snapshot.content.foreign_text + std::string(snapshot_no_events)) {
+    if (!snapshot.why_unused.empty())
+        log_.warn("running without a snapshot: {reason}", {{"reason", snapshot.why_unused}});
     if (!file_.is_open()) return;
     const Snapshot& content = snapshot.content;
     if (content.unknown_lines != 0)

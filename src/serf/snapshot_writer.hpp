@@ -19,11 +19,10 @@ struct OpenSnapshot {
     SnapshotFile file;
     Snapshot content;
     bool lacks_line_break = false;  // at the end of the file
+    std::string why_unused;         // if the file holds text, but no line of a snapshot
 };
 // Reads the file, and removes a last line that was cut off. Works on a full disk. An empty `path`
-// means no file. Errors, after which the file is unchanged:
-// - `invalid_argument`: it holds text, but no line of a snapshot.
-// - Those of SnapshotFile::open().
+// means no file. Errors, after which the file is unchanged: those of SnapshotFile::open().
 Result<OpenSnapshot> open_snapshot(const std::string& path, bool keeps_left);
 
 class SnapshotWriter {

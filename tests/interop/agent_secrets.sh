@@ -17,6 +17,8 @@ keeps_secret() {
 }
 keeps_secret "the value of a wrong option" "no option --key$" "$program" --key hunter2
 keeps_secret "the same after an equals sign" "no option --key$" "$program" --key=hunter2
+keeps_secret "an option and its value as one word" "no option --rpc-auth$" "$program" "--rpc-auth hunter2"
+keeps_secret "a keyring in the place of its file" "cannot read the file" "$program" --serf --keyring-file "[\"$key\"]"
 keeps_secret "the second word of a secret" "argument 6 was not" "$program" --serf --rpc 127.0.0.1:0 --rpc-auth my hunter2
 keeps_secret "a key in the place of a file" "--keys-file.*not the key itself" "$program" --keys-file "$key"
 keeps_secret "a key for another option" "--compression.*<a key>" "$program" --compression="$key"

@@ -77,7 +77,10 @@ void block_stop_signals() {
 void watch_stop_signals(std::shared_ptr<StopRequest> stop, Duration limit) {
     std::thread([stop = std::move(stop), limit] {
         stop->on_signal(wait_for_stop_signal());
-        if (!wait_for_second_signal(limit)) {
+        if (wait_for_second_signal(limit)) {
+            complain("a second signal: stopping without waiting for a leave or for event handlers");
+            finish_errors(std::chrono::milliseconds(100));
+        } else {
             complain("could not leave the cluster in time; stopping without leaving");
             finish_errors();
         }

@@ -20,7 +20,15 @@ std::string explain_unexpected(const std::vector<std::string>& unexpected,
                                std::span<const char* const> arguments) {
     if (unexpected.empty()) return "too many arguments";
     const std::string& first = unexpected.front();
-    if (first.starts_with('-')) return "there is no option " + first.substr(0, first.find('='));
+    const std::size_t name_end =
+        first.starts_with("--") ? first.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") : 2;
+    if (first.starts_with('-')) return "there is no option " + first.substr(0, name_end);
+    const auto is_about_secret = [](std::string_view argument) {
+        const auto has = [&](const char* word) { return argument.find(word) != argument.npos; };
+        return has("auth") || has("key") || has("encrypt") || has("token");
+    };
+    if (std::none_of(arguments.begin(), arguments.end(), is_about_secret))
+        return "the argument '" + first + "' was not expected";
     const auto found = std::find(arguments.begin(), arguments.end(), first);
     if (found == arguments.end()) return "too many arguments";
     return "argument " + std::to_string(found - arguments.begin() + 1) + " was not expected";

@@ -16,8 +16,8 @@ namespace memberlist::tools {
 // argument.
 std::vector<std::string> reversed_arguments(int argc, const char* const* argv);
 
-// Returns the text of `error` without secrets: it shows no argument that has the form of a key, and
-// of unexpected arguments only the name of an option.
+// Returns the text of `error` without secrets: it shows no argument that has the form of a key, no
+// value of an unknown option, and no unexpected argument of a command line that deals with secrets.
 std::string explain_parse_error(const CLI::App& app, const CLI::ParseError& error, int argc,
                                 const char* const* argv);
 

@@ -119,6 +119,14 @@ bool is_utf8_or_latin1(std::string_view bytes) {
     return true;
 }
 
+// A carriage return that is not part of a line end. ASCII may end with one, as a shell leaves it.
+bool has_stray_return(std::string_view bytes) {
+    const auto is_stray = [](char c, char next) { return c == '\r' && next != '\r' && next != '\n'; };
+    const auto is_ascii = [](unsigned char c) { return c < 0x80; };
+    return std::adjacent_find(bytes.begin(), bytes.end(), is_stray) != bytes.end() ||
+           (bytes.ends_with('\r') && !std::all_of(bytes.begin(), bytes.end(), is_ascii));
+}
+
 }  // namespace
 
 Result<std::string> decode_text(std::string bytes) {
@@ -146,9 +154,10 @@ bool is_text(std::string_view bytes) {
         return std::any_of(text.begin(), text.end(), [](unsigned char c) { return is_control_code(c); });
     };
     const auto form = wide_form_of(bytes);
-    if (!form) return !has_controls(bytes) && is_utf8_or_latin1(bytes);
+    if (!form) return !has_controls(bytes) && !has_stray_return(bytes) && is_utf8_or_latin1(bytes);
     // Almost any bytes are valid UTF-16, so the mark alone proves little.
-    if (2 * form->ascii_units(bytes) <= form->units(bytes)) return false;
+    const bool ends_line = form->unit(bytes, form->units(bytes) - 1) == '\n';
+    if (!ends_line && 2 * form->ascii_units(bytes) <= form->units(bytes)) return false;
     std::string text;
     text.reserve(2 * bytes.size());
     const bool is_plain = append_wide(*form, bytes, text) && !has_controls(text);

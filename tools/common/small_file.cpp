@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "common/descriptor.hpp"
 #include "common/saved_text.hpp"
@@ -29,7 +30,11 @@ Error from_system(int number) {
 Error cannot_read(const std::string& path, const Error& why) {
     if (why.code == std::errc::no_such_file_or_directory && parse_key(path))
         return unusable("must be the path of a file, not the key itself");
-    return unusable("cannot read '" + path + "': " + why.message());
+    // It may be the secret itself, unless it has an extension or is in a folder that exists.
+    std::error_code ignored;
+    const bool is_path = path.find('.') != path.npos ||
+                         std::filesystem::is_directory(std::filesystem::path(path).parent_path(), ignored);
+    return unusable("cannot read " + (is_path ? "'" + path + "'" : "the file") + ": " + why.message());
 }
 
 // Waits for bytes or for the end. Returns false if the time runs out.

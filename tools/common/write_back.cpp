@@ -105,6 +105,9 @@ std::error_code overwrite_file(const std::string& path, std::string_view text) {
 }
 
 std::error_code change_file(const std::string& path, std::string_view text, const FileStatus& old) {
+    // After a rename, the path of a descriptor would still lead to the old file.
+    if (path == "/dev/stdin" || path.starts_with("/dev/fd/") || path.starts_with("/proc/"))
+        return overwrite_file(path, text);
     const fs::path real = behind_links(path);
     if (old.st_nlink == 1 && !replace_file(real, text, 0600, old)) return {};
     const std::error_code error = overwrite_file(path, text);

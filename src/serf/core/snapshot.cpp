@@ -99,8 +99,8 @@ void read_line(std::string_view whole, bool keeps_left, Snapshot& snapshot) {
     const std::string_view line = bare_line(whole);
     if (read_record(line, keeps_left, snapshot)) {
         ++snapshot.known_lines;
-    } else if (!line.empty() && !line.starts_with('#')) {
-        ++snapshot.unknown_lines;
+    } else if (!line.empty()) {
+        if (!line.starts_with('#')) ++snapshot.unknown_lines;
         const auto begins = [&](std::string_view beginning) { return line.starts_with(beginning); };
         if (std::ranges::none_of(line_beginnings, begins)) snapshot.foreign_text.append(whole).append("\n");
     }

@@ -16,8 +16,8 @@ namespace memberlist::serf::rpc {
 
 namespace {
 
-constexpr std::uint16_t usual_port = 7373;  // as in Go
-constexpr std::size_t waiting_max = 4'096;  // records; more are dropped
+constexpr std::uint16_t usual_port = 7373;   // as in Go
+constexpr std::size_t waiting_max = 65'536;  // records
 
 struct Addresses {
     addrinfo* first = nullptr;
@@ -105,9 +105,11 @@ Result<void> ClientConnection::keep_record(const Value& header) {
     auto body = receive();
     if (!body) return body.error();
     const bool is_expected = std::find(streams_.begin(), streams_.end(), stream) != streams_.end();
-    const bool is_last = body->is_object() && text_of(*body, "Type") == "done";
-    if (is_expected && (is_last || waiting_.size() < waiting_max))
-        waiting_.push_back({stream, std::move(*body)});
+    if (!is_expected) return {};
+    if (waiting_.size() >= waiting_max)
+        return Error{Errc::limit_exceeded,
+                     "more than " + std::to_string(waiting_max) + " records wait to be read"};
+    waiting_.push_back({stream, std::move(*body)});
     return {};
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""handlers.py BIN at_exit|process_1
+"""handlers.py BIN at_exit|long_answer|process_1
 
-Checks the event handlers of a real agent: when it stops, and when it is process 1, as in a container."""
+Checks the event handlers of a real agent: when it stops, when they answer at length, and when it is process 1, as in a container."""
 import pathlib
 import sys
 import tempfile
@@ -22,6 +22,20 @@ def at_exit(node: CppNode, folder: pathlib.Path) -> int:
     node.leave()
     if "--event-handler-grace gives them more time" not in node.log():
         raise Failed(f"nothing is said to be cut off: {node.log()}")
+    snapshot = folder / "snapshot"
+    node.start("--snapshot", str(snapshot), "--event-handler-grace", "100ms", "--event-handler", "user:slow=sleep 1000")
+    for name in ("quick", "slow", "later"):  # at the times 1, 2 and 3
+        node.must("event", name)
+    node.leave()
+    if not snapshot.read_text().endswith("event-clock: 1\n"):
+        raise Failed(f"the snapshot counts an event as handled: {snapshot.read_text()}")
+    return 0
+
+
+def long_answer(node: CppNode, _folder: pathlib.Path) -> int:
+    """An answer of more than 8 KiB keeps its beginning."""
+    node.start("--query-response-size", "30000", "--event-handler", "query=echo begin; seq 10000 13000")
+    wait_until("the whole answer arrives", lambda: "begin" in str(node.must("query", "numbers")))
     return 0
 
 
@@ -42,7 +56,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="handlers.") as folder:
         node = CppNode(f"{sys.argv[1]}/memberlist-agent", f"{folder}/us", "us")
         try:
-            code = {"at_exit": at_exit, "process_1": process_1}[sys.argv[2]](node, pathlib.Path(folder))
+            code = {"at_exit": at_exit, "long_answer": long_answer, "process_1": process_1}[sys.argv[2]](node, pathlib.Path(folder))
         except Failed as failure:
             print(f"FAIL: {failure}")
             return 1

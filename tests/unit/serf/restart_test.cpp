@@ -135,7 +135,7 @@ TEST_CASE("the last survivor of an outage finds each failed member, but none tha
     a.serf.shutdown();
     SECTION("as the snapshot was written") {}
     SECTION("after the snapshot was rewritten") {
-        r.folder.write(r.folder.read("a") + std::string(200'000, '#') + '\n', "a");
+        r.folder.write(r.folder.read("a") + std::string(200'000, ' ') + '\n', "a");
     }
     a = r.start(r.with_snapshot("a"));
     CHECK(r.folder.read("a").size() < 10'000);

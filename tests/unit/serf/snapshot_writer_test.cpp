@@ -57,7 +57,7 @@ struct Writing {
     SnapshotWriter writer;
 };
 
-std::string filler(std::size_t bytes = 200'000) { return std::string(bytes, '#') + '\n'; }
+std::string filler(std::size_t bytes = 200'000) { return std::string(bytes, ' ') + '\n'; }
 
 TEST_CASE("a snapshot reads the same as editors save it") {
     using namespace std::string_literals;
@@ -104,17 +104,18 @@ TEST_CASE("a snapshot's last member is kept without a line break, with a warning
     CHECK(writing.log == Lines{"the last line of the snapshot has no line break, and may be incomplete"});
 }
 
-TEST_CASE("a file that is not a snapshot is refused and stays as it is") {
+TEST_CASE("a file that is not a snapshot is not used and stays as it is") {
     const SnapshotFolder folder;
     for (const std::string text : {R"(["AAECAwQFBgcICQoLDA0ODw=="])", "# keys\nAAECAwQFBgcICQoLDA0ODw==\n"}) {
         folder.write(text);
-        CHECK(open_snapshot(folder.path(), false).error().message() ==
+        CHECK_FALSE(open_snapshot(folder.path(), false).value().file.is_open());
+        CHECK(open_snapshot(folder.path(), false).value().why_unused ==
               "the snapshot '" + folder.path() +
                   "' holds other data and is not a snapshot; choose another file");
         CHECK(folder.read() == text);
     }
     folder.write(std::string("\xff\xfel\0e\0", 6));
-    CHECK(open_snapshot(folder.path(), false).error().message().ends_with("is in UTF-16; save it as UTF-8"));
+    CHECK(open_snapshot(folder.path(), false).value().why_unused.ends_with("is in UTF-16; save it as UTF-8"));
 }
 
 TEST_CASE("a pipe, a device or an oversized file is refused as a snapshot") {
@@ -133,10 +134,10 @@ TEST_CASE("a pipe, a device or an oversized file is refused as a snapshot") {
 
 TEST_CASE("foreign lines in a snapshot survive its rewriting") {
     const SnapshotFolder folder;
-    folder.write("a note\nclock: 1\nclock: x\n" + filler() + "the last note");
+    folder.write("a note\n# a comment\nclock: 1\nclock: x\n" + filler() + "the last note");
     Writing writing(folder.path());
     writing.run("clock: 2\n");
-    CHECK(folder.read() == "a note\nthe last note\nevent-clock: 0\nclock: 2\n");
+    CHECK(folder.read() == "a note\n# a comment\nthe last note\nevent-clock: 0\nclock: 2\n");
 }
 
 TEST_CASE("a snapshot is rewritten in parts when it has doubled, and keeps what is appended meanwhile") {

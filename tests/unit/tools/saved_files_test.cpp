@@ -112,10 +112,11 @@ TEST_CASE("UTF-16 is converted beyond ASCII, and refused with the line if it is 
 
 TEST_CASE("binary metadata stays untouched, and so does a binary key for the RPC", "[tools]") {
     const ScratchFolder folder;
-    for (const std::string& bytes :
-         {"\x01\x02\r\n"s, "\xef\xbb\xbf\0\r"s, "\xff\xfe\0\x01\r\n"s, "\x81\xa1x\n"s})
+    for (const std::string& bytes : {"\x01\x02\r\n"s, "\xef\xbb\xbf\0\r"s, "\xff\xfe\0\x01\r\n"s,
+                                     "\x81\xa1x\n"s, "\xc0\xa8\rA"s, "\xc0\xa8!\r"s, "\n\r0123"s})
         CHECK(read_meta_file(folder.write(bytes)).value() == bytes);
     CHECK(read_meta_file(folder.write("Z\xfcrich\n")).value() == "Z\xfcrich");
+    CHECK(read_meta_file(folder.write("\xff\xfe\xac\x20\xac\x20\xac\x20\n\0"s)).value() == "€€€");
     CHECK(read_meta_file(folder.write("€\r\n😀\r\n")).value() == "€\n😀");
     CHECK(start_with({"--serf", "--rpc", "a:1", "--rpc-auth-file", folder.write("\x01\n\x02\n")})
               .options.serf.rpc_key == "\x01\n\x02");

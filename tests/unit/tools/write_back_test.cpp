@@ -1,6 +1,7 @@
 // Files that the agent writes back, as people link, mount and protect them.
 #include "common/write_back.hpp"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
@@ -12,6 +13,7 @@
 #include <csignal>
 #include <functional>
 
+#include "common/descriptor.hpp"
 #include "scratch_folder.hpp"
 #include "support/hex.hpp"
 
@@ -37,6 +39,15 @@ bool holds_in_child(const std::function<bool()>& steps) {
 }
 
 bool gives_up_root() { return ::geteuid() != 0 || ::setuid(other_user) == 0; }
+
+TEST_CASE("a file that is named by its descriptor gets every change", "[tools]") {
+    const ScratchFolder folder;
+    const tools::Descriptor file(::open(folder.write("old").c_str(), O_RDONLY | O_CLOEXEC));
+    for (const char* const text : {"the first", "second"}) {
+        REQUIRE(write_back("/dev/fd/" + std::to_string(file.number()), text));
+        CHECK(folder.read() == text);
+    }
+}
 
 TEST_CASE("writing back follows symbolic links, even to a file that does not exist yet", "[tools]") {
     const ScratchFolder folder;

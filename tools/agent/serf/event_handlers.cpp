@@ -169,6 +169,17 @@ EventHandlers::~EventHandlers() {
             {{"count", waiting_.size()}});
 }
 
+std::optional<serf::LamportTime> EventHandlers::stop() {
+    thread_ = {};
+    const std::lock_guard lock(mutex_);
+    std::optional<serf::LamportTime> earliest;
+    for (const Waiting& waiting : waiting_) {
+        if (const auto* user = std::get_if<serf::UserEvent>(&waiting.event))
+            earliest = std::min(earliest.value_or(user->time), user->time);
+    }
+    return earliest;
+}
+
 EventHandlers::Room& EventHandlers::room_for(const serf::Event& event) {
     return std::holds_alternative<serf::MemberEvent>(event) ? members_ : others_;
 }
@@ -238,6 +249,8 @@ bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
     ShellCommand command =
         shell_command_for(next.event, next.serf.memberlist().local_node().name, next.serf.tags());
     command.timeout = timeout_;
+    // More than any answer may have, so that a long one is refused instead of cut.
+    if (std::holds_alternative<serf::Query>(next.event)) command.output_bytes_kept = 65'536;
     const std::string subject = event_subject(next.event);
     for (const EventHandler& handler : handlers_) {
         command.command = handler.command;

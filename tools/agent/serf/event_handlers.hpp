@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -33,6 +34,9 @@ public:
     void handle(const serf::Serf& serf, const serf::Event& event);
     // Waits until all events are handled. Returns false if `end` came first.
     bool wait_until_idle(std::chrono::steady_clock::time_point end);
+    // Kills the command that runs, and starts no other. Returns the earliest time of the user
+    // events that are not handled.
+    std::optional<serf::LamportTime> stop();
 
 private:
     struct Waiting {

@@ -1,6 +1,10 @@
 #include "agent/serf/run_serf.hpp"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <atomic>
+#include <fstream>
 
 #include "agent/error_output.hpp"
 #include "agent/readiness.hpp"
@@ -57,7 +61,10 @@ void keep_log(LogHistory& log, Config& config) {
 // Returns null without --rpc.
 Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options) {
     if (options.rpc.empty()) return std::unique_ptr<RpcServer>();
-    auto server = RpcServer::open(options.rpc, !options.rpc_key.empty());
+    rlimit files{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+    ::getrlimit(RLIMIT_NOFILE, &files);  // the node's streams may take half of them
+    const auto clients = std::min<rlim_t>(RpcServer::usual_clients_max, files.rlim_cur / 4);
+    auto server = RpcServer::open(options.rpc, !options.rpc_key.empty(), clients);
     if (!server)
         return Error{Errc::invalid_argument, "--rpc " + options.rpc + ": " + server.error().message()};
     return server;
@@ -108,13 +115,23 @@ StopCause wait_until_stopped(const serf::Serf& serf, const Options& options, Age
     return cause;
 }
 
+// The snapshot counts an event as seen once it is queued. A snapshot's last clock holds, so with
+// this line the next run gets the events from `time` on from the other members.
+void rewind_snapshot(const std::string& path, serf::LamportTime time) {
+    std::ofstream file(path, std::ios::app);
+    file << "event-clock: " << std::max<serf::LamportTime>(time, 1) - 1 << '\n' << std::flush;
+    if (!file) complain("--snapshot " + path + ": cannot note the events that were not handled");
+}
+
 // Handlers may need the node and its RPC, so these wait for them. The shutdown reports the events
 // that were still being coalesced, and ends what clients and other threads wait for.
-void shut_down(serf::Serf& serf, EventHandlers& handlers, Duration grace) {
-    const auto end = std::chrono::steady_clock::now() + grace;
+void shut_down(serf::Serf& serf, EventHandlers& handlers, const SerfOptions& options) {
+    const auto end = std::chrono::steady_clock::now() + options.handler_grace;
     handlers.wait_until_idle(end);
     serf.shutdown();
     handlers.wait_until_idle(end);
+    if (const auto unhandled = handlers.stop(); unhandled && !options.snapshot.empty())
+        rewind_snapshot(options.snapshot, *unhandled);
 }
 
 // Reports no further events. A client of the control socket may already wait for the node.
@@ -178,7 +195,7 @@ ExitCode run_serf(Options options) {
         const bool leaves = options.leaves_after(wait_until_stopped(*serf, options, process));
         consul.request_stop();
         if (leaves && !has_lost_name && !has_left) left = serf->leave();
-        shut_down(*serf, handlers, options.serf.handler_grace);
+        shut_down(*serf, handlers, options.serf);
         rpc->reset();
     }
     const ExitCode code = finish(process, left);

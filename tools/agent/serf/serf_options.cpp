@@ -183,7 +183,7 @@ Result<std::string> read_rpc_key(const std::string& path) {
     if (!text) return text.error();
     auto key = tools::only_line(*text);
     // A key may contain any character, so these may be meant.
-    if (key && (key->find(" #") != key->npos || (key->starts_with('"') && key->ends_with('"'))))
+    if (key && ((' ' + *key).find(" #") != key->npos || (key->starts_with('"') && key->ends_with('"'))))
         complain("--rpc-auth-file " + path + ": quotes and comments in " +
                  tools::line_at(*text, text->find(*key)) + " are part of the key");
     return key;
@@ -236,6 +236,8 @@ Result<void> complete_serf(const CLI::App& app, Options& options) {
     // Serf's command line takes the key from there as well.
     if (const char* const key = std::getenv("SERF_RPC_AUTH"); key != nullptr && serf.rpc_key.empty())
         serf.rpc_key = key;
+    if (is_given("--rpc-auth") && serf.rpc_key.empty())
+        complain("--rpc-auth is empty, so the RPC needs no key");
     if (is_given("--delegate-versions")) return use_delegate_versions(options);
     return {};
 }

@@ -17,7 +17,6 @@ namespace memberlist::agent {
 
 namespace {
 
-constexpr std::size_t output_bytes_kept = 8 * 1024;  // as in Go
 // After the end of the shell, for a filter through which it has printed, such as tee.
 constexpr std::chrono::milliseconds last_output_time{100};
 
@@ -102,7 +101,8 @@ int spawn(const ShellCommand& command, int input, int output, pid_t& process) {
 // Our ends of the pipes of a command.
 class ShellPipes {
 public:
-    explicit ShellPipes(std::string_view text) : unwritten_(text) {}
+    explicit ShellPipes(const ShellCommand& command)
+        : unwritten_(command.input), bytes_kept_(command.output_bytes_kept) {}
 
     // Returns 0, or an error number.
     int start(const ShellCommand& command, ChildProcess& shell) {
@@ -151,12 +151,13 @@ private:
         if (bytes <= 0) return output_.close(0);
         printed_ += static_cast<std::size_t>(bytes);
         last_output_.append(buffer.data(), static_cast<std::size_t>(bytes));
-        last_output_.erase(0, last_output_.size() - std::min(last_output_.size(), output_bytes_kept));
+        last_output_.erase(0, last_output_.size() - std::min(last_output_.size(), bytes_kept_));
     }
 
     Pipe input_;
     Pipe output_;
     std::string_view unwritten_;
+    std::size_t bytes_kept_;
     std::string last_output_;
     std::size_t printed_ = 0;
     int pause_ms_ = 1;
@@ -177,7 +178,7 @@ ShellEnd await_shell(ChildProcess& shell, ShellPipes& pipes, Duration timeout, c
 // Go waits until nobody holds the output any more (invoke.go invokeEventScript), so a service that
 // a handler starts holds up all later events.
 Result<ShellResult> run_shell(const ShellCommand& command, const std::stop_token& stop) {
-    ShellPipes pipes(command.input);
+    ShellPipes pipes(command);
     ChildProcess shell;
     if (const int error = pipes.start(command, shell); error != 0) return system_error(error);
     const ShellEnd end = await_shell(shell, pipes, command.timeout, stop);

@@ -16,6 +16,7 @@ struct ShellCommand {
     std::vector<std::string> environment;  ///< NAME=VALUE, besides our own.
     std::string input;                     ///< For its standard input.
     Duration timeout{};
+    std::size_t output_bytes_kept = 8'192;  ///< As in Go.
 };
 
 // A command that prints more is taken for an endless loop.
@@ -31,7 +32,7 @@ enum class ShellEnd : std::uint8_t {
 struct ShellResult {
     ShellEnd end = ShellEnd::exited;
     int exit_code = 0;   ///< 128 and the number of the signal that ended it.
-    std::string output;  ///< The last 8 KiB of standard output and standard error.
+    std::string output;  ///< The end of standard output and standard error.
 };
 
 // Waits for the shell, but not for what it has started in the background. That lives on, and what
