@@ -24,7 +24,7 @@ from browser import Browser, find_chromium
 from cluster import LIMIT, Cluster
 
 HOSTILE_NAME = "<img src=x onerror=document.title='attacked'>"
-FOLLOWERS_MAX = 16  # of an agent's events
+FOLLOWERS_MAX = 64  # of an agent's events
 SHOWN_ROWS = ".view .row:not([hidden])"
 
 
