@@ -24,7 +24,7 @@ inline std::string_view take(std::string_view& text, std::string_view set, bool 
 inline std::int64_t nanoseconds_of(std::string_view unit) {
     constexpr std::int64_t second = 1'000'000'000;
     if (unit == "ns") return 1;
-    if (unit == "us" || unit == "\xc2\xb5s" || unit == "\xce\xbcs") return 1'000;  // micro sign, Greek mu
+    if (unit == "us" || unit == "\xc2\xb5s" || unit == "\xce\xbcs") return 1'000;  // micro, mu
     if (unit == "ms") return 1'000'000;
     if (unit == "s") return second;
     if (unit == "m") return 60 * second;

@@ -32,7 +32,8 @@ std::size_t distance(std::string_view a, std::string_view b) {
     return row.back();
 }
 
-// Prefers a near miss, then an option that is a part of the key, as `join` is of Serf's `retry_join`.
+// Prefers a near miss, then an option that is a part of the key, as `join` is of Serf's
+// `retry_join`.
 std::string closest_option(const CLI::App& app, std::string_view key) {
     constexpr std::size_t near_miss = 2;
     std::string wanted = tools::in_lower_case(key);

@@ -94,7 +94,7 @@ Result<std::string> read_file(const std::string& path, std::size_t limit, Pipes 
     if (!is_pipe && !S_ISREG(status.st_mode)) return unusable(not_regular + " or a pipe");
 
     auto content = read_to_end(file.number(), limit);
-    if (is_pipe && content && content->empty()) {  // a named pipe looks empty until a writer opens it
+    if (is_pipe && content && content->empty()) {  // a named pipe may still wait for its writer
         await_input(file.number(), writer_wait_ms);
         content = read_to_end(file.number(), limit);
         // The writer has probably failed, and an empty configuration would start without keys.

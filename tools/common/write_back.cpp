@@ -84,8 +84,8 @@ std::error_code replace_file(const fs::path& path, std::string_view text, mode_t
     return !entries.is_open() || sync_to_disk(entries) ? std::error_code() : last_error();
 }
 
-// Never empties the file: a shorter text is first padded with line breaks, so that the file is valid
-// at each step.
+// Never empties the file: a shorter text is first padded with line breaks, so that the file is
+// valid at each step.
 std::error_code overwrite_file(const std::string& path, std::string_view text) {
     const Descriptor file(::open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
     if (!file.is_open()) return last_error();

@@ -160,8 +160,8 @@ Result<Bytes> parse_dump(std::string_view text) {
 
 Result<Bytes> parse_hex_list(std::string_view text) {
     const std::string clean = without_decoration(text);
-    // Where there are more than digits and blanks, each group must be whole bytes. Otherwise decimal
-    // numbers, or text between escapes, would pass.
+    // Where there are more than digits and blanks, each group must be whole bytes. Otherwise
+    // decimal numbers, or text between escapes, would pass.
     const bool has_groups = clean.find_first_of("xX,:;-[") != nowhere;
     const bool has_escapes = clean.find("\\x") != nowhere;
     std::string digits;

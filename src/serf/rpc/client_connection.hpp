@@ -1,8 +1,8 @@
 // ClientConnection: a client's connection to the RPC of a Serf agent.
 //
 // The agent answers requests in order. Records of streams that earlier requests have started come
-// in between. Up to 65,536 of them are kept until they are read; more fail a call. For one thread at
-// a time, except wake(). Functions throw nlohmann::json::exception if a field of a header has
+// in between. Up to 65,536 of them are kept until they are read; more fail a call. For one thread
+// at a time, except wake(). Functions throw nlohmann::json::exception if a field of a header has
 // another type.
 #pragma once
 

@@ -35,7 +35,7 @@ HttpListener::~HttpListener() {
 void HttpListener::add_thread() {
     if (threads_.size() >= threads_max_) return;
     try {
-        threads_.reserve(threads_max_);  // a new thread must not be joined because the list cannot grow
+        threads_.reserve(threads_max_);  // so that push_back() cannot fail with a new thread
         threads_.push_back(start_worker([this](const std::stop_token& stop) { serve(stop); }));
         ++free_threads_;
     } catch (const std::exception& error) {

@@ -19,10 +19,10 @@ struct Refusal {
 };
 
 struct HttpRequest {
-    std::optional<Refusal> fault = {};  ///< If set, the request cannot be read, and the rest is empty.
+    std::optional<Refusal> fault = {};  ///< If set, the request is unreadable; the rest is empty.
     std::string method = {};
     bool is_http_1_0 = false;
-    std::optional<std::string> authority = {};  ///< Of a target such as http://localhost:8080/metrics.
+    std::optional<std::string> authority = {};  ///< Of a target such as http://host/metrics.
     std::string path = {};                      ///< Decoded, and without the query string.
     std::vector<HttpField> parameters = {};     ///< Of the query string, decoded.
     std::vector<HttpField> fields = {};

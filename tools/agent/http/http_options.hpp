@@ -16,7 +16,7 @@ struct HttpOptions {
     std::string token = {};               ///< Required for commands; empty: none.
     std::string token_file = {};          ///< Where the token comes from.
     int clients_max = 128;                ///< How many are served at a time.
-    std::string metrics_prefix = {};      ///< Of every name in /metrics, also on the control socket.
+    std::string metrics_prefix = {};      ///< Of every metric, also on the control socket.
 };
 
 void add_http(Settings& settings);

@@ -220,7 +220,7 @@ void Routes::run_command(const Command& command, const Json& arguments, HttpResp
     const std::shared_ptr<void> place(nullptr, [this](void*) { --listers_; });
     if (is_full) return reply_busy(response, "are waiting for a list of members", options_.listers_max);
     const std::lock_guard lock(list_);
-    if (is_ending_) return reply(response, Error(Errc::shutting_down));  // or else the end waits for all
+    if (is_ending_) return reply(response, Error(Errc::shutting_down));  // or the end waits
     reply(response, run(command, node_, arguments));
 }
 

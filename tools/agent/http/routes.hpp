@@ -2,8 +2,8 @@
 //
 // Each command of commands.hpp has a path: GET with its arguments in the query string if it only
 // looks, otherwise POST with a JSON object. /v1/events and /v1/monitor are streams of server-sent
-// events. GET / is the status page. OPTIONS lists the methods of a path. An error is a JSON object with the field `error`.
-// docs/openapi.json describes all paths.
+// events. GET / is the status page. OPTIONS lists the methods of a path. An error is a JSON object
+// with the field `error`. docs/openapi.json describes all paths.
 #pragma once
 
 #include <atomic>

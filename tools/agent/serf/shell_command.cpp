@@ -115,7 +115,8 @@ public:
         return error;
     }
 
-    // Writes and reads what it can. If there is nothing to do, waits a little, and longer each time.
+    // Writes and reads what it can. If there is nothing to do, waits a little, and longer each
+    // time.
     void exchange() {
         constexpr int pause_ms_max = 50;
         if (unwritten_.empty()) input_.close(1);
