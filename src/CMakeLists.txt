@@ -47,10 +47,9 @@ target_link_libraries(memberlist_asio INTERFACE memberlist::memberlist Asio::Asi
 add_subdirectory(status)
 add_subdirectory(serf)
 
-# Not part of the library: the simulator used by tests and sim-run, and memberlist::testing, with
-# which applications test code built on the library. Static only, because both use internals.
+# Not part of the library: memberlist::testing, with which applications test code built on the
+# library. Static only, because it uses internals.
 if(MEMBERLIST_DEVELOPER_MODE OR MEMBERLIST_INSTALL)
-    add_subdirectory(sim)
     add_subdirectory(testing)
     add_library(memberlist_testing_library STATIC ${on_demand}
         $<TARGET_OBJECTS:memberlist_sim_world> $<TARGET_OBJECTS:memberlist_testing>)

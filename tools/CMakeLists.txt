@@ -1,6 +1,8 @@
+get_directory_property(library_options COMPILE_OPTIONS)
 # Optimizing doubles the time that these files take to compile, and makes no check better.
 add_compile_options($<$<CONFIG:Debug>:-O0>)
 add_subdirectory(common)
+add_subdirectory(doctor)
 add_subdirectory(agent)
 add_subdirectory(debug)
 set(programs memberlist-agent)

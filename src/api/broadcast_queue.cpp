@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "core/broadcast_queue.hpp"
+#include "core/state/broadcast_queue.hpp"
 #include "frame/packet_budget.hpp"
 #include "security/system_entropy.hpp"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "api/engine_config.hpp"
-#include "core/ping_repeats.hpp"
-#include "core/timing_profiles.hpp"
+#include "core/probing/ping_repeats.hpp"
+#include "core/state/timing_profiles.hpp"
 #include "frame/packet_budget.hpp"
 
 namespace memberlist {

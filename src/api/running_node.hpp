@@ -14,8 +14,8 @@
 
 #include "api/engine_factory.hpp"
 #include "api/event_queue.hpp"
-#include "api/member_view.hpp"
-#include "api/topics.hpp"
+#include "api/topics/topics.hpp"
+#include "api/view/member_view.hpp"
 #include "base/function_ref.hpp"
 #include "frame/packet_budget.hpp"
 #include "memberlist/config.hpp"

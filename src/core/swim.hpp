@@ -9,17 +9,17 @@
 
 #include <vector>
 
-#include "core/broadcast_waits.hpp"
-#include "core/failure_rules.hpp"
-#include "core/gossip.hpp"
-#include "core/membership.hpp"
-#include "core/node_context.hpp"
-#include "core/partition_healing.hpp"
-#include "core/ping_service.hpp"
-#include "core/prober.hpp"
-#include "core/push_pull.hpp"
-#include "core/table_merge.hpp"
-#include "core/verification.hpp"
+#include "core/gossip/broadcast_waits.hpp"
+#include "core/gossip/gossip.hpp"
+#include "core/probing/ping_service.hpp"
+#include "core/probing/prober.hpp"
+#include "core/rules/failure_rules.hpp"
+#include "core/rules/membership.hpp"
+#include "core/rules/verification.hpp"
+#include "core/state/node_context.hpp"
+#include "core/sync/partition_healing.hpp"
+#include "core/sync/push_pull.hpp"
+#include "core/sync/table_merge.hpp"
 
 namespace memberlist::core {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/swim_config.hpp"
+#include "core/state/swim_config.hpp"
 #include "frame/frame_config.hpp"
 
 namespace memberlist::endpoint {

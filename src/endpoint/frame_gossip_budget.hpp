@@ -1,7 +1,7 @@
 // FrameGossipBudget: answers the core's questions about packet sizes from the frame's budget.
 #pragma once
 
-#include "core/gossip_budget.hpp"
+#include "core/state/gossip_budget.hpp"
 #include "frame/packet_budget.hpp"
 
 namespace memberlist::endpoint {

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/strong_id.hpp"
-#include "core/own_record.hpp"
+#include "core/sync/own_record.hpp"
 
 namespace memberlist::endpoint {
 

@@ -18,7 +18,7 @@
 
 #include "base/logger.hpp"
 #include "base/repeat_filter.hpp"
-#include "core/member_table.hpp"
+#include "core/state/member_table.hpp"
 #include "endpoint/actions.hpp"
 #include "endpoint/endpoint_config.hpp"
 #include "endpoint/join_attempt.hpp"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <unordered_map>
 
-#include "core/deadline_index.hpp"
+#include "base/deadline_index.hpp"
 #include "memberlist/operation.hpp"
 
 namespace memberlist::endpoint {
@@ -15,7 +15,7 @@ class OperationDeadlines {
 public:
     // The operation must not have a deadline yet.
     void set(OpId operation, TimePoint due) {
-        core::TimerId& timer = timers_[operation];  // first: without it, nobody could forget `due`
+        TimerId& timer = timers_[operation];  // first: without it, nobody could forget `due`
         timer = due_.schedule(due, operation);
     }
     // Returns false, and has no effect, for an operation without a deadline.
@@ -40,8 +40,8 @@ public:
     bool empty() const { return timers_.empty(); }
 
 private:
-    core::DeadlineIndex<OpId> due_;
-    std::unordered_map<OpId, core::TimerId> timers_;
+    DeadlineIndex<OpId> due_;
+    std::unordered_map<OpId, TimerId> timers_;
 };
 
 }  // namespace memberlist::endpoint

@@ -16,7 +16,7 @@
 #include "memberlist/testing.hpp"
 #include "net/engine.hpp"
 #include "net/engine_thread.hpp"
-#include "sim/world.hpp"
+#include "testing/world/world.hpp"
 
 namespace memberlist::testing {
 

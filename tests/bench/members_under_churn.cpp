@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "api/member_view.hpp"
+#include "api/view/member_view.hpp"
 #include "bench/stalls.hpp"
 #include "bench/verdict.hpp"
 

@@ -1,6 +1,6 @@
 // A whole node. Input: a byte that configures its layers, then a script (endpoint_script.hpp) of
 // actions by the network, time and the application.
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 #include "endpoint_script.hpp"
 #include "node_under_test.hpp"
 #include "wire/encode.hpp"

@@ -5,7 +5,7 @@ from experiments import OURS
 
 PAGE = """# The papers, repeated
 
-`scripts/papers` repeats, in the [simulator](../../src/sim/README.md) with seed {seed}, the experiments of the papers on SWIM (Das, Gupta,
+`scripts/papers` repeats, in the [simulator](../../tools/sim/README.md) with seed {seed}, the experiments of the papers on SWIM (Das, Gupta,
 Motivala, DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018), and the convergence model on Serf's site. It takes a few hours on
 two cores. Published values are in parentheses.
 

@@ -4,8 +4,8 @@
 
 #include <exception>
 
-#include "sim/auditor.hpp"
-#include "sim/cluster.hpp"
+#include "sim/cluster/auditor.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::sim {

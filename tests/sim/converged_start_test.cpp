@@ -1,4 +1,4 @@
-#include "sim/converged_start.hpp"
+#include "sim/cluster/converged_start.hpp"
 
 #include "support/catch.hpp"
 

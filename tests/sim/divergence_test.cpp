@@ -1,9 +1,9 @@
 // A node restarts and reaches an incarnation that its former process used, with other metadata.
 // Tests how nodes that know the old metadata are corrected.
-#include "core/versions.hpp"
-#include "sim/agreement.hpp"
-#include "sim/cluster.hpp"
-#include "sim/sim_delegate.hpp"
+#include "core/state/versions.hpp"
+#include "sim/cluster/agreement.hpp"
+#include "sim/cluster/cluster.hpp"
+#include "sim/cluster/sim_delegate.hpp"
 #include "support/catch.hpp"
 #include "wire/encode.hpp"
 

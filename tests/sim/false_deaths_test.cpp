@@ -1,4 +1,4 @@
-#include "sim/false_deaths.hpp"
+#include "sim/experiments/false_deaths.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -1,8 +1,8 @@
 // The faults of a seed: how they are drawn and written, and what the injector makes of them.
 #include <set>
 
-#include "sim/fault_injector.hpp"
-#include "sim/seed_run.hpp"
+#include "sim/chaos/fault_injector.hpp"
+#include "sim/chaos/seed_run.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

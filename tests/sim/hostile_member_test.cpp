@@ -1,6 +1,6 @@
 // A hostile member disturbs a seed run but breaks no rule, and each rule that it checks can fail.
-#include "sim/hostile_member.hpp"
-#include "sim/seed_run.hpp"
+#include "sim/chaos/hostile_member.hpp"
+#include "sim/chaos/seed_run.hpp"
 #include "support/catch.hpp"
 #include "wire/encode.hpp"
 

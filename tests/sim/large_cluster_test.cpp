@@ -1,9 +1,9 @@
 // The cluster that the runs of docs/scale.md disturb.
-#include "sim/scale/large_cluster.hpp"
+#include "sim/experiments/large_cluster.hpp"
 
 #include <set>
 
-#include "sim/scale/runs.hpp"
+#include "sim/experiments/runs.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

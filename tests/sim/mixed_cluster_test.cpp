@@ -1,7 +1,7 @@
 // What C++ members do for a cluster whose other half behaves like Go, and what that costs.
 #include <algorithm>
 
-#include "sim/false_deaths.hpp"
+#include "sim/experiments/false_deaths.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

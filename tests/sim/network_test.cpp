@@ -1,7 +1,7 @@
-#include "sim/network.hpp"
-#include "sim/cluster.hpp"
-#include "sim/host_clock.hpp"
+#include "testing/world/network.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
+#include "testing/world/host_clock.hpp"
 
 using namespace memberlist;
 using namespace memberlist::sim;

@@ -1,5 +1,5 @@
 // scripts/papers --quick, which ctest runs, checks the other experiments of the papers.
-#include "sim/papers/lifeguard.hpp"
+#include "sim/experiments/lifeguard.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -14,7 +14,7 @@ PROFILES = {"lan": "LAN", "wan": "WAN", "local": "Local"}
 
 TEXT = """# How large clusters recover from faults
 
-`scripts/sim scale` [simulates](../src/sim/README.md) these clusters with LAN settings and a delay of a millisecond; `--run NAME --nodes N`
+`scripts/sim scale` [simulates](../tools/sim/README.md) these clusters with LAN settings and a delay of a millisecond; `--run NAME --nodes N`
 repeats one run. Afterwards, every node must list exactly the running nodes within the bound. Each node has three of the first sixteen nodes
 as its seeds. [Performance](performance.md#scale) has the figures for quiet clusters.
 

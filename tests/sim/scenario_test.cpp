@@ -1,6 +1,6 @@
 // Scenario files: syntax errors, failed expectations and different traces are reported with their
 // line.
-#include "sim/scenario.hpp"
+#include "sim/scenario/scenario.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

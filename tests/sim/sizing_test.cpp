@@ -1,14 +1,14 @@
 // The formulas of the sizing table, compared with simulated clusters.
-#include "sim/scale/sizing.hpp"
+#include "sim/experiments/sizing.hpp"
 
 #include <malloc.h>
 
 #include <map>
 
 #include "base/seconds.hpp"
-#include "core/timing_profiles.hpp"
-#include "sim/converged_start.hpp"
-#include "sim/papers/news_spread.hpp"
+#include "core/state/timing_profiles.hpp"
+#include "sim/cluster/converged_start.hpp"
+#include "sim/experiments/news_spread.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

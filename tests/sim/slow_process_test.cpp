@@ -1,5 +1,5 @@
 // Processes that are slow to send or to read.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -1,5 +1,5 @@
 // The smoke phase counts who was informed in time, and reports early deaths and lost updates.
-#include "sim/smoke_phase.hpp"
+#include "sim/chaos/smoke_phase.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "core/description.hpp"
+#include "core/state/description.hpp"
 
 namespace memberlist::test {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/state/versions.hpp"
 #include "core/swim.hpp"
-#include "core/versions.hpp"
 #include "endpoint/frame_gossip_budget.hpp"
 #include "wire/decode.hpp"
 

@@ -48,6 +48,7 @@ if(tests_one_thread)
 endif()
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden")
 
-target_link_libraries(unit_tools PRIVATE memberlist_tools_agent memberlist_tools_debug memberlist::serf_testing)
+target_link_libraries(unit_tools PRIVATE memberlist_tools_agent memberlist_tools_debug memberlist_tools_doctor
+    memberlist::serf_testing)
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_CAPTURE_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}/tools/captures")
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_OPENAPI_FILE="${PROJECT_SOURCE_DIR}/docs/openapi.json")

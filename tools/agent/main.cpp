@@ -3,21 +3,22 @@
 #include <future>
 #include <new>
 
-#include "agent/agent_delegate.hpp"
-#include "agent/control/control_client.hpp"
-#include "agent/doctor/doctor_command.hpp"
-#include "agent/error_output.hpp"
-#include "agent/guest.hpp"
-#include "agent/message_sender.hpp"
-#include "agent/meta_file.hpp"
-#include "agent/options.hpp"
-#include "agent/process_settings.hpp"
-#include "agent/readiness.hpp"
-#include "agent/rpc/serf_client.hpp"
-#include "agent/serf/run_serf.hpp"
-#include "agent/startup.hpp"
-#include "agent/user_signals.hpp"
-#include "agent/worker.hpp"
+#include "agent/client/control_client.hpp"
+#include "agent/client/doctor_command.hpp"
+#include "agent/client/manual.hpp"
+#include "agent/client/serf_client.hpp"
+#include "agent/node/agent_delegate.hpp"
+#include "agent/node/guest.hpp"
+#include "agent/node/message_sender.hpp"
+#include "agent/node/readiness.hpp"
+#include "agent/options/meta_file.hpp"
+#include "agent/options/options.hpp"
+#include "agent/run/run_serf.hpp"
+#include "agent/run/startup.hpp"
+#include "agent/system/error_output.hpp"
+#include "agent/system/process_settings.hpp"
+#include "agent/system/user_signals.hpp"
+#include "agent/system/worker.hpp"
 #include "common/standard_streams.hpp"
 
 namespace memberlist::agent {
@@ -27,6 +28,23 @@ constexpr std::chrono::seconds leave_timeout{5};
 // Time from the signal to the exit. The engine keeps the leave timeout, and the engine itself may
 // have stalled.
 constexpr std::chrono::seconds stop_timeout = leave_timeout + output_timeout + std::chrono::seconds(2);
+
+constexpr std::chrono::seconds update_timeout{5};
+
+Result<void> update_meta(Memberlist& list, const Options& options, AgentDelegate& delegate) {
+    const auto meta = read_meta_file(options.meta_file, tools::Pipes::refuse);
+    if (!meta) return meta.error();
+    if (auto fits = check_meta(options.config, *meta); !fits) return fits;
+    delegate.set_meta(*meta);
+    return list.update_metadata(update_timeout);
+}
+
+// If the file cannot be used, the previous metadata stays.
+void reread_meta_file(Memberlist list, const Options& options, AgentDelegate& delegate) {
+    const auto updated = update_meta(list, options, delegate);
+    if (!updated && updated.error().code != Errc::shutting_down)
+        complain("--meta-file " + options.meta_file + ": " + updated.error().message());
+}
 
 // Runs the agent's workers until there is a reason to stop, then leaves the cluster.
 Result<void> run_until_stopped(Memberlist list, const Options& options, AgentDelegate& delegate,
@@ -153,7 +171,7 @@ int main(int argc, char** argv) {
     if (is_client_command(argc, argv)) return run_client(argc, argv);
     apply_process_settings();
     block_user_signals();  // a SIGHUP may come while the files are read
-    auto parsed = parse_command_line(argc, argv);
+    auto parsed = parse_command_line(argc, argv, agent_manual());
     const auto* refused = std::get_if<ExitCode>(&parsed);
     const ExitCode code =
         refused != nullptr ? *refused : run_with_memory(std::move(std::get<Options>(parsed)));

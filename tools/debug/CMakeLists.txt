@@ -1,12 +1,8 @@
 # memberlist-debug-codec, -recv, -ping and -members, and their common library.
 
 # The part that memberlist-agent uses, too. It needs no libpcap.
-add_library(memberlist_tools_exchange STATIC stream_exchange.cpp)
+add_library(memberlist_tools_exchange STATIC packet_socket.cpp stream_exchange.cpp)
 target_link_libraries(memberlist_tools_exchange PUBLIC memberlist_tools_common PRIVATE memberlist_warnings)
-
-file(GLOB doctor_sources CONFIGURE_DEPENDS doctor/*.cpp)
-add_library(memberlist_tools_doctor STATIC ${doctor_sources} packet_socket.cpp)
-target_link_libraries(memberlist_tools_doctor PUBLIC memberlist_tools_exchange PRIVATE memberlist_warnings)
 
 if(NOT MEMBERLIST_DEVELOPER_MODE)
     return()
@@ -18,7 +14,7 @@ add_library(memberlist_tools_debug STATIC
     encode_manual.cpp envelope.cpp hex_text.cpp member_list.cpp packet_pinger.cpp pcap_command.cpp pcapng_reader.cpp
     ping_report.cpp receiver.cpp round_trips.cpp selftest_command.cpp
     stream_assembly.cpp stream_pinger.cpp)
-target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_doctor Pcap::Pcap ZLIB::ZLIB PRIVATE memberlist_warnings)
+target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_exchange Pcap::Pcap ZLIB::ZLIB PRIVATE memberlist_warnings)
 
 foreach(tool codec recv ping members)
     add_executable(memberlist-debug-${tool} ${tool}_main.cpp)

@@ -1,3 +1,11 @@
+# The simulator. Linking it links the virtual world of src/testing, too.
+file(GLOB sources CONFIGURE_DEPENDS */*.cpp)
+memberlist_module(sim NOT_SHIPPED SOURCES ${sources} USES base wire security frame core endpoint)
+target_include_directories(memberlist_sim PUBLIC ${PROJECT_SOURCE_DIR}/tools)
+target_sources(memberlist_sim INTERFACE $<TARGET_OBJECTS:memberlist_sim_world>)
+# It runs for long, so it is optimized as the library is.
+set_property(TARGET memberlist_sim PROPERTY COMPILE_OPTIONS ${library_options})
+
 # sim-run: runs seeds, scenarios and large clusters through the simulator. scripts/sim calls it.
 add_executable(sim-run band.cpp main.cpp measure.cpp progress.cpp scenarios.cpp seed_runner.cpp sizing.cpp)
 # papers-run: repeats the experiments of the papers. scripts/papers calls it.

@@ -9,7 +9,7 @@
 
 #include "progress.hpp"
 #include "seed_runner.hpp"
-#include "sim/scenario.hpp"
+#include "sim/scenario/scenario.hpp"
 
 namespace memberlist::sim {
 
@@ -30,7 +30,7 @@ struct Share {
 };
 
 // The shares required of a band, and the smallest band of which they are required.
-// src/sim/README.md has the figures.
+// tools/sim/README.md has the figures.
 constexpr int informed_percent_min = 80;
 constexpr int refuted_percent_min = 90;
 constexpr std::uint64_t smoke_seeds_min = 30;

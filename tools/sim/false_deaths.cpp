@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "common/command_line.hpp"
-#include "sim/false_deaths.hpp"
+#include "sim/experiments/false_deaths.hpp"
 
 namespace {
 

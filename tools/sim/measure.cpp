@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "progress.hpp"
-#include "sim/scale/runs.hpp"
+#include "sim/experiments/runs.hpp"
 
 namespace memberlist::sim {
 
@@ -31,7 +31,7 @@ std::size_t resident_bytes() {
     return resident * 4096;
 }
 
-// What a run needs at least. src/sim/README.md has the measurements.
+// What a run needs at least. tools/sim/README.md has the measurements.
 std::size_t expected_bytes(std::size_t nodes) {
     constexpr std::size_t per_table_entry = 90;
     return nodes * nodes * per_table_entry;

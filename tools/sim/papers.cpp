@@ -6,9 +6,9 @@
 
 #include "base/seconds.hpp"
 #include "common/command_line.hpp"
-#include "sim/papers/lifeguard.hpp"
-#include "sim/papers/news_spread.hpp"
-#include "sim/papers/swim_group.hpp"
+#include "sim/experiments/lifeguard.hpp"
+#include "sim/experiments/news_spread.hpp"
+#include "sim/experiments/swim_group.hpp"
 
 namespace {
 

@@ -6,7 +6,7 @@
 
 #include "common/small_file.hpp"
 #include "common/write_back.hpp"
-#include "sim/scenario.hpp"
+#include "sim/scenario/scenario.hpp"
 
 namespace memberlist::sim {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "band.hpp"
-#include "sim/seed_run.hpp"
+#include "sim/chaos/seed_run.hpp"
 
 namespace memberlist::sim {
 

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "progress.hpp"
-#include "sim/scale/sizing.hpp"
+#include "sim/experiments/sizing.hpp"
 
 namespace memberlist::sim {
 

@@ -1,5 +1,5 @@
 // Leave: tells the cluster that we leave (Go: memberlist.go Leave). Done when it has been gossiped
-// and a member has confirmed it (core/broadcast_waits.hpp).
+// and a member has confirmed it (core/gossip/broadcast_waits.hpp).
 #pragma once
 
 #include "memberlist/operation.hpp"

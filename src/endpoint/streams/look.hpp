@@ -1,5 +1,5 @@
 // Look: finds out who lives at an address, and whether it belongs to our cluster
-// (core/cluster_check.hpp).
+// (core/sync/cluster_check.hpp).
 //
 // To the peer it is a push/pull that carries no members, not even ourselves, so it learns nothing
 // about our cluster. We merge nothing of its answer. Go has no counterpart.

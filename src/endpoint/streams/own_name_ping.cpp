@@ -1,6 +1,6 @@
 #include "endpoint/streams/own_name_ping.hpp"
 
-#include "core/answer_address.hpp"
+#include "core/state/answer_address.hpp"
 #include "endpoint/streams/stream_handle.hpp"
 
 namespace memberlist::endpoint {

@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
+#include "base/deadline_index.hpp"
 #include "base/strong_id.hpp"
-#include "core/deadline_index.hpp"
 #include "endpoint/streams/conversation.hpp"
 #include "endpoint/streams/outgoing.hpp"
 #include "endpoint/streams/stream_places.hpp"
@@ -45,7 +45,7 @@ struct Session {
     std::optional<Outgoing> outgoing;            // until it is written
     std::optional<wire::StreamMessage> message;  // while the conversation works on it
     TimePoint opened{};
-    core::TimerId deadline;
+    TimerId deadline;
     std::size_t held_bytes = 0;      // received and still needed, or written and not yet sent
     std::size_t received_bytes = 0;  // of these, the received ones
     bool has_spoken = false;         // the peer has sent something
@@ -97,7 +97,7 @@ public:
 
 private:
     std::map<StreamId, Session> sessions_;
-    core::DeadlineIndex<StreamId> deadlines_;
+    DeadlineIndex<StreamId> deadlines_;
     StreamPlaces accepted_;
     StreamPlaces push_pulls_;
     std::map<IpAddress, std::size_t> held_by_source_;  // of accepted sessions; no zeros

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "bench/speed/rows.hpp"
-#include "core/broadcast_queue.hpp"
+#include "core/state/broadcast_queue.hpp"
 
 namespace memberlist::speed {
 

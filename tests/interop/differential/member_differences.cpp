@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 #include "wire/decode.hpp"
 #include "written_limits.hpp"
 

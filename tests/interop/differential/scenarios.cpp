@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 #include "faulty_inputs.hpp"
 #include "frame/packet_budget.hpp"
 #include "wire/compress.hpp"

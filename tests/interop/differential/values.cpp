@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 
 namespace memberlist::differential {
 

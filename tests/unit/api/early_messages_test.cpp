@@ -1,4 +1,4 @@
-#include "api/early_messages.hpp"
+#include "api/topics/early_messages.hpp"
 
 #include "support/catch.hpp"
 

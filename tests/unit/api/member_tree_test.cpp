@@ -1,4 +1,4 @@
-#include "api/member_tree.hpp"
+#include "api/view/member_tree.hpp"
 
 #include <map>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "api/member_view.hpp"
+#include "api/view/member_view.hpp"
 
 #include <atomic>
 #include <thread>

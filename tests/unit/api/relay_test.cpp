@@ -1,5 +1,5 @@
 // The Relay's memory and queue.
-#include "api/relay.hpp"
+#include "api/topics/relay.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "api/topic_broadcasts.hpp"
+#include "api/topics/topic_broadcasts.hpp"
 
 #include "support/catch.hpp"
 #include "support/colliding_names.hpp"

@@ -1,4 +1,4 @@
-#include "api/topic_envelope.hpp"
+#include "api/topics/topic_envelope.hpp"
 
 #include "support/catch.hpp"
 #include "support/hex.hpp"

@@ -1,4 +1,4 @@
-#include "core/accusations.hpp"
+#include "core/state/accusations.hpp"
 
 #include <map>
 

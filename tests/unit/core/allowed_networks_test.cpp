@@ -1,5 +1,5 @@
 // The list of allowed networks, as the member table applies it (Go: state.go aliveNode, IPAllowed).
-#include "core/membership.hpp"
+#include "core/rules/membership.hpp"
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"
 

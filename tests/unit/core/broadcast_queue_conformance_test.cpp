@@ -1,6 +1,6 @@
 // The cases of memberlist's own broadcast queue tests (queue_test.go), with their numbers, for
 // messages of one urgency. tests/CONFORMANCE.md maps them to the upstream tests.
-#include "core/broadcast_queue.hpp"
+#include "core/state/broadcast_queue.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

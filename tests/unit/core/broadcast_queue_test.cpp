@@ -1,4 +1,4 @@
-#include "core/broadcast_queue.hpp"
+#include "core/state/broadcast_queue.hpp"
 
 #include <algorithm>
 #include <unordered_map>

@@ -1,4 +1,4 @@
-#include "core/cluster_check.hpp"
+#include "core/sync/cluster_check.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

@@ -1,8 +1,8 @@
 // Names that share one bucket of a standard table must not slow down any table of ours.
 #include "support/colliding_names.hpp"
-#include "core/broadcast_queue.hpp"
-#include "core/lost_members.hpp"
-#include "core/member_table.hpp"
+#include "core/state/broadcast_queue.hpp"
+#include "core/state/lost_members.hpp"
+#include "core/state/member_table.hpp"
 #include "support/catch.hpp"
 #include "support/described.hpp"
 #include "support/swim_script.hpp"

@@ -1,4 +1,4 @@
-#include "core/description.hpp"
+#include "core/state/description.hpp"
 
 #include <optional>
 

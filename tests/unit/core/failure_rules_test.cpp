@@ -1,4 +1,4 @@
-#include "core/failure_rules.hpp"
+#include "core/rules/failure_rules.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

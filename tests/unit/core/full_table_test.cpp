@@ -1,5 +1,5 @@
 // What happens when the member table reaches its limits.
-#include "core/membership.hpp"
+#include "core/rules/membership.hpp"
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"
 

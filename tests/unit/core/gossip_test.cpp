@@ -1,4 +1,4 @@
-#include "core/gossip.hpp"
+#include "core/gossip/gossip.hpp"
 
 #include <algorithm>
 #include <set>

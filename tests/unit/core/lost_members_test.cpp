@@ -1,4 +1,4 @@
-#include "core/lost_members.hpp"
+#include "core/state/lost_members.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/member_table.hpp"
+#include "core/state/member_table.hpp"
 
 #include <map>
 #include <set>

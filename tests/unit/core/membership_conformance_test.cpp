@@ -1,6 +1,6 @@
 // The cases of memberlist's own tests of alive, suspect and dead messages (state_test.go), with
 // their numbers. tests/CONFORMANCE.md maps them to the upstream tests.
-#include "core/membership.hpp"
+#include "core/rules/membership.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

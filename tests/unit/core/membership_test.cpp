@@ -1,4 +1,4 @@
-#include "core/membership.hpp"
+#include "core/rules/membership.hpp"
 
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"

@@ -1,10 +1,10 @@
 // Every allocation fails once, and nothing may be lost but what needed it.
 #include <set>
 
-#include "core/broadcast_queue.hpp"
-#include "core/deadline_index.hpp"
-#include "core/lost_members.hpp"
-#include "core/member_table.hpp"
+#include "base/deadline_index.hpp"
+#include "core/state/broadcast_queue.hpp"
+#include "core/state/lost_members.hpp"
+#include "core/state/member_table.hpp"
 #include "endpoint/endpoint.hpp"
 #include "support/catch.hpp"
 #include "support/described.hpp"

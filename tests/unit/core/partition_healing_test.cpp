@@ -1,4 +1,4 @@
-#include "core/partition_healing.hpp"
+#include "core/sync/partition_healing.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

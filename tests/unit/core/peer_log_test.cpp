@@ -1,4 +1,4 @@
-#include "core/peer_log.hpp"
+#include "core/state/peer_log.hpp"
 
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"

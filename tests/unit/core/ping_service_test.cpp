@@ -1,4 +1,4 @@
-#include "core/ping_service.hpp"
+#include "core/probing/ping_service.hpp"
 
 #include <set>
 

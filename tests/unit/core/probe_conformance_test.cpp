@@ -1,6 +1,6 @@
 // The cases of memberlist's own probe tests (state_test.go), with their numbers.
 // tests/CONFORMANCE.md maps them to the upstream tests.
-#include "core/prober.hpp"
+#include "core/probing/prober.hpp"
 
 #include <set>
 

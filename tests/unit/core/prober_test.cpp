@@ -1,4 +1,4 @@
-#include "core/prober.hpp"
+#include "core/probing/prober.hpp"
 
 #include <map>
 

@@ -1,6 +1,6 @@
 // The cases of memberlist's own tests of merging, version checks and gossip (state_test.go,
 // util_test.go), with their numbers. tests/CONFORMANCE.md maps them to the upstream tests.
-#include "core/push_pull.hpp"
+#include "core/sync/push_pull.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "core/push_pull.hpp"
+#include "core/sync/push_pull.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

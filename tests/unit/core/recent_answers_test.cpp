@@ -1,5 +1,5 @@
 // Tests RecentAnswers, and the two options of Resilience that use it.
-#include "core/recent_answers.hpp"
+#include "core/state/recent_answers.hpp"
 
 #include <set>
 

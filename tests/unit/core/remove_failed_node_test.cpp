@@ -1,5 +1,5 @@
 // Swim::remove_failed_node: the application declares that a failed member has left for good.
-#include "core/failure_rules.hpp"
+#include "core/rules/failure_rules.hpp"
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"
 

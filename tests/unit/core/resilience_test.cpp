@@ -1,8 +1,8 @@
 // core::Resilience: what a node does against false deaths when packets are lost.
 #include <set>
 
-#include "core/ping_repeats.hpp"
-#include "core/refutation.hpp"
+#include "core/probing/ping_repeats.hpp"
+#include "core/rules/refutation.hpp"
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/send_order.hpp"
+#include "core/state/send_order.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "core/suspicion.hpp"
+#include "core/state/suspicion.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,5 +1,5 @@
 // Merging a peer's table and encoding our own, a slice at a time.
-#include "core/table_merge.hpp"
+#include "core/sync/table_merge.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

@@ -1,5 +1,5 @@
 // SwimConfig::unreachable_first: when a suspicion expires, the application decides.
-#include "core/failure_rules.hpp"
+#include "core/rules/failure_rules.hpp"
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/verification.hpp"
+#include "core/rules/verification.hpp"
 
 #include "support/catch.hpp"
 #include "support/swim_script.hpp"

@@ -1,4 +1,4 @@
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 
 #include "support/catch.hpp"
 

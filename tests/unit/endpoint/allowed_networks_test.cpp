@@ -1,6 +1,6 @@
 // The list of allowed networks, applied to datagrams and joins (Go: net.go ensureCanConnect).
-#include "core/versions.hpp"
-#include "sim/cluster.hpp"
+#include "core/state/versions.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "wire/encode.hpp"
 

@@ -2,7 +2,7 @@
 // their numbers, on the virtual network. tests/CONFORMANCE.md maps them to the upstream tests.
 #include <set>
 
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -1,4 +1,4 @@
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -1,5 +1,5 @@
 // What we do beyond Go costs a peer about the same, however many of our nodes there are.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -1,5 +1,5 @@
 // Partition healing in clusters: whom it brings back, and whom it leaves alone.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

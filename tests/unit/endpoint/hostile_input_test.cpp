@@ -1,4 +1,4 @@
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "support/endpoint_bench.hpp"
 #include "wire/encode.hpp"

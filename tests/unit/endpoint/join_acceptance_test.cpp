@@ -1,6 +1,6 @@
 // A join succeeds when the peer lists us. These tests cover how the joiner finds out, and what a
 // refusal means.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

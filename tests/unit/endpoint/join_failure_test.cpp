@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "endpoint/join_operations.hpp"
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -1,6 +1,6 @@
 // Seeds given by name, joins with a deadline, and remembered seeds.
 #include "endpoint/join_operations.hpp"
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -1,7 +1,7 @@
 // Nodes that leave their cluster.
 #include <map>
 
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

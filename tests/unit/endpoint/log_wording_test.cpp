@@ -1,5 +1,5 @@
 // Log lines about packets and streams that operators of Go's memberlist search for.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "support/hex.hpp"
 #include "support/log_recorder.hpp"

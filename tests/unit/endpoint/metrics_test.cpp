@@ -1,5 +1,5 @@
 // The metrics of a whole node about datagrams and streams.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
 #include "wire/encode.hpp"

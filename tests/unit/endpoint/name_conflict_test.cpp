@@ -1,5 +1,5 @@
 // Two nodes with one name in a cluster.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

@@ -2,7 +2,7 @@
 // the bytes of one node. tests/CONFORMANCE.md maps them to the upstream tests.
 #include "endpoint/endpoint.hpp"
 
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 #include "support/catch.hpp"
 #include "support/seeded_entropy.hpp"
 #include "wire/compound.hpp"

@@ -1,6 +1,6 @@
 // Go: RequireNodeNames.
-#include "core/versions.hpp"
-#include "sim/cluster.hpp"
+#include "core/state/versions.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "wire/encode.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"
 

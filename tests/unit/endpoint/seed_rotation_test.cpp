@@ -1,5 +1,5 @@
 // More seeds than one background join can dial.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::sim::seed_rotation_test {

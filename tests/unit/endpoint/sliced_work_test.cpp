@@ -1,6 +1,6 @@
 // What a node does while it works on a large push/pull, and what becomes of the stream meanwhile.
-#include "core/alive_message.hpp"
-#include "core/versions.hpp"
+#include "core/gossip/alive_message.hpp"
+#include "core/state/versions.hpp"
 #include "support/catch.hpp"
 #include "support/endpoint_bench.hpp"
 #include "wire/decode.hpp"

@@ -1,5 +1,5 @@
 // The look at a suspect's own record, between whole nodes.
-#include "sim/cluster.hpp"
+#include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;

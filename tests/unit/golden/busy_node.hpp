@@ -1,7 +1,7 @@
 // The bytes sent by a node that has handled every kind of input, in several configurations.
 #pragma once
 
-#include "core/versions.hpp"
+#include "core/state/versions.hpp"
 #include "watched_node.hpp"
 
 namespace memberlist::test {

@@ -1,7 +1,7 @@
 // Messages on topics between real nodes.
 #include <future>
 
-#include "api/topic_envelope.hpp"
+#include "api/topics/topic_envelope.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;

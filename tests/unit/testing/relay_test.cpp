@@ -1,7 +1,7 @@
 // Config::relay and Memberlist::mute_topics() on the in-memory network.
 #include <set>
 
-#include "api/topic_envelope.hpp"
+#include "api/topics/topic_envelope.hpp"
 #include "memberlist/broadcast_queue.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"

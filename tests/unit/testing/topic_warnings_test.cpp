@@ -1,8 +1,8 @@
 // What the log says about broadcasts that arrive too late.
 #include <algorithm>
 
-#include "api/topic_envelope.hpp"
-#include "api/topics.hpp"
+#include "api/topics/topic_envelope.hpp"
+#include "api/topics/topics.hpp"
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"
 #include "unit/testing/virtual_cluster.hpp"

@@ -1,9 +1,9 @@
 // Messages, raw and on topics, through the public API on the in-memory network.
-#include "api/topic_envelope.hpp"
+#include "api/topics/topic_envelope.hpp"
 
 #include <set>
 
-#include "api/topics.hpp"
+#include "api/topics/topics.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
 #include "unit/testing/virtual_cluster.hpp"

@@ -1,5 +1,5 @@
 // How the doctor asks agents over HTTP, and what it makes of the answers.
-#include "agent/doctor/agent_questions.hpp"
+#include "agent/client/agent_questions.hpp"
 
 #include <asio/read_until.hpp>
 #include <asio/write.hpp>

@@ -1,5 +1,5 @@
 // Answers of the agent as text.
-#include "agent/control/answer_text.hpp"
+#include "agent/commands/answer_text.hpp"
 
 #include "support/catch.hpp"
 

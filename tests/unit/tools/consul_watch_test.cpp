@@ -1,5 +1,5 @@
 // ConsulWatch: notices whether Consul's servers list this client.
-#include "agent/serf/consul_watch.hpp"
+#include "agent/node/consul_watch.hpp"
 
 #include <array>
 

@@ -1,12 +1,12 @@
 // Clients of the control socket that do not read, or do not finish their requests.
-#include "agent/control/control_server.hpp"
+#include "agent/http/control_server.hpp"
 
 #include <filesystem>
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "agent/peer_observations.hpp"
+#include "agent/node/peer_observations.hpp"
 #include "http_clients.hpp"
 
 namespace memberlist::agent {

@@ -1,5 +1,5 @@
 // The default path of an agent's control socket.
-#include "agent/control/control_socket.hpp"
+#include "agent/system/control_socket.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "agent/startup.hpp"
+#include "agent/run/startup.hpp"
 #include "memberlist/testing.hpp"
 #include "support/catch.hpp"
 

@@ -1,8 +1,8 @@
 // What the status page asks for, from real nodes on loopback.
-#include "agent/control/detail_commands.hpp"
+#include "agent/commands/detail_commands.hpp"
 
-#include "agent/peer_list.hpp"
-#include "agent/peer_observations.hpp"
+#include "agent/node/peer_list.hpp"
+#include "agent/node/peer_observations.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

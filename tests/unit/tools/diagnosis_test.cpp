@@ -1,5 +1,5 @@
 // What the doctor concludes from the targets, packet sizes, buffers and suspicions.
-#include "debug/doctor/diagnosis.hpp"
+#include "doctor/diagnosis.hpp"
 
 #include "observation_fixture.hpp"
 #include "support/catch.hpp"

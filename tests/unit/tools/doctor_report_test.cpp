@@ -1,9 +1,9 @@
 // How the doctor prints its findings, and which members of a large cluster it asks.
-#include "debug/doctor/report.hpp"
+#include "doctor/report.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include "debug/doctor/observer.hpp"
+#include "doctor/observer.hpp"
 #include "observation_fixture.hpp"
 #include "support/catch.hpp"
 

@@ -1,6 +1,6 @@
-#include "agent/event_feed.hpp"
+#include "agent/events/event_feed.hpp"
 
-#include "agent/control/streams.hpp"
+#include "agent/commands/streams.hpp"
 #include "support/catch.hpp"
 #include "support/failing_allocations.hpp"
 

@@ -1,5 +1,5 @@
 // The commands of --event-handler.
-#include "agent/serf/event_handlers.hpp"
+#include "agent/events/event_handlers.hpp"
 
 #include <csignal>
 

@@ -1,6 +1,6 @@
-#include "agent/event_lines.hpp"
+#include "agent/events/event_lines.hpp"
 
-#include "agent/serf/event_fields.hpp"
+#include "agent/events/event_fields.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::agent {

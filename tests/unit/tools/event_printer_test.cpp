@@ -1,4 +1,4 @@
-#include "agent/event_printer.hpp"
+#include "agent/events/event_printer.hpp"
 
 #include "captured_output.hpp"
 #include "support/catch.hpp"

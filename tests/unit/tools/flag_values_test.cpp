@@ -1,5 +1,5 @@
 // The values of the agent's flags.
-#include "agent/flag_values.hpp"
+#include "agent/options/flag_values.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,5 +1,5 @@
 // How the agent and the doctor behave in the cluster of another program.
-#include "agent/guest.hpp"
+#include "agent/node/guest.hpp"
 
 #include <stdexcept>
 

@@ -8,9 +8,9 @@
 #include <fstream>
 #include <sstream>
 
-#include "agent/child_processes.hpp"
-#include "agent/serf/event_handlers.hpp"
-#include "agent/serf/log_history.hpp"
+#include "agent/events/event_handlers.hpp"
+#include "agent/events/log_history.hpp"
+#include "agent/system/child_processes.hpp"
 #include "memberlist/status.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"

@@ -9,8 +9,8 @@
 #include <array>
 #include <string>
 
-#include "agent/control/commands.hpp"
-#include "agent/event_feed.hpp"
+#include "agent/commands/commands.hpp"
+#include "agent/events/event_feed.hpp"
 #include "agent/http/http_connection.hpp"
 #include "common/endpoints.hpp"
 #include "memberlist/testing.hpp"

@@ -2,8 +2,8 @@
 #include <list>
 
 #include "agent/http/http_server.hpp"
-#include "agent/http/metrics_prefix.hpp"
 #include "agent/http/routes.hpp"
+#include "agent/options/metrics_prefix.hpp"
 #include "http_clients.hpp"
 #include "serf/testing.hpp"
 #include "virtual_client.hpp"

@@ -1,11 +1,11 @@
 // Rotating the keys of a Serf cluster while members are missing.
-#include "agent/control/key_rotation.hpp"
+#include "agent/commands/key_rotation.hpp"
 
 #include <algorithm>
 #include <functional>
 #include <map>
 
-#include "agent/control/key_commands.hpp"
+#include "agent/commands/key_commands.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"

@@ -1,5 +1,5 @@
 // Files named by the agent's flags: what is read, and what a keyring becomes.
-#include "agent/keys_file.hpp"
+#include "agent/options/keys_file.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agent/flag_values.hpp"
+#include "agent/options/flag_values.hpp"
 #include "common/small_file.hpp"
 #include "support/catch.hpp"
 

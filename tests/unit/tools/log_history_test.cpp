@@ -1,4 +1,4 @@
-#include "agent/serf/log_history.hpp"
+#include "agent/events/log_history.hpp"
 
 #include "support/catch.hpp"
 

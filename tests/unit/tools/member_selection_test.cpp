@@ -1,4 +1,4 @@
-#include "agent/control/member_selection.hpp"
+#include "agent/commands/member_selection.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,5 +1,5 @@
 // Metadata of the agent, and whether it fits.
-#include "agent/meta_file.hpp"
+#include "agent/options/meta_file.hpp"
 
 #include "support/catch.hpp"
 

@@ -3,9 +3,9 @@
 
 #include <set>
 
-#include "agent/control/commands.hpp"
-#include "agent/error_output.hpp"
-#include "agent/serf/reachability_answers.hpp"
+#include "agent/commands/commands.hpp"
+#include "agent/node/reachability_answers.hpp"
+#include "agent/system/error_output.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 

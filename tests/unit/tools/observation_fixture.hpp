@@ -1,7 +1,7 @@
 // Made-up observations of a healthy cluster, for tests to put trouble into.
 #pragma once
 
-#include "debug/doctor/diagnosis.hpp"
+#include "doctor/diagnosis.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::tools {

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <set>
 
-#include "agent/control/commands.hpp"
+#include "agent/commands/commands.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::agent {

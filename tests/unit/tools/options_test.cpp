@@ -1,5 +1,5 @@
 // The options of memberlist-agent, and what they set.
-#include "agent/options.hpp"
+#include "agent/options/options.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agent/error_output.hpp"
+#include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"

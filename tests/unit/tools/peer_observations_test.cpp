@@ -1,4 +1,4 @@
-#include "agent/peer_observations.hpp"
+#include "agent/node/peer_observations.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,5 +1,5 @@
 // What the doctor concludes from who answers whom.
-#include "debug/doctor/reach_diagnosis.hpp"
+#include "doctor/reach_diagnosis.hpp"
 
 #include "observation_fixture.hpp"
 #include "support/catch.hpp"

@@ -1,6 +1,6 @@
-#include "agent/serf/reachability.hpp"
+#include "agent/commands/reachability.hpp"
 
-#include "agent/serf/reachability_answers.hpp"
+#include "agent/node/reachability_answers.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 

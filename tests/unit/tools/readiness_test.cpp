@@ -1,4 +1,4 @@
-#include "agent/readiness.hpp"
+#include "agent/node/readiness.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>

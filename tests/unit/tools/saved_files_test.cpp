@@ -5,10 +5,10 @@
 
 #include <thread>
 
-#include "agent/error_output.hpp"
-#include "agent/keys_file.hpp"
-#include "agent/meta_file.hpp"
-#include "agent/serf/json_files.hpp"
+#include "agent/options/json_files.hpp"
+#include "agent/options/keys_file.hpp"
+#include "agent/options/meta_file.hpp"
+#include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
 #include "common/descriptor.hpp"
 #include "common/saved_text.hpp"

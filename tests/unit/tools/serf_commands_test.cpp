@@ -1,11 +1,11 @@
 // The commands of an agent that runs with --serf, as the control socket and the RPC run them.
-#include "agent/control/serf_commands.hpp"
+#include "agent/commands/serf_commands.hpp"
 
 #include <sstream>
 
-#include "agent/control/streams.hpp"
-#include "agent/event_feed.hpp"
-#include "agent/serf/log_history.hpp"
+#include "agent/commands/streams.hpp"
+#include "agent/events/event_feed.hpp"
+#include "agent/events/log_history.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 

@@ -1,10 +1,10 @@
 // What the agent's commands and followers get when a limit of Serf is near.
 #include <algorithm>
 
-#include "agent/control/answer_text.hpp"
-#include "agent/control/key_rotation.hpp"
-#include "agent/control/streams.hpp"
-#include "agent/serf/reachability.hpp"
+#include "agent/commands/answer_text.hpp"
+#include "agent/commands/key_rotation.hpp"
+#include "agent/commands/reachability.hpp"
+#include "agent/commands/streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"

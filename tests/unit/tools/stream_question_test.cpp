@@ -1,5 +1,5 @@
 // How the doctor reads the answers of a node, and of anything else that listens at its address.
-#include "debug/doctor/stream_question.hpp"
+#include "doctor/stream_question.hpp"
 
 #include <array>
 #include <asio/co_spawn.hpp>

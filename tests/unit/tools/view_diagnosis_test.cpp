@@ -1,5 +1,5 @@
 // What the doctor concludes from what the members say about each other.
-#include "debug/doctor/view_diagnosis.hpp"
+#include "doctor/view_diagnosis.hpp"
 
 #include "observation_fixture.hpp"
 #include "support/catch.hpp"

@@ -9,7 +9,7 @@
 
 #include "agent/http/routes.hpp"
 #include "agent/http/socket_channel.hpp"
-#include "agent/worker.hpp"
+#include "agent/system/worker.hpp"
 
 namespace memberlist::agent {
 

@@ -1,7 +1,7 @@
 #include "agent/http/http_server.hpp"
 
 #include "agent/http/routes.hpp"
-#include "agent/tcp_listener.hpp"
+#include "agent/system/tcp_listener.hpp"
 #include "common/endpoints.hpp"
 
 namespace memberlist::agent {

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/control/commands.hpp"
+#include "agent/commands/commands.hpp"
 #include "agent/http/http_listener.hpp"
-#include "agent/http/http_options.hpp"
 #include "agent/http/request_guard.hpp"
+#include "agent/options/http_options.hpp"
 
 namespace memberlist::agent {
 

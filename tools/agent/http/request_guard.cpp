@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/secret.hpp"
+#include "agent/system/secret.hpp"
 #include "memberlist/address.hpp"
 
 namespace memberlist::agent {

@@ -9,7 +9,7 @@
 
 #include "agent/http/http_connection.hpp"
 #include "agent/http/http_writer.hpp"
-#include "agent/http/metrics_prefix.hpp"
+#include "agent/options/metrics_prefix.hpp"
 #include "agent/page/page_files.hpp"
 #include "memberlist/status.hpp"
 

@@ -14,8 +14,8 @@
 #include <optional>
 #include <string>
 
-#include "agent/control/commands.hpp"
-#include "agent/control/streams.hpp"
+#include "agent/commands/commands.hpp"
+#include "agent/commands/streams.hpp"
 #include "agent/http/http_message.hpp"
 #include "agent/http/request_guard.hpp"
 

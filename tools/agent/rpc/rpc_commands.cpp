@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "agent/control/answer_text.hpp"
-#include "agent/control/serf_commands.hpp"
+#include "agent/commands/agent_info.hpp"
+#include "agent/commands/answer_text.hpp"
+#include "agent/commands/serf_commands.hpp"
+#include "agent/node/member_filter.hpp"
 #include "agent/rpc/join_error.hpp"
-#include "agent/serf/agent_info.hpp"
-#include "agent/serf/member_filter.hpp"
 #include "memberlist/encoding.hpp"
 
 namespace memberlist::agent {

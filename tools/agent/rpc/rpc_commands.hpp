@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/control/commands.hpp"
+#include "agent/commands/commands.hpp"
 #include "serf/rpc/records.hpp"
 
 namespace memberlist::agent {

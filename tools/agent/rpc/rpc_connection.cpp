@@ -10,7 +10,7 @@
 #include <new>
 #include <utility>
 
-#include "agent/error_output.hpp"
+#include "agent/system/error_output.hpp"
 
 namespace memberlist::agent {
 

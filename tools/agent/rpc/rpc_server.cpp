@@ -6,8 +6,8 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/tcp_listener.hpp"
-#include "agent/worker.hpp"
+#include "agent/system/tcp_listener.hpp"
+#include "agent/system/worker.hpp"
 #include "common/endpoints.hpp"
 
 namespace memberlist::agent {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/error_output.hpp"
-#include "agent/secret.hpp"
+#include "agent/system/error_output.hpp"
+#include "agent/system/secret.hpp"
 
 namespace memberlist::agent {
 

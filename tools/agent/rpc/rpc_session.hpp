@@ -12,11 +12,11 @@
 #include <optional>
 #include <string>
 
-#include "agent/client_output.hpp"
+#include "agent/events/event_filter.hpp"
+#include "agent/events/log_history.hpp"
 #include "agent/rpc/rpc_commands.hpp"
 #include "agent/rpc/seen_queries.hpp"
-#include "agent/serf/event_filter.hpp"
-#include "agent/serf/log_history.hpp"
+#include "agent/system/client_output.hpp"
 #include "serf/query.hpp"
 
 namespace memberlist::agent {

@@ -1,0 +1,230 @@
+#include "api/view/member_view.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/overloaded.hpp"
+
+namespace memberlist::api {
+
+namespace {
+
+// Shares the description in `members` if that has not changed since the event.
+core::Description description_of(const Node& node, const core::MemberTable& members) {
+    if (const auto id = members.find(node.name)) {
+        const core::Member& known = members[*id];
+        if (known.address() == node.address && as_text(known.meta()) == as_text(node.meta) &&
+            known.versions() == node.versions)
+            return known.description;
+    }
+    return core::Description({node.name, node.address, BytesView(node.meta), node.versions});
+}
+
+core::CompactNode compact(const Node& node, const core::MemberTable& members) {
+    return {.description = description_of(node, members),
+            .state_changed = node.state_changed,
+            .incarnation = node.incarnation,
+            .state = node.state,
+            .is_unreachable = node.is_unreachable};
+}
+
+}  // namespace
+
+void MemberView::apply(const EventRecord& record, const core::MemberTable& members) {
+    const std::uint64_t sequence = record.sequence;
+    const auto repair_before = std::exchange(repair_, Repair{});  // stays set if memory runs out
+    const auto put_node = [&](const Node& node) { put(compact(node, members), sequence); };
+    std::visit(Overloaded{
+                   [&](const NodeJoined& joined) { put_node(joined.node); },
+                   [&](const NodeLeft& left) { remove(left.node.name, sequence); },
+                   [&](const NodeUpdated& updated) { put_node(updated.node); },
+                   [&](const NodeSuspected& suspected) { put_node(suspected.node); },
+                   [&](const NodeUnreachable& unreachable) { put_node(unreachable.node); },
+                   [&](const NodeRefuted& refuted) { put_node(refuted.node); },
+                   [&](const NameConflict&) { count(sequence); },
+                   [&](const UserMessage&) { count(sequence); },
+                   [&](const SeedsTried&) { count(sequence); },
+               },
+               record.event);
+    repair_ = repair_before;
+}
+
+// What an edit replaces is destroyed after the lock is released.
+void MemberView::put(core::CompactNode node, std::uint64_t sequence) {
+    std::optional<MemberTree::Entry> replaced;
+    change(sequence,
+           [&](MemberTree& tree, std::uint64_t edition) { replaced = tree.put(std::move(node), edition); });
+}
+
+void MemberView::remove(std::string_view name, std::uint64_t sequence) {
+    std::optional<MemberTree::Entry> removed;
+    change(sequence, [&](MemberTree& tree, std::uint64_t edition) { removed = tree.remove(name, edition); });
+}
+
+void MemberView::count(std::uint64_t sequence) {
+    const std::lock_guard lock(mutex_);
+    sequence_ = sequence;
+}
+
+// `seen` is declared before the lock so that it is destroyed after the lock is released.
+void MemberView::change(std::uint64_t sequence,
+                        FunctionRef<void(MemberTree& tree, std::uint64_t edition)> edit) {
+    std::shared_ptr<MemberTree> seen;
+    const std::lock_guard lock(mutex_);
+    if (is_shared_) {
+        seen = std::exchange(tree_, std::make_shared<MemberTree>(*tree_));
+        ++edition_;
+        is_shared_ = false;
+    }
+    edit(*tree_, edition_);
+    sequence_ = sequence;
+}
+
+void MemberView::publish(const core::NodeContext& state, const net::NetCounters& net) {
+    refresh_local(state.self_member());
+    copy_counters(state, net);
+    if (repair_) repair(state.members);
+}
+
+void MemberView::copy_counters(const core::NodeContext& state, const net::NetCounters& net) {
+    const std::lock_guard lock(mutex_);
+    counters_.swim = state.counters;
+    counters_.drops = state.drops.counters();
+    counters_.net = net;
+    counters_.health_score = state.awareness.score();
+    counters_.queued_broadcasts = state.broadcasts.size();
+    counters_.oldest_broadcast = state.broadcasts.oldest();
+    counters_.broadcasts_dropped = state.broadcasts.dropped();
+    if (accusations_ != state.accusations.total()) {
+        accusations_ = state.accusations.total();
+        accusers_ = state.accusations.list();
+    }
+    counters_.dead = state.members.count(NodeState::dead);
+    counters_.left = state.members.count(NodeState::left);
+    counters_.lost = state.lost.answered();
+}
+
+// Events that are still to be reported do no harm: what they say is in the table already, or is
+// overtaken by a later event.
+void MemberView::repair(const core::MemberTable& members) {
+    constexpr std::size_t chunks_per_step = 4;
+    constexpr std::size_t slots_per_step = 1'024;
+    // From the end, because chunks may be split or merged.
+    std::size_t chunk = tree_->chunks() - std::min(repair_->chunks_done, tree_->chunks());
+    for (std::size_t i = 0; i < chunks_per_step && chunk > 0; ++i) {
+        --chunk;
+        for (const std::string& name : departed(members, chunk)) remove(name, sequence_);
+    }
+    repair_->chunks_done = tree_->chunks() - chunk;
+
+    std::size_t& slot = repair_->slots_done;
+    const std::size_t end = std::min(members.slots(), slot + slots_per_step);
+    for (; slot < end; ++slot) {
+        const auto id = static_cast<core::MemberId>(slot);
+        if (members.contains(id) && !members[id].is_gone()) put(members[id].as_node(), sequence_);
+    }
+    if (chunk == 0 && slot >= members.slots()) repair_.reset();
+}
+
+// Returns the names in a chunk of the list that are no longer members.
+std::vector<std::string> MemberView::departed(const core::MemberTable& members, std::size_t chunk) const {
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < tree_->chunk_size(chunk); ++i) {
+        const std::string_view name = tree_->at(chunk, i).name();
+        const auto id = members.find(name);
+        if (!id || members[*id].is_gone()) names.emplace_back(name);
+    }
+    return names;
+}
+
+// Our own record is stored here because no event reports a new incarnation of our own, and because
+// we must be listed before the application receives the event of our own join.
+void MemberView::refresh_local(const core::Member& self) {
+    if (local_ && local_->incarnation == self.incarnation && local_->state == self.state) return;
+    std::optional fresh = self.as_node();
+    if (self.state == NodeState::alive) put(self.as_node(), sequence_);
+    const std::lock_guard lock(mutex_);
+    local_.swap(fresh);
+}
+
+Members MemberView::members() const {
+    const std::lock_guard lock(mutex_);
+    is_shared_ = true;
+    return {tree_, sequence_};
+}
+
+std::size_t MemberView::member_count() const {
+    const std::lock_guard lock(mutex_);
+    return tree_->size();
+}
+
+std::optional<core::CompactNode> MemberView::find(std::string_view name) const {
+    const std::lock_guard lock(mutex_);
+    const auto* entry = tree_->find(name);
+    return entry == nullptr ? std::nullopt : std::optional(*entry);
+}
+
+Node MemberView::local_node() const {
+    std::optional<core::CompactNode> local;
+    {
+        const std::lock_guard lock(mutex_);
+        local = local_;
+    }
+    return local ? local->to_node() : Node();
+}
+
+bool MemberView::has_left() const {
+    const std::lock_guard lock(mutex_);
+    return local_ && local_->state == NodeState::left;
+}
+
+Stats MemberView::stats(TimePoint now) const {
+    Stats stats;
+    Counters counters;
+    {
+        const std::lock_guard lock(mutex_);
+        counters = counters_;
+        stats.top_accusers = accusers_;
+        stats.suspect = tree_->suspects();
+        stats.unreachable = tree_->unreachable();
+        stats.alive = tree_->size() - stats.suspect;
+        stats.events = sequence_;
+    }
+    std::sort(stats.top_accusers.begin(), stats.top_accusers.end(), [](const auto& a, const auto& b) {
+        return a.count != b.count ? a.count > b.count : a.name < b.name;
+    });
+    stats.dead = counters.dead;
+    stats.left = counters.left;
+    stats.lost = counters.lost;
+    stats.health_score = counters.health_score;
+    stats.queued_broadcasts = counters.queued_broadcasts;
+    if (counters.oldest_broadcast) stats.oldest_broadcast_age = now - *counters.oldest_broadcast;
+    stats.broadcasts_dropped = counters.broadcasts_dropped;
+    stats.user_messages_sent = counters.swim.user_messages_sent;
+    stats.probes = counters.swim.probes;
+    stats.probes_failed = counters.swim.probes_failed;
+    stats.degraded_probes = counters.swim.degraded_probes;
+    stats.degraded_timeouts = counters.swim.degraded_timeouts;
+    stats.alive_messages = counters.swim.alive;
+    stats.suspect_messages = counters.swim.suspect;
+    stats.dead_messages = counters.swim.dead;
+    stats.refutations = counters.swim.refutations;
+    stats.name_conflicts = counters.swim.name_conflicts;
+    stats.corrections = counters.swim.corrections;
+    stats.heal_attempts = counters.swim.heal_attempts;
+    stats.states_merged = counters.swim.pushes_merged;
+    stats.datagrams_received = counters.net.datagrams_received;
+    stats.datagrams_sent = counters.net.datagrams_sent;
+    stats.datagrams_dropped = counters.net.datagrams_dropped;
+    stats.streams_accepted = counters.net.streams_accepted;
+    stats.streams_dialed = counters.net.streams_dialed;
+    counters.drops.count(Errc::limit_exceeded, counters.net.over_limit);
+    for (std::size_t i = 0; i < DropCounters::reasons; ++i) {
+        const auto reason = static_cast<Errc>(i);
+        if (counters.drops[reason] > 0)
+            stats.drops.push_back({std::string(errc_name(reason)), counters.drops[reason]});
+    }
+    return stats;
+}
+
+}  // namespace memberlist::api

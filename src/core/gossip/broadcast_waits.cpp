@@ -1,0 +1,115 @@
+#include "core/gossip/broadcast_waits.hpp"
+
+#include <algorithm>
+
+#include "core/state/answer_address.hpp"
+#include "core/state/versions.hpp"
+#include "wire/compound.hpp"
+
+namespace memberlist::core {
+
+void BroadcastWaits::start(OpId operation, std::size_t leave_streams) {
+    waits_.push_back({.operation = operation, .open_leave_streams = leave_streams});
+}
+
+void BroadcastWaits::start_behind(OpId operation, OpId other, Effects& out) {
+    if (find(other) == waits_.end()) return out.push(Finish{operation, {}});
+    waits_.push_back({.operation = operation, .behind = other});
+}
+
+void BroadcastWaits::on_leave_stream(OpId operation, bool arrived, Effects& out) {
+    const auto wait = find(operation);
+    if (wait == waits_.end()) return;
+    out.make_room(waits_.size());  // first, so that a stream reported again is not counted twice
+    --wait->open_leave_streams;
+    wait->is_delivered |= arrived;
+    finish_what_is_over(out);
+}
+
+void BroadcastWaits::repeat_leave(Effects& out) {
+    constexpr std::size_t receivers_max = 3;
+    if (waits_.empty() || !context_.is_leaving) return;
+    finish_broadcasts(out);  // the gossip may have ended in this very tick
+    const auto wait =
+        std::find_if(waits_.begin(), waits_.end(), [](const Wait& any) { return any.is_gossiped; });
+    if (wait == waits_.end()) return;
+    if (!wait->seq_no) wait->seq_no = context_.next_seq_no();
+    std::vector<MemberId> receivers;
+    pick_random(
+        context_.members, context_.members.live(), std::min(wait->open_leave_streams, receivers_max),
+        context_.rng, [&](const Member& member) { return context_.is_alive_peer(member); }, receivers);
+    for (const MemberId id : receivers) send_leave(context_.members[id], *wait->seq_no, out);
+}
+
+// The leave comes first, so its receiver has read it when it answers the ping.
+void BroadcastWaits::send_leave(const Member& receiver, std::uint32_t seq_no, Effects& out) {
+    constexpr std::size_t ping_fixed_bytes_max = 80;  // keys, numbers and the source address
+    const Member& self = context_.self_member();
+    ++context_.counters.leave_repeats;
+    out.begin_packet(receiver.address(), understands_crc(receiver.versions()));
+    out.add_message(wire::Dead{.incarnation = self.incarnation, .node = self.name(), .from = self.name()});
+    const std::size_t ping_bytes = ping_fixed_bytes_max + receiver.name().size() + self.name().size();
+    if (out.last_message_bytes() + ping_bytes + 2 * wire::compound_part_overhead >
+        context_.budget.packet_bytes())
+        out.begin_another_packet();  // with names of hundreds of bytes
+    out.add_message(wire::Ping{.seq_no = seq_no, .node = receiver.name(), .source = source_of(context_)});
+}
+
+bool BroadcastWaits::on_ack(const wire::Ack& ack) {
+    const auto wait =
+        std::find_if(waits_.begin(), waits_.end(), [&](const Wait& any) { return any.seq_no == ack.seq_no; });
+    if (wait == waits_.end()) return false;
+    wait->is_delivered = true;
+    return true;
+}
+
+void BroadcastWaits::finish_broadcasts(Effects& out) {
+    if (waits_.empty() && !context_.broadcasts.has_finished()) return;  // mostly
+    context_.broadcasts.take_finished(gossiped_);
+    for (const OpId operation : gossiped_) {
+        const auto wait = find(operation);
+        if (wait != waits_.end()) wait->is_gossiped = true;
+    }
+    gossiped_.clear();
+    finish_what_is_over(out);
+}
+
+void BroadcastWaits::finish_what_is_over(Effects& out) {
+    const bool is_alone = !context_.has_company();
+    const auto is_over = [&](const Wait& wait) { return is_alone || wait.is_over(); };
+    for (auto wait = std::find_if(waits_.begin(), waits_.end(), is_over); wait != waits_.end();
+         wait = std::find_if(waits_.begin(), waits_.end(), is_over)) {
+        finish(wait->operation, {}, out);
+    }
+}
+
+void BroadcastWaits::cancel(OpId operation, std::error_code error, Effects& out) {
+    const auto wait = find(operation);
+    const bool has_succeeded = wait != waits_.end() && wait->is_gossiped && error == Errc::timed_out;
+    finish(operation, has_succeeded ? std::error_code() : error, out);
+}
+
+void BroadcastWaits::finish(OpId operation, std::error_code error, Effects& out) {
+    const auto wait = find(operation);
+    if (wait == waits_.end()) return;
+    out.make_room(waits_.size());  // first, so that no result is lost
+    waits_.erase(wait);
+    out.push(Finish{operation, error});
+    const auto follows = [&](const Wait& other) { return other.behind == operation; };
+    for (auto next = std::find_if(waits_.begin(), waits_.end(), follows); next != waits_.end();
+         next = std::find_if(waits_.begin(), waits_.end(), follows)) {
+        // A timeout or a cancellation concerns only the operation that it ended.
+        finish(next->operation, error == Errc::shutting_down ? error : std::error_code(), out);
+    }
+}
+
+void BroadcastWaits::finish_all(std::error_code error, Effects& out) {
+    while (!waits_.empty()) finish(waits_.front().operation, error, out);
+}
+
+std::vector<BroadcastWaits::Wait>::iterator BroadcastWaits::find(OpId operation) {
+    return std::find_if(waits_.begin(), waits_.end(),
+                        [&](const Wait& wait) { return wait.operation == operation; });
+}
+
+}  // namespace memberlist::core

@@ -1,0 +1,66 @@
+// BroadcastWaits: operations that end when the cluster has been told, that is leaves and updates
+// (Go: memberlist.go Leave, UpdateNode).
+//
+// An update ends when its message has been gossiped often enough or replaced. A leave also goes to
+// a few members over streams; it ends when it has been gossiped and a member has confirmed it, or
+// all streams have failed. Where a firewall drops TCP, a stream neither arrives nor fails for a
+// long time. So once the gossip is over, we repeat the leave in packets that also carry a ping, and
+// an ack confirms it as a stream would.
+//
+// Both end as soon as no other member is live, since gossip then goes to nobody. (Go waits for its
+// timeout, for example if all nodes leave together.) Not thread-safe.
+#pragma once
+
+#include <vector>
+
+#include "core/state/node_context.hpp"
+
+namespace memberlist::core {
+
+class BroadcastWaits {
+public:
+    explicit BroadcastWaits(NodeContext& context) : context_(context) {}
+
+    // `leave_streams` is the number of members that get the message over a stream.
+    void start(OpId operation, std::size_t leave_streams = 0);
+    // Ends `operation` successfully when `other` ends, in whatever way; at once if `other` is over
+    // already.
+    void start_behind(OpId operation, OpId other, Effects& out);
+    // One of the operation's leave streams has ended.
+    void on_leave_stream(OpId operation, bool arrived, Effects& out);
+    // Sends our leave and a ping to up to three members, if the leave has been gossiped and waits
+    // only for its streams. Call it at each tick.
+    void repeat_leave(Effects& out);
+    // Returns false if the ack answers no such ping.
+    bool on_ack(const wire::Ack& ack);
+    // Ends the operations whose messages have left the broadcast queue, or all if nobody is left to
+    // be told. Call it after each step.
+    void finish_broadcasts(Effects& out);
+
+    // Ends `operation` with `error`. A leave that has been gossiped succeeds at its timeout, as it
+    // would have in Go. Ignores an operation that is over or unknown.
+    void cancel(OpId operation, std::error_code error, Effects& out);
+    void finish_all(std::error_code error, Effects& out);
+
+private:
+    struct Wait {
+        OpId operation;
+        bool is_gossiped = false;
+        bool is_delivered = false;
+        std::size_t open_leave_streams = 0;
+        std::optional<OpId> behind{};
+        std::optional<std::uint32_t> seq_no{};  // of all pings that go with a repeated leave
+        bool is_over() const { return is_gossiped && (is_delivered || open_leave_streams == 0); }
+    };
+
+    std::vector<Wait>::iterator find(OpId operation);
+    void send_leave(const Member& receiver, std::uint32_t seq_no, Effects& out);
+    void finish_what_is_over(Effects& out);
+    void finish(OpId operation, std::error_code error, Effects& out);
+
+    NodeContext& context_;
+    std::vector<Wait> waits_;
+    std::vector<OpId> gossiped_;  // not yet marked in `waits_`
+};
+
+}  // namespace memberlist::core

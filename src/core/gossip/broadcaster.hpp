@@ -1,0 +1,72 @@
+// Broadcaster: encodes a message about a member once and queues it for gossip.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <type_traits>
+
+#include "core/state/node_context.hpp"
+
+namespace memberlist::core {
+
+class Broadcaster {
+public:
+    explicit Broadcaster(NodeContext& context) : context_(context) {}
+
+    // Replaces the message queued about `name`, if any. `waiter` ends when the message has been
+    // sent often enough or replaced.
+    template <class Message>
+    void broadcast(TimePoint now, std::string_view name, const Message& message,
+                   std::optional<OpId> waiter = std::nullopt) {
+        broadcast(now, context_.broadcasts.hashed(name), message, waiter);
+    }
+    template <class Message>
+    void broadcast(TimePoint now, const HashedName& name, const Message& message,
+                   std::optional<OpId> waiter = std::nullopt) {
+        encoded_.clear();
+        wire::encode(message, encoded_);
+        if (encoded_.size() <= context_.budget.message_bytes_max()) {
+            return add(now, name, urgency_of(message), waiter);
+        }
+        // It would block the queue for ever. The next push/pull carries it.
+        context_.broadcasts.remove(name.text);
+        if (waiter) context_.broadcasts.finish_unsent(*waiter);
+        context_.peer_log.drop(Errc::message_too_large, "news about a node does not fit a packet",
+                               {{"node", name.text}, {"bytes", encoded_.size()}});
+    }
+
+    // The message queued about `name` refutes a suspicion. A node that misses it declares a running
+    // member dead, because Go refutes only once. So we make up for lost packets, unless the repeats
+    // would take the room of other news.
+    void mark_refutation(std::string_view name) {
+        constexpr double notable_loss = 0.05;
+        if (context_.config.resilience.repeats_refutations && context_.answers.loss() > notable_loss &&
+            context_.broadcasts.bytes() <= context_.budget.packet_bytes())
+            context_.broadcasts.send_twice_as_often(name);
+    }
+
+private:
+    void add(TimePoint now, const HashedName& name, Urgency urgency, std::optional<OpId> waiter) {
+        const std::uint64_t dropped_before = context_.broadcasts.dropped();
+        context_.broadcasts.add(now, name, encoded_, urgency, waiter);
+        const std::uint64_t dropped = context_.broadcasts.dropped() - dropped_before;
+        if (dropped > 0) context_.metrics.count("memberlist.queue.dropped", dropped);
+    }
+
+    template <class Message>
+    Urgency urgency_of(const Message& message) const {
+        if (!context_.config.urgent_news_first) return Urgency::patient;
+        if (context_.is_self(message.node)) return Urgency::own;
+        if constexpr (std::is_same_v<Message, wire::Alive>) {
+            return Urgency::prompt;
+        } else {
+            const bool is_accusation = message.node != message.from;
+            return is_accusation ? Urgency::patient : Urgency::prompt;
+        }
+    }
+
+    NodeContext& context_;
+    Bytes encoded_;  // reused
+};
+
+}  // namespace memberlist::core

@@ -1,0 +1,266 @@
+#include "core/probing/prober.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/answer_address.hpp"
+#include "core/state/versions.hpp"
+
+namespace memberlist::core {
+
+void Prober::on_tick(TimePoint now, Effects& out) {
+    // A round lasts for hours if the table is full of invented members. Newcomers cannot wait for
+    // its end.
+    if (context_.needs_room && now >= next_forget_) start_to_forget(now);
+    if (!round_) return start_next_round(now, out);
+    // A round that starts at this very instant to make up for an earlier tick serves this one too.
+    if (round_->sent != now) tick_is_pending_ = true;
+}
+
+void Prober::start_next_round(TimePoint now, Effects& out) {
+    tick_is_pending_ = false;
+    if (const auto target = next_target(now)) start_round(now, *target, out);
+}
+
+std::optional<MemberId> Prober::next_target(TimePoint now) {
+    bool is_new_round = false;
+    for (;;) {
+        const auto id = context_.members.next_to_probe(context_.rng);
+        if (id && *id != context_.self) return id;
+        if (id) continue;
+        if (std::exchange(is_new_round, true)) return std::nullopt;  // there is nobody but us
+        context_.members.start_round();
+        start_to_forget(now);
+    }
+}
+
+void Prober::start_to_forget(TimePoint now) {
+    context_.timers.cancel(forget_timer_);
+    unseen_by_forget_ = context_.members.size();
+    next_forget_ = now + context_.config.gossip_to_the_dead_time;
+    forget_the_long_gone(now);
+}
+
+// Go: resetNodes. Members are removed only here. Our own record stays; Go removes its own after a
+// leave, and crashes. If many members are gone, later steps continue the search. The search begins
+// at the end, because a removal moves only members behind the removed one.
+void Prober::forget_the_long_gone(TimePoint now) {
+    constexpr std::size_t seen_per_step = 4'096;
+    constexpr std::size_t removed_per_step = 1'024;
+    constexpr Duration pause = std::chrono::milliseconds(1);
+    MemberTable& members = context_.members;
+    std::size_t seen = 0;
+    std::size_t removed = 0;
+    std::size_t& position = unseen_by_forget_;
+    for (position = std::min(position, members.size()); position > members.live_count(); ++seen) {
+        if (seen == seen_per_step || removed == removed_per_step) {
+            forget_timer_ = context_.timers.schedule(now + pause, {TimerKind::forget, 0});
+            return;
+        }
+        const MemberId id = members.all()[--position];
+        const bool is_old = now - members[id].state_changed > context_.config.gossip_to_the_dead_time;
+        const bool is_probed = round_ && round_->target == id;
+        if (!is_old || is_probed || id == context_.self) continue;
+        context_.answers.forget(id);
+        members.remove(id);
+        context_.needs_room = false;
+        ++removed;
+    }
+}
+
+void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
+    const Member& member = context_.members[target];
+    const Duration interval = context_.awareness.scale(context_.config.probe_interval);
+    if (interval > context_.config.probe_interval)
+        context_.count(context_.counters.degraded_probes, "memberlist.degraded.probe");
+    ++context_.counters.probes;
+
+    Round round{};
+    round.seq_no = context_.next_seq_no();
+    round.target = target;
+    round.incarnation = member.incarnation;
+    round.sent = now;
+    round.deadline = now + interval;
+    // Go does not scale the timeout for the direct answer. It never outlasts the round.
+    const Duration timeout = context_.config.health_as_published
+                                 ? context_.awareness.scale(context_.config.probe_timeout)
+                                 : context_.config.probe_timeout;
+    const TimePoint direct_due = std::min(now + timeout, round.deadline);
+    round.direct_timer = context_.timers.schedule(direct_due, {TimerKind::probe_direct, round.seq_no});
+    round.verdict_timer = context_.timers.schedule(round.deadline, {TimerKind::probe_verdict, round.seq_no});
+    round_ = round;  // not before: a round without timers would never end
+    send_direct_ping(now, round.seq_no, out);
+}
+
+void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out) {
+    const Member& target = context_.members[round_->target];
+    const bool is_first = round_->ping_count == 0;
+    round_->pings[round_->ping_count++] = {seq_no, now};
+    schedule_repeat(now);
+    const wire::Ping ping{.seq_no = seq_no, .node = target.name(), .source = source_of(context_)};
+    const bool is_accused = target.state != NodeState::alive && context_.config.buddy_system;
+    // Gossip is sent a limited number of times, which a silent member must not use up.
+    if (is_first && !is_accused) return gossip_.send(target.address(), ping, out);
+    out.begin_packet(target.address(), understands_crc(target.versions()));
+    out.add_message(ping);
+    if (!is_accused) return;
+    // The suspicion travels with the ping, so that the suspect can refute it (Lifeguard: Buddy
+    // System).
+    out.add_message(
+        wire::Suspect{.incarnation = target.incarnation, .node = target.name(), .from = context_.local.name});
+}
+
+// Go never repeats a ping.
+void Prober::schedule_repeat(TimePoint now) {
+    const std::uint32_t usual_pings = context_.config.resilience.pings_per_probe;
+    if (usual_pings == 1 || round_->ping_count >= repeats_.pings_allowed(usual_pings)) return;
+    const Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
+    const Duration overdue = repeats_.timeout().value_or(context_.config.probe_timeout / 2);
+    const TimePoint due = now + std::max(shortest, overdue);
+    if (due >= round_->deadline) return;
+    round_->repeat_timer = context_.timers.schedule(due, {TimerKind::probe_repeat, round_->seq_no});
+}
+
+void Prober::on_ack_overdue(TimePoint now, Effects& out) {
+    if (round_) send_direct_ping(now, context_.next_seq_no(), out);
+}
+
+void Prober::on_direct_timeout(Effects& out) {
+    if (!round_ || round_->phase != Phase::direct) return;
+    context_.log.debug("Failed UDP ping: {node} (timeout reached)",
+                       {{"node", context_.members[round_->target].name()}});
+    ask_others(out);
+}
+
+void Prober::on_send_failed(const SocketAddress& to, Effects& out) {
+    if (!round_ || round_->phase != Phase::direct || context_.members[round_->target].address() != to) return;
+    // We could not even send, so an answer by other ways does not prove our health.
+    round_->health_delta = 0;
+    context_.timers.cancel(round_->direct_timer);
+    ask_others(out);
+}
+
+// Go always picks among all members.
+void Prober::pick_helpers(const Member& target) {
+    const std::size_t wanted = context_.config.indirect_checks;
+    const auto can_help = [&](const Member& member) {
+        return context_.is_alive_peer(member) && member.name() != target.name();
+    };
+    if (context_.config.resilience.prefers_responsive_helpers) {
+        pick_random(context_.members, context_.answers.responsive(), wanted, context_.rng, can_help,
+                    helpers_);
+        if (helpers_.size() == wanted) return;
+    }
+    pick_random(context_.members, context_.members.live(), wanted, context_.rng, can_help, helpers_);
+}
+
+void Prober::ask_others(Effects& out) {
+    round_->phase = Phase::indirect;
+    const Member& target = context_.members[round_->target];
+    pick_helpers(target);
+    for (const MemberId id : helpers_) {
+        const Member& helper = context_.members[id];
+        const bool wants_nack = helper.versions().protocol_max >= protocol_with_nack;
+        if (wants_nack) ++round_->nacks_expected;
+        gossip_.send(helper.address(),
+                     wire::IndirectPing{.seq_no = round_->seq_no,
+                                        .target = target.address().ip.wire_bytes(),
+                                        .port = target.address().port,
+                                        .node = target.name(),
+                                        .wants_nack = wants_nack,
+                                        .source = source_of(context_)},
+                     out);
+    }
+    if (takes_stream_pings(target)) {
+        out.push(
+            StartStreamPing{target.address(), std::string(target.name()), round_->seq_no, round_->deadline});
+    }
+}
+
+bool Prober::takes_stream_pings(const Member& target) const {
+    return target.versions().protocol_max >= protocol_with_stream_ping &&
+           context_.may_ping_over_stream(target.name());
+}
+
+const Prober::DirectPing* Prober::find_ping(std::uint32_t seq_no) const {
+    if (!round_) return nullptr;
+    const auto end = round_->pings.begin() + static_cast<std::ptrdiff_t>(round_->ping_count);
+    const auto ping = std::find_if(round_->pings.begin(), end,
+                                   [&](const DirectPing& sent) { return sent.seq_no == seq_no; });
+    return ping == end ? nullptr : &*ping;
+}
+
+bool Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
+    const DirectPing* ping = find_ping(ack.seq_no);
+    if (ping == nullptr) return false;
+    const Duration round_trip = now - ping->sent;
+    // Neither if a helper passes the ack on.
+    context_.members.note_answer(round_->target, from);
+    const bool is_direct = context_.members[round_->target].address() == from;
+    if (is_direct) repeats_.on_round_trip(round_trip);
+    repeats_.on_answer(round_->ping_count);
+    // Before helpers are asked, an ack from another address is the member's own, through a NAT.
+    if (ack.seq_no == round_->seq_no && (is_direct || round_->phase == Phase::direct)) {
+        context_.answers.on_prompt_answer(round_->target);
+    } else {
+        context_.answers.on_late_answer(round_->target);
+    }
+    if (round_->phase == Phase::direct && context_.questions.ping != nullptr) {
+        context_.questions.ping->on_ping_complete(context_.members[round_->target].to_node(), round_trip,
+                                                  ack.payload.bytes);
+    }
+    finish_round(now, round_->health_delta, out);
+    return true;
+}
+
+void Prober::on_nack(const wire::Nack& nack) {
+    if (round_ && nack.seq_no == round_->seq_no) ++round_->nacks_received;
+}
+
+bool Prober::on_stream_ack(const SocketAddress& from, std::uint32_t seq_no) {
+    if (!round_ || round_->seq_no != seq_no) return false;
+    context_.members.note_answer(round_->target, from);
+    round_->stream_answered = true;
+    return true;
+}
+
+void Prober::on_verdict_due(TimePoint now, Effects& out) {
+    if (!round_) return;
+    round_->verdict_timer = context_.schedule_retry(now, {TimerKind::probe_verdict, round_->seq_no});
+    const Round round = *round_;
+    const std::string name(context_.members[round.target].name());
+    if (round.stream_answered) {
+        context_.log.warn(
+            "Was able to connect to {node} over TCP but UDP probes failed, network may be misconfigured",
+            {{"node", name}});
+        context_.answers.on_late_answer(round.target);
+        return finish_round(now, round.health_delta, out);
+    }
+    const int delta = health_lost(round);
+    ++context_.counters.probes_failed;
+    context_.log.info("Suspect {node} has failed, no acks received", {{"node", name}});
+    failure_rules_.on_suspect(
+        now, {.incarnation = round.incarnation, .node = name, .from = context_.local.name}, out);
+    finish_round(now, delta, out);
+}
+
+// If helpers that should send a nack are silent, the fault is probably ours (Lifeguard: LHA-Probe).
+int Prober::health_lost(const Round& round) const {
+    const int missing =
+        static_cast<int>(round.nacks_expected - std::min(round.nacks_expected, round.nacks_received));
+    if (context_.config.health_as_published) return missing > 0 ? 2 : 1;
+    return round.nacks_expected > 0 ? missing : 1;
+}
+
+void Prober::finish_round(TimePoint now, int health_delta, Effects& out) {
+    context_.timers.cancel(round_->repeat_timer);
+    context_.timers.cancel(round_->direct_timer);
+    context_.timers.cancel(round_->verdict_timer);
+    const TimePoint sent = round_->sent;
+    round_.reset();  // at once: a round without timers would never end
+    context_.adjust_health(health_delta);
+    context_.metrics.sample("memberlist.probeNode", now - sent);
+    if (tick_is_pending_) start_next_round(now, out);
+}
+
+}  // namespace memberlist::core

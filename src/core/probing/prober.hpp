@@ -1,0 +1,94 @@
+// Prober: runs one round per probe interval, in which it asks one member whether it is alive (SWIM
+// section 3.1; Go: state.go probe, probeNode).
+//
+//   direct ping ──timeout──► indirect pings + stream ping ──interval over──► verdict
+//
+// The direct ping may be repeated until the verdict (Resilience::pings_per_probe). An ack ends the
+// round at any time. Rounds do not overlap: ticks that come due during a round start one more round
+// when it ends. Not thread-safe.
+#pragma once
+
+#include <array>
+#include <optional>
+
+#include "core/gossip/gossip.hpp"
+#include "core/probing/ping_repeats.hpp"
+#include "core/rules/failure_rules.hpp"
+#include "core/state/node_context.hpp"
+
+namespace memberlist::core {
+
+class Prober {
+public:
+    Prober(NodeContext& context, FailureRules& failure_rules, Gossip& gossip)
+        : context_(context), failure_rules_(failure_rules), gossip_(gossip) {}
+
+    void on_tick(TimePoint now, Effects& out);
+    // Removes members that have been dead or left for SwimConfig::gossip_to_the_dead_time, a
+    // bounded number per step. Called again by its own timer.
+    void forget_the_long_gone(TimePoint now);
+    void on_ack_overdue(TimePoint now, Effects& out);
+    void on_direct_timeout(Effects& out);
+    void on_verdict_due(TimePoint now, Effects& out);
+
+    // Each returns false if the sequence number is not the current round's.
+    bool on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
+    bool on_stream_ack(const SocketAddress& from, std::uint32_t seq_no);
+    // Ignored if the sequence number is not the current round's.
+    void on_nack(const wire::Nack& nack);
+    // A packet to `to` could not be sent, so do not wait for the direct answer.
+    void on_send_failed(const SocketAddress& to, Effects& out);
+
+private:
+    enum class Phase : std::uint8_t { direct, indirect };
+
+    // Each has a number of its own, so that its ack tells the round trip.
+    struct DirectPing {
+        std::uint32_t seq_no = 0;
+        TimePoint sent{};
+    };
+
+    struct Round {
+        std::uint32_t seq_no = 0;  // of the first ping; the indirect and stream pings share it
+        std::array<DirectPing, PingRepeats::pings_max> pings{};
+        std::size_t ping_count = 0;
+        MemberId target{};
+        std::uint32_t incarnation = 0;  // the incarnation that we accuse if the probe fails
+        TimePoint sent{};
+        TimePoint deadline{};
+        Phase phase = Phase::direct;
+        int health_delta = -1;  // applied if the member turns out to be alive
+        std::uint32_t nacks_expected = 0;
+        std::uint32_t nacks_received = 0;
+        bool stream_answered = false;
+        TimerId repeat_timer;
+        TimerId direct_timer;
+        TimerId verdict_timer;
+    };
+
+    void start_next_round(TimePoint now, Effects& out);
+    std::optional<MemberId> next_target(TimePoint now);
+    void start_to_forget(TimePoint now);
+    void start_round(TimePoint now, MemberId target, Effects& out);
+    void send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out);
+    void schedule_repeat(TimePoint now);
+    const DirectPing* find_ping(std::uint32_t seq_no) const;
+    void pick_helpers(const Member& target);
+    void ask_others(Effects& out);
+    bool takes_stream_pings(const Member& target) const;
+    int health_lost(const Round& round) const;
+    void finish_round(TimePoint now, int health_delta, Effects& out);
+
+    NodeContext& context_;
+    FailureRules& failure_rules_;
+    Gossip& gossip_;
+    std::optional<Round> round_;
+    PingRepeats repeats_;
+    std::size_t unseen_by_forget_ = 0;  // members at the start of MemberTable::all()
+    TimerId forget_timer_;
+    TimePoint next_forget_{};  // not before then, unless a probe round starts
+    bool tick_is_pending_ = false;
+    std::vector<MemberId> helpers_;  // reused
+};
+
+}  // namespace memberlist::core

@@ -1,0 +1,351 @@
+#include "core/rules/membership.hpp"
+
+#include <algorithm>
+
+#include "core/gossip/alive_message.hpp"
+#include "core/state/versions.hpp"
+
+namespace memberlist::core {
+
+namespace {
+
+// How often a name conflict is reported for each member. It lasts until an operator renames a node,
+// so this need not be quick; it is the usual interval of push/pulls, which bring most of them.
+constexpr Duration conflict_interval = std::chrono::seconds(30);
+
+// Forged messages can shorten a member's record or have it forgotten, and invented members then
+// take its place. One part in this many of `members_max` and `members_bytes_max` is for members
+// that have answered us, so that they can return.
+constexpr std::size_t reserved_part = 8;
+
+}  // namespace
+
+Description::Fields Membership::Claim::fields(const ProtocolVersions& known) const {
+    return {
+        .name = message.node, .address = address, .meta = message.meta, .versions = versions.value_or(known)};
+}
+
+Node Membership::Claim::to_node(std::size_t meta_limit) const {
+    const BytesView meta = message.meta.bytes;
+    return {.name = std::string(message.node),
+            .address = address,
+            .meta = to_bytes(meta.first(std::min(meta.size(), meta_limit))),
+            .state = NodeState::alive,
+            .incarnation = message.incarnation,
+            .versions = versions.value_or(ProtocolVersions{})};
+}
+
+void Membership::on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
+                          std::optional<OpId> waiter) {
+    const HashedName name = context_.members.hashed(alive.node);
+    on_alive(now, alive, name.hash, context_.members.find(name), origin, out, waiter);
+}
+
+void Membership::on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t name_hash,
+                          std::optional<MemberId> known, AliveOrigin origin, Effects& out,
+                          std::optional<OpId> waiter) {
+    if (known && repeats(alive, *known)) return;
+    const bool is_about_us = context_.is_self(alive.node);
+    if (context_.is_leaving && is_about_us) return;
+    const auto claim = check(alive, name_hash, origin, known);
+    if (!claim || !admits(*claim, origin) || !may_be_at(*claim, origin, known)) return;
+    if (!known) return insert(now, *claim, origin, waiter, out);
+
+    Member& member = context_.members[*known];
+    const AddressVerdict verdict = judge_address(now, member, *claim, out);
+    if (verdict == AddressVerdict::refused) return;
+    if (!is_news(member, *claim, verdict)) return corrections_.correct_restarted(now, member, out);
+    if (is_about_us && origin == AliveOrigin::peer) {
+        context_.peer_log.say(
+            LogLevel::warn, "Refuting an alive message for '{node}' ({address})",
+            {{"node", alive.node}, {"address", claim->address}, {"incarnation", alive.incarnation}});
+        // Go counts the message although it is refuted.
+        context_.count(context_.counters.alive, "memberlist.msg.alive");
+        return refutation_.refute(now, alive.incarnation);
+    }
+    if (fits_the_table(*claim, known)) adopt(now, *known, *claim, waiter, out);
+}
+
+// Whether the message tells nothing new about another live member, as most messages do. It
+// would pass all checks and change nothing.
+bool Membership::repeats(const wire::Alive& alive, MemberId known) const {
+    const Member& member = context_.members[known];
+    if (alive.incarnation > member.incarnation || alive.incarnation == 0 || member.is_gone()) return false;
+    if (known == context_.self || context_.questions.admission != nullptr) return false;
+    return repeats_versions(member.versions(), alive.versions.bytes) &&
+           context_.repeats_address(member, alive.address.bytes, alive.port) && are_fields_bounded(alive);
+}
+
+std::optional<Membership::Claim> Membership::check(const wire::Alive& alive, std::uint32_t name_hash,
+                                                   AliveOrigin origin, std::optional<MemberId> known) {
+    auto address = context_.address_in(alive.address.bytes, alive.port);
+    const auto versions = parse_versions(alive.versions.bytes);
+    // Others may believe even a malformed or oversized message about us, so we refute it like any
+    // other.
+    const bool must_be_sound = !context_.is_self(alive.node);
+    if (!address || (must_be_sound && !has_versions(alive, versions, known))) {
+        context_.peer_log.drop(Errc::malformed_message,
+                               "ignoring an alive message with a bad address or version vector",
+                               {{"node", alive.node}});
+        return std::nullopt;
+    }
+    if (must_be_sound && !has_bounded_fields(alive)) return std::nullopt;
+    if (origin == AliveOrigin::ourselves) address->port = alive.port;
+    const Claim claim{alive, name_hash, *address, versions};
+    if (must_be_sound && !has_compatible_versions(claim)) return std::nullopt;
+    if (!has_incarnation(alive) || !has_believable_incarnation(alive, origin, known)) return std::nullopt;
+    return claim;
+}
+
+// Go stores a member without versions. From then on every merge in the cluster fails, because its
+// verifyProtocol sees zeros. Here only a known member may come without a version vector; it keeps
+// the versions that we know. A vector of one to five bytes is refused and never passed on, because
+// it crashes peers up to v0.6.0. If there is an admission policy, a message without versions is
+// dropped, as in Go.
+bool Membership::has_versions(const wire::Alive& alive, const std::optional<ProtocolVersions>& versions,
+                              std::optional<MemberId> known) const {
+    if (versions) return true;
+    return known && alive.versions.bytes.empty() && context_.questions.admission == nullptr;
+}
+
+bool Membership::are_fields_bounded(const wire::Alive& alive) const {
+    const SwimConfig& config = context_.config;
+    return alive.node.size() <= config.name_bytes_max &&
+           alive.meta.bytes.size() <= config.meta_bytes_max_received &&
+           alive.versions.bytes.size() <= config.version_vector_bytes_max;
+}
+
+bool Membership::has_bounded_fields(const wire::Alive& alive) {
+    if (are_fields_bounded(alive)) return true;
+    context_.peer_log.drop(Errc::limit_exceeded, "ignoring an alive message with an oversized field",
+                           {{"name_bytes", alive.node.size()},
+                            {"meta_bytes", alive.meta.bytes.size()},
+                            {"version_bytes", alive.versions.bytes.size()}});
+    return false;
+}
+
+// Go admits such a node. From then on every push/pull in the cluster fails, for as long as the node
+// answers pings. A known member that changes to versions that do not fit keeps the record that we
+// have: an upgraded member stays in contact for as long as it answers, and a forgery changes
+// nothing.
+bool Membership::has_compatible_versions(const Claim& claim) {
+    if (!claim.versions || claim.versions == last_compatible_) return true;
+    auto reason = incompatibility(*claim.versions, context_.local.versions);
+    if (!reason) {
+        last_compatible_ = claim.versions;
+        return true;
+    }
+    const Error error{Errc::incompatible_protocol, std::move(*reason)};
+    context_.peer_log.refuse(Errc::incompatible_protocol, LogLevel::warn,
+                             "ignoring alive message for '{node}' ({address}): {error}",
+                             {{"node", claim.message.node}, {"address", claim.address}, {"error", error}});
+    return false;
+}
+
+// Go stores an unknown node of incarnation 0 as dead and never asks it.
+bool Membership::has_incarnation(const wire::Alive& alive) {
+    if (alive.incarnation != 0) return true;
+    context_.peer_log.drop(Errc::malformed_message, "ignoring an alive message with incarnation 0",
+                           {{"node", alive.node}});
+    return false;
+}
+
+// Go believes any incarnation. A member at the last one cannot refute the next suspicion.
+bool Membership::has_believable_incarnation(const wire::Alive& alive, AliveOrigin origin,
+                                            std::optional<MemberId> known) {
+    const IncarnationPolicy& policy = context_.incarnations;
+    const bool calls_for_refutation = context_.is_self(alive.node) && origin == AliveOrigin::peer;
+    const std::uint32_t known_incarnation = known ? context_.members[*known].incarnation : 0;
+    if (calls_for_refutation ? policy.is_answerable(context_.incarnation, alive.incarnation)
+                             : policy.is_plausible(known_incarnation, alive.incarnation))
+        return true;
+    context_.peer_log.drop(Errc::limit_exceeded,
+                           "ignoring an alive message with an incarnation too far ahead",
+                           {{"node", alive.node}, {"incarnation", alive.incarnation}});
+    return false;
+}
+
+bool Membership::admits(const Claim& claim, AliveOrigin origin) {
+    // Without versions there is no node to ask about, only a message about us to refute.
+    if (context_.questions.admission == nullptr || !claim.versions) return true;
+    const std::error_code refusal =
+        context_.questions.admission->on_alive(claim.to_node(context_.config.meta_bytes_max_received));
+    if (!refusal) return true;
+    context_.peer_log.refuse(Errc::refused_by_policy, LogLevel::warn,
+                             "ignoring alive message for '{node}' ({address}): {error}",
+                             {{"node", claim.message.node}, {"address", claim.address}, {"error", refusal}});
+    return origin == AliveOrigin::ourselves;  // we need our own record
+}
+
+// Our own record needs no permission. Go requires it; a node that is outside its own networks then
+// has no record of itself.
+bool Membership::may_be_at(const Claim& claim, AliveOrigin origin, std::optional<MemberId> known) {
+    if (origin == AliveOrigin::ourselves) return true;
+    if (!known) return context_.addresses.admits_member(claim.message.node, claim.address);
+    const Member& member = context_.members[*known];
+    return member.address() == claim.address ||
+           context_.addresses.admits_move(member.name(), member.address(), claim.address);
+}
+
+bool Membership::fits_the_table(const Claim& claim, std::optional<MemberId> known) {
+    if (context_.is_self(claim.message.node)) return true;  // we need our own record
+    const MemberTable& members = context_.members;
+    const std::size_t wanted =
+        MemberTable::bytes_of(claim.message.node.size(), claim.message.meta.bytes.size());
+    const std::size_t held = known ? MemberTable::bytes_of(members[*known].description) : 0;
+    const auto fits = [&](std::size_t size, std::size_t size_max) {
+        return size <= size_max - size_max / reserved_part ||
+               (size <= size_max && may_use_reserve(claim, known));
+    };
+    const bool has_place = known || fits(members.size() + 1, context_.config.members_max);
+    const bool has_room =
+        wanted <= held || fits(members.bytes() - held + wanted, context_.config.members_bytes_max);
+    if (has_place && has_room) return true;
+    context_.needs_room = true;
+    context_.peer_log.drop(Errc::limit_exceeded, "the member table is full", {{"node", claim.message.node}});
+    return false;
+}
+
+Membership::AddressVerdict Membership::judge_address(TimePoint now, Member& member, const Claim& claim,
+                                                     Effects& out) {
+    // Compared by meaning. Go sees a conflict between the 4-byte and the 16-byte form of an IPv4
+    // address.
+    if (member.address() == claim.address) return AddressVerdict::same;
+    const Duration reclaim_time = context_.config.dead_node_reclaim_time;
+    const bool can_reclaim = member.state == NodeState::dead && reclaim_time > Duration::zero() &&
+                             now - member.state_changed > reclaim_time;
+    if (member.state == NodeState::left || can_reclaim) {
+        context_.peer_log.say(LogLevel::info,
+                              "Updating address for left or failed node {node} from {from} to {to}",
+                              {{"node", member.name()}, {"from", member.address()}, {"to", claim.address}});
+        return AddressVerdict::moves;
+    }
+    report_conflict(now, member, claim, out);
+    return AddressVerdict::refused;
+}
+
+// Go reports each conflicting message. As long as two nodes have one name, each push/pull with
+// either of them brings another.
+void Membership::report_conflict(TimePoint now, Member& member, const Claim& claim, Effects& out) {
+    ++context_.counters.name_conflicts;
+    if (context_.is_self(member.name())) context_.own_name.on_conflict();
+    NameConflicts::Conflict& conflict = conflicts_.count(member.name(), claim.address);
+    if (now < member.next_conflict) return context_.peer_log.count(Errc::refused_by_policy);
+    const bool is_news = conflict.is_news(now);
+    context_.peer_log.refuse(
+        Errc::refused_by_policy, is_news ? LogLevel::error : LogLevel::debug,
+        "Conflicting address for {node}. Mine: {mine} Theirs: {theirs} Old state: {old_state}",
+        {{"node", member.name()},
+         {"mine", member.address()},
+         {"theirs", claim.address},
+         {"old_state", node_state_name(member.state)}});
+    out.push(Announce{NameConflict{.existing = member.to_node(),
+                                   .claimant = claim.to_node(context_.config.meta_bytes_max_received),
+                                   .is_repeated = !is_news,
+                                   .claims = conflict.claims}});
+    if (is_news) conflict.tell(now);
+    member.next_conflict = now + conflict_interval;
+}
+
+bool Membership::is_news(const Member& member, const Claim& claim, AddressVerdict verdict) const {
+    const std::uint32_t incarnation = claim.message.incarnation;
+    if (!context_.is_self(member.name())) {
+        // A name that moved to another address starts over, so its incarnation may go down.
+        return verdict == AddressVerdict::moves || incarnation > member.incarnation;
+    }
+    // A message about us at our incarnation and with our content is our own, coming back. With
+    // other content it stems from an earlier run of ours.
+    const bool is_echo =
+        as_text(claim.message.meta.bytes) == as_text(member.meta()) && claim.versions == member.versions();
+    return incarnation > member.incarnation || (incarnation == member.incarnation && !is_echo);
+}
+
+void Membership::insert(TimePoint now, const Claim& claim, AliveOrigin origin, std::optional<OpId> waiter,
+                        Effects& out) {
+    if (!fits_the_table(claim, std::nullopt)) return;
+    const MemberId id = context_.members.insert(Description(claim.fields({})), claim.name_hash, context_.rng);
+    if (origin == AliveOrigin::ourselves) context_.self = id;
+    try {
+        adopt(now, id, claim, waiter, out);
+    } catch (...) {
+        context_.members.remove(id);
+        throw;
+    }
+}
+
+void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::optional<OpId> waiter,
+                       Effects& out) {
+    Member& member = context_.members[id];
+
+    wire::Alive passed_on = claim.message;
+    passed_on.port = claim.address.port;
+    // Go passes a message without versions on as it came. Nodes that do not know the member yet
+    // store it without versions; then every merge fails, and peers up to v0.6.0 with a merge
+    // delegate crash.
+    const auto held_versions = version_bytes(member.versions());
+    if (!claim.versions) passed_on.versions = BytesView(held_versions);
+    broadcaster_.broadcast(now, HashedName{member.name(), claim.name_hash}, passed_on, waiter);
+    if (member.state == NodeState::suspect) broadcaster_.mark_refutation(member.name());
+
+    // Reported before the table changes, so that both agree if memory runs out.
+    const bool meta_changed = as_text(member.meta()) != as_text(claim.message.meta.bytes);
+    const Description::Fields claimed = claim.fields(member.versions());
+    std::optional<Description> fresh;
+    if (!member.description.says(claimed)) fresh.emplace(claimed);
+    report_change(now, member, claim, meta_changed, out);
+    failure_rules_.end_suspicion(member);
+    member.incarnation = claim.message.incarnation;
+    member.has_answered = has_answered_at(claim, id);
+    if (fresh) context_.members.describe(id, *std::move(fresh));
+    if (member.is_gone() && !member.has_answered && id != context_.self) verification_.on_new_member(id);
+    if (member.state != NodeState::alive) context_.members.set_state(id, NodeState::alive, now);
+    context_.lost.remove(member.name());
+    context_.count(context_.counters.alive, "memberlist.msg.alive");
+}
+
+// Announces what `claim` changes about `member`: nothing, if it only raises the incarnation.
+void Membership::report_change(TimePoint now, const Member& member, const Claim& claim, bool meta_changed,
+                               Effects& out) {
+    if (member.state == NodeState::alive && !meta_changed) return;
+    Node changed = claim.to_node(claim.message.meta.bytes.size());
+    if (!claim.versions) changed.versions = member.versions();
+    changed.state_changed = member.state == NodeState::alive ? member.state_changed : now;
+    if (member.is_gone()) return out.push(Announce{NodeJoined{std::move(changed)}});
+    if (member.state == NodeState::suspect) out.push(Announce{NodeRefuted{changed}});
+    if (meta_changed) out.push(Announce{NodeUpdated{std::move(changed), to_bytes(member.meta())}});
+}
+
+// The member table forgets the dead, but a member that comes back to its address is still the one
+// that has answered us.
+bool Membership::has_answered_at(const Claim& claim, std::optional<MemberId> known) const {
+    if (known) {
+        const Member& member = context_.members[*known];
+        if (member.has_answered && member.address() == claim.address) return true;
+    }
+    const LostMember* lost = context_.lost.find(claim.message.node);
+    return lost != nullptr && lost->has_answered && lost->address == claim.address;
+}
+
+// Even a member that has left since: the leave may have been forged.
+bool Membership::may_use_reserve(const Claim& claim, std::optional<MemberId> known) const {
+    const LostMember* former = context_.former.find(claim.message.node);
+    return has_answered_at(claim, known) || (former != nullptr && former->address == claim.address);
+}
+
+void Membership::announce_self(TimePoint now, Effects& out, std::optional<OpId> waiter) {
+    Bytes meta;
+    const std::size_t meta_limit =
+        AliveMessage::meta_room(context_.local.name.size(), context_.budget.message_bytes_max());
+    if (context_.questions.delegate != nullptr) meta = context_.questions.delegate->node_meta(meta_limit);
+    if (meta.size() > meta_limit) {
+        context_.peer_log.drop(Errc::message_too_large, "node metadata exceeds the limit and was truncated",
+                               {{"bytes", meta.size()}});
+        meta.resize(meta_limit);
+    }
+    const bool is_first = context_.incarnation == 0;
+    const std::uint32_t incarnation =
+        refutation_.raise_above(is_first ? context_.local.first_incarnation - 1 : 0);
+    on_alive(now, *AliveMessage(context_.local, incarnation, meta), AliveOrigin::ourselves, out, waiter);
+}
+
+}  // namespace memberlist::core

@@ -1,0 +1,88 @@
+#include "core/state/lost_members.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include "base/reserve_room.hpp"
+
+namespace memberlist::core {
+
+void LostMembers::add(LostMember member, Rng& rng) {
+    reserve_room(members_);
+    remove(member.name);
+    if (members_max_ == 0) return;
+    if (members_.size() >= members_max_) {
+        const std::size_t silent = members_.size() - answered_;
+        if (silent == 0 && !member.has_answered) return;
+        remove_at(silent > 0 ? answered_ + rng.below(silent) : rng.below(answered_));
+    }
+    const std::size_t position = members_.size();
+    by_name_.emplace(member.name, position);
+    members_.push_back(std::move(member));
+    if (members_.back().has_answered) exchange(position, answered_++);
+}
+
+void LostMembers::remove(std::string_view name) {
+    if (members_.empty()) return;  // mostly; saves the hash
+    if (const auto found = by_name_.find(name); found != by_name_.end()) remove_at(found->second);
+}
+
+void LostMembers::remove_left(std::string_view name, std::uint32_t incarnation) {
+    const auto found = by_name_.find(name);
+    if (found != by_name_.end() && members_[found->second].incarnation <= incarnation)
+        remove_at(found->second);
+}
+
+void LostMembers::remove_lost_before(TimePoint time) {
+    for (std::size_t i = members_.size(); i > 0; --i) {
+        if (members_[i - 1].lost < time) remove_at(i - 1);
+    }
+}
+
+const LostMember* LostMembers::find(std::string_view name) const {
+    if (members_.empty()) return nullptr;
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? nullptr : &members_[found->second];
+}
+
+std::size_t LostMembers::due(TimePoint now) const {
+    const auto answered = std::span(members_).first(answered_);
+    return static_cast<std::size_t>(std::count_if(
+        answered.begin(), answered.end(), [&](const LostMember& member) { return member.next_try <= now; }));
+}
+
+LostMember* LostMembers::pick(TimePoint now, TimePoint recently, Rng& rng) {
+    constexpr std::uint64_t any_of = 4;  // one pick in this many ignores `recently`
+    const bool prefers_recent = rng.below(any_of) > 0;
+    LostMember* picked = nullptr;
+    bool picked_is_recent = false;
+    std::uint64_t seen = 0;
+    for (LostMember& member : std::span(members_).first(answered_)) {
+        if (member.next_try > now) continue;
+        const bool is_recent = prefers_recent && member.lost >= recently;
+        // The first recent one makes the others no longer count.
+        if (is_recent && !std::exchange(picked_is_recent, true)) seen = 0;
+        if (is_recent == picked_is_recent && rng.below(++seen) == 0) picked = &member;
+    }
+    return picked;
+}
+
+// Removing a member moves at most two others, the last of each group, into the gap.
+void LostMembers::remove_at(std::size_t position) {
+    if (position < answered_) {
+        exchange(position, --answered_);
+        position = answered_;
+    }
+    exchange(position, members_.size() - 1);
+    by_name_.erase(members_.back().name);
+    members_.pop_back();
+}
+
+void LostMembers::exchange(std::size_t a, std::size_t b) {
+    if (a == b) return;
+    std::swap(members_[a], members_[b]);
+    by_name_[members_[a].name] = a;
+    by_name_[members_[b].name] = b;
+}
+
+}  // namespace memberlist::core

@@ -1,0 +1,148 @@
+// NodeContext: the state that the parts of a node share. Swim owns it. Each part holds a reference
+// to it, and to no private state of another part.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/deadline_index.hpp"
+#include "base/drop_counters.hpp"
+#include "base/own_name.hpp"
+#include "base/rng.hpp"
+#include "base/telemetry.hpp"
+#include "core/state/accusations.hpp"
+#include "core/state/address_policy.hpp"
+#include "core/state/awareness.hpp"
+#include "core/state/broadcast_queue.hpp"
+#include "core/state/effects.hpp"
+#include "core/state/gossip_budget.hpp"
+#include "core/state/incarnation_policy.hpp"
+#include "core/state/lost_members.hpp"
+#include "core/state/member_table.hpp"
+#include "core/state/peer_log.hpp"
+#include "core/state/ping_numbers.hpp"
+#include "core/state/questions.hpp"
+#include "core/state/recent_answers.hpp"
+#include "core/state/swim_config.hpp"
+#include "core/state/swim_counters.hpp"
+#include "core/state/timer.hpp"
+
+namespace memberlist::core {
+
+// How long we wait before we retry work that ran out of memory.
+constexpr Duration retry_pause = std::chrono::seconds(1);
+
+struct NodeContext {
+    NodeContext(const NodeContext&) = delete;
+    NodeContext& operator=(const NodeContext&) = delete;
+    // `budget_` must outlive this object.
+    NodeContext(const SwimConfig& config_, LocalNode local_, Rng rng_, Questions questions_,
+                const GossipBudget& budget_, Telemetry telemetry)
+        : config(config_),
+          local(std::move(local_)),
+          rng(rng_),
+          questions(questions_),
+          budget(budget_),
+          log(std::move(telemetry.log)),
+          metrics(std::move(telemetry.metrics)),
+          members(config_.hash_key),
+          lost(config_.heal_interval > 0s ? config_.lost_members_max : 0, config_.hash_key),
+          former(config_.lost_members_max, config_.hash_key),
+          awareness(config_.awareness_max_multiplier),
+          broadcasts({.messages = config_.broadcasts_max}, config_.hash_key),
+          drops(metrics),
+          ping_numbers_(config_.ping_key) {}
+
+    // --- given at the start ---
+    const SwimConfig config;
+    const LocalNode local;
+    Rng rng;
+    Questions questions;
+    const GossipBudget& budget;
+    Logger log;
+    Metrics metrics;
+
+    // --- the cluster as we know it ---
+    MemberTable members;
+    bool needs_room = false;  // the table has refused a member, and forgotten none since
+    LostMembers lost;
+    LostMembers former;             // those that had answered us before they failed or left
+    MemberId self{};                // valid after start(); our own record is never removed
+    std::uint32_t incarnation = 0;  // ours, as last announced
+    bool is_leaving = false;
+    OwnName own_name;
+    Awareness awareness;
+    RecentAnswers answers;
+
+    // --- what is still to do ---
+    BroadcastQueue broadcasts;
+    DeadlineIndex<Timer> timers;
+
+    // --- rules, and records of what peers did ---
+    const IncarnationPolicy incarnations{config};
+    DropMeter drops;
+    PeerLog peer_log{log, drops};
+    AddressPolicy addresses{config, peer_log};
+    Accusations accusations;
+    SwimCounters counters;
+
+    std::uint32_t next_seq_no() { return ping_numbers_.next(); }
+    const Member& self_member() const { return members[self]; }
+    bool may_ping_over_stream(std::string_view name) const {
+        const auto* const disables = questions.disables_stream_pings;
+        return config.stream_pings && (disables == nullptr || !(*disables)(name));
+    }
+    bool is_self(std::string_view name) const { return name == local.name; }
+    bool is_alive_peer(const Member& member) const {
+        return member.state == NodeState::alive && !is_self(member.name());
+    }
+    // Whether we know any other live member.
+    bool has_company() const { return members.live_count() > (self_member().is_gone() ? 0U : 1U); }
+    // Messages of protocol 1 have no ports. If we speak it, all nodes use the default port,
+    // whatever a message says (Go: BindPort).
+    std::uint16_t port_or_default(std::uint16_t port) const {
+        return port != 0 && local.versions.protocol != 1 ? port : config.default_port;
+    }
+
+    // Reschedules a fired timer before it is handled, in case handling it runs out of memory. The
+    // code that completes the timer's work cancels the retry.
+    TimerId schedule_retry(TimePoint now, const Timer& timer) {
+        return timers.schedule(now + retry_pause, timer);
+    }
+
+    // The address that a peer's message gives; nullopt if its IP has neither 4 nor 16 bytes.
+    std::optional<SocketAddress> address_in(BytesView ip, std::uint16_t port) const {
+        const auto parsed = IpAddress::from_bytes(ip);
+        if (!parsed) return std::nullopt;
+        return SocketAddress{.ip = *parsed, .port = port_or_default(port), .scope_id = 0};
+    }
+
+    // Whether a peer's message gives exactly the address that we know, in the same form.
+    bool repeats_address(const Member& member, BytesView ip, std::uint16_t port) const {
+        const SocketAddress& known = member.address();
+        const BytesView known_ip = known.ip.wire_bytes();
+        return std::equal(known_ip.begin(), known_ip.end(), ip.begin(), ip.end()) &&
+               known.port == port_or_default(port) && known.scope_id == 0;
+    }
+
+    // Increments one of `counters` and the metric for it.
+    void count(std::uint64_t& counter, std::string_view metric) {
+        ++counter;
+        metrics.count(metric);
+    }
+
+    // Go: awareness.go ApplyDelta.
+    void adjust_health(int delta) {
+        const std::uint32_t before = awareness.score();
+        awareness.apply(delta);
+        if (awareness.score() != before) metrics.gauge("memberlist.health.score", awareness.score());
+    }
+
+private:
+    PingNumbers ping_numbers_;
+};
+
+}  // namespace memberlist::core

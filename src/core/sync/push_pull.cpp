@@ -1,0 +1,157 @@
+#include "core/sync/push_pull.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "core/state/versions.hpp"
+
+namespace memberlist::core {
+
+namespace {
+
+constexpr std::size_t members_without_scaling = 32;
+
+// The shortest time between two exchanges that catch up.
+constexpr Duration catch_up_pause = std::chrono::seconds(1);
+// How many times as many bytes as gossip these exchanges may send, in either direction.
+constexpr int catch_up_share = 4;
+
+}  // namespace
+
+std::uint32_t push_pull_scale(std::size_t members) {
+    if (members <= members_without_scaling) return 1;
+    const double doublings =
+        std::log2(static_cast<double>(members)) - std::log2(static_cast<double>(members_without_scaling));
+    return static_cast<std::uint32_t>(std::ceil(doublings)) + 1;
+}
+
+Duration PushPull::interval() const {
+    return context_.config.push_pull_interval * push_pull_scale(context_.members.size());
+}
+
+void PushPull::on_tick(Effects& out) {
+    peer_state_bytes_ -= peer_state_bytes_ / 8;
+    exchange(out);
+}
+
+void PushPull::on_merged(const wire::PushPull& remote, bool had_news) {
+    peer_state_bytes_ = std::max(peer_state_bytes_, remote.user_state.size());
+    // A table with less than half of our members does not show that we have caught up.
+    if (!had_news && remote.nodes.size() >= context_.members.size() / 2)
+        news_when_caught_up_ = context_.counters.news();
+}
+
+void PushPull::exchange(Effects& out) {
+    std::vector<MemberId> partner;
+    pick_random(
+        context_.members, context_.members.live(), 1, context_.rng,
+        [&](const Member& member) { return context_.is_alive_peer(member); }, partner);
+    if (partner.empty()) return;
+    const Member& member = context_.members[partner.front()];
+    out.push(StartPushPull{member.address(), std::string(member.name())});
+}
+
+void PushPull::catch_up(TimePoint now, Effects& out) {
+    if (!context_.config.catches_up || context_.config.push_pull_interval == 0s) return;
+    // As long as the queue roughly fits a packet, all news travels in every one.
+    const bool is_slow = context_.broadcasts.bytes() > context_.budget.packet_bytes();
+    // The reply may hold the state of an application that we do not run.
+    const std::size_t bytes = context_.members.bytes() + std::max(user_state_bytes_, peer_state_bytes_);
+    const Duration pause = gossip_time(bytes) / catch_up_share * jitter_ / 1'000;
+    const Duration between = std::max(catch_up_pause, pause);
+    const bool has_news = context_.counters.news() != news_when_caught_up_;
+    if (!is_slow || !has_news) next_catch_up_ = std::max(next_catch_up_, now + pause);
+    if (!is_slow) next_check_ = now + catch_up_share * between;
+    if (!is_slow || now < (has_news ? next_catch_up_ : next_check_)) return;
+    next_catch_up_ = now + between;
+    next_check_ = now + catch_up_share * between;
+    jitter_ = draw_jitter();
+    exchange(out);
+}
+
+Duration PushPull::gossip_time(std::size_t bytes) const {
+    const std::size_t bytes_per_tick =
+        std::max<std::size_t>(1, context_.config.gossip_nodes * context_.budget.packet_bytes());
+    return context_.config.gossip_interval * (bytes / bytes_per_tick);
+}
+
+bool PushPull::encode(LocalState& state) {
+    if (!std::exchange(state.has_begun, true)) begin(state);
+    const std::size_t end =
+        std::min(state.members.size(), state.next + context_.config.members_encoded_per_step);
+    for (; state.next < end; ++state.next) {
+        const MemberId id = state.members[state.next];
+        if (!context_.members.contains(id)) continue;
+        encode_member(context_.members[id], state.message);
+        ++state.encoded;
+    }
+    if (end < state.members.size()) return false;
+    if (state.encoded != state.members.size()) correct_header(state);
+    append(state.message, state.user_state);
+    measure_local_state(state.message.size());
+    return true;
+}
+
+void PushPull::begin(LocalState& state) {
+    if (context_.questions.delegate != nullptr)
+        state.user_state = context_.questions.delegate->local_state(state.join);
+    user_state_bytes_ = state.user_state.size();
+    state.message.reserve(context_.members.bytes() + state.user_state.size());
+    const auto all = context_.members.all();
+    state.members.assign(all.begin(), all.end());
+    wire::encode_push_pull_header(state.join, state.members.size(), state.user_state.size(), state.message);
+    state.header_bytes = state.message.size();
+}
+
+// Members were removed between two slices, so the header announces too many.
+void PushPull::correct_header(LocalState& state) {
+    Bytes header;
+    wire::encode_push_pull_header(state.join, state.encoded, state.user_state.size(), header);
+    // Usually the sizes are equal, and the message need not be moved.
+    const auto rest = state.message.begin() + static_cast<std::ptrdiff_t>(state.header_bytes);
+    if (header.size() < state.header_bytes)
+        state.message.erase(state.message.begin(), rest - static_cast<std::ptrdiff_t>(header.size()));
+    std::copy(header.begin(), header.end(), state.message.begin());
+}
+
+// Go: net.go sendLocalState. Difference: Go reports four bytes of a map header as size.local.
+void PushPull::measure_local_state(std::size_t bytes) const {
+    const Metrics& metrics = context_.metrics;
+    if (!metrics.is_enabled()) return;
+    for (const auto state : {NodeState::alive, NodeState::suspect, NodeState::dead, NodeState::left}) {
+        metrics.gauge("memberlist.node.instances", static_cast<double>(context_.members.count(state)),
+                      {"node_state", node_state_name(state)});
+    }
+    metrics.gauge("memberlist.size.local", static_cast<double>(bytes));
+}
+
+void PushPull::encode_leave(Bytes& out) {
+    Bytes user_state;
+    if (context_.questions.delegate != nullptr) user_state = context_.questions.delegate->local_state(false);
+    wire::encode_push_pull_header(false, 1, user_state.size(), out);
+    encode_member(context_.self_member(), out);
+    append(out, user_state);
+}
+
+void PushPull::encode_record(std::string_view name, Bytes& out) const {
+    const auto id = context_.members.find(name);
+    // A node of another cluster would adopt a live member.
+    const bool is_suspect = id && context_.members[*id].state == NodeState::suspect;
+    wire::encode_push_pull_header(false, is_suspect ? 1 : 0, 0, out);
+    if (is_suspect) encode_member(context_.members[*id], out);
+}
+
+void encode_member(const Member& member, Bytes& out) {
+    const auto versions = version_bytes(member.versions());
+    wire::encode_push_node({.name = member.name(),
+                            .address = member.address().ip.wire_bytes(),
+                            .port = member.address().port,
+                            .meta = member.description.wire_meta(),
+                            .incarnation = member.incarnation,
+                            .state = static_cast<std::int64_t>(member.state),
+                            .versions = BytesView(versions)},
+                           out);
+}
+
+}  // namespace memberlist::core

@@ -1,0 +1,68 @@
+// PushPull: our side of the exchanges of full states, which repair what gossip missed: when to
+// exchange and what to send (Go: state.go pushPull; net.go sendLocalState). TableMerger merges what
+// comes back. The endpoint handles the streams.
+#pragma once
+
+#include "core/state/local_state.hpp"
+#include "core/state/node_context.hpp"
+
+namespace memberlist::core {
+
+class PushPull {
+public:
+    explicit PushPull(NodeContext& context) : context_(context), rng_(Rng(context.rng).next()) {}
+
+    // Starts the periodic exchange with one random member.
+    void on_tick(Effects& out);
+    // Time until the next exchange. Large clusters exchange less often (Go: util.go pushPullScale).
+    Duration interval() const;
+
+    // Call after each gossip tick. Begins an extra push/pull, at most once per second, while more
+    // news is queued than fits into a packet, and a quarter as often once a peer's table has told
+    // us nothing new. That peer may have missed the same news as we have.
+    void catch_up(TimePoint now, Effects& out);
+    // Call after merging a peer's state.
+    void on_merged(const wire::PushPull& remote, bool had_news);
+
+    // Encodes the next slice of a PUSH_PULL message with all members and the application's state,
+    // at most SwimConfig::members_encoded_per_step members. Returns true when `state.message` is
+    // complete.
+    bool encode(LocalState& state);
+    // Estimates the size of our next full state, assuming that the application's part is as large
+    // as last time.
+    std::size_t expected_bytes() const { return context_.members.bytes() + user_state_bytes_; }
+
+    // Appends a PUSH_PULL message with our own record and the application's state. To a Go peer it
+    // is an exchange like any other.
+    void encode_leave(Bytes& out);
+    // Appends a PUSH_PULL message with nothing but our record of `name`, if we still suspect it.
+    void encode_record(std::string_view name, Bytes& out) const;
+
+private:
+    void exchange(Effects& out);
+    std::int64_t draw_jitter() { return 500 + static_cast<std::int64_t>(rng_.below(1'000)); }
+    void measure_local_state(std::size_t bytes) const;
+    void begin(LocalState& state);
+    static void correct_header(LocalState& state);
+    // How long gossip takes to send this much once.
+    Duration gossip_time(std::size_t bytes) const;
+
+    NodeContext& context_;
+    Rng rng_;  // for the jitter
+    /// The pause before the next extra exchange, in thousandths of the mean. Nodes fall behind
+    /// together, and must not catch up in step.
+    std::int64_t jitter_ = draw_jitter();
+    std::size_t user_state_bytes_ = 0;       // of our last state
+    std::size_t peer_state_bytes_ = 0;       // of the largest that a peer has sent lately
+    std::uint64_t news_when_caught_up_ = 0;  // SwimCounters::news() at that time
+    TimePoint next_catch_up_{};
+    TimePoint next_check_{};  // of an exchange although there has been no news
+};
+
+// Appends the entry of a PUSH_PULL message about `member`.
+void encode_member(const Member& member, Bytes& out);
+
+// 1 for up to 32 members, and 1 more for each doubling (Go: util.go pushPullScale).
+std::uint32_t push_pull_scale(std::size_t members);
+
+}  // namespace memberlist::core

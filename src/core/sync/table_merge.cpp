@@ -1,0 +1,253 @@
+#include "core/sync/table_merge.hpp"
+
+#include <utility>
+
+#include "core/state/versions.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::core {
+
+namespace {
+
+// Entries about members that the merge has already changed are applied in their order, as in Go, up
+// to this many.
+constexpr std::size_t repeated_in_order_max = 64;
+
+// nullopt: a state that does not exist. Go ignores such entries.
+std::optional<NodeState> state_of(const wire::PushNodeState& node) {
+    if (node.state < 0 || node.state > static_cast<std::int64_t>(NodeState::left)) return std::nullopt;
+    return static_cast<NodeState>(node.state);
+}
+
+}  // namespace
+
+Result<bool> TableMerger::advance(TimePoint now, const wire::PushPull& remote, TableMerge& merge,
+                                  Effects& out) {
+    using Stage = TableMerge::Stage;
+    if (merge.stage_ == Stage::check) {
+        if (!check(remote, merge)) return false;
+        if (auto judged = judge(merge); !judged) return judged.error();
+        merge.stage_ = Stage::apply;
+        merge.next_ = 0;
+        context_.members.expect(std::min(remote.nodes.size(), context_.config.members_max));
+    }
+    if (merge.stage_ == Stage::apply) {
+        if (!apply(now, remote, merge, out)) return false;
+        merge.stage_ = Stage::apply_repeated;
+        merge.next_ = 0;
+    }
+    if (!apply_repeated(now, remote, merge, out)) return false;
+    if (!remote.user_state.empty() && context_.questions.delegate != nullptr)
+        context_.questions.delegate->merge_remote_state(remote.user_state, merge.join_);
+    ++context_.counters.pushes_merged;
+    return true;
+}
+
+// --- the check -----------------------------------------------------------------------------------
+
+bool TableMerger::check(const wire::PushPull& remote, TableMerge& merge) {
+    const std::size_t end =
+        std::min(remote.nodes.size(), merge.next_ + context_.config.merge_entries_per_step);
+    // Reserves all the room that collect_peer() may use, because a list that grows moves all its
+    // entries in one step.
+    if (merge.next_ == 0 && asks_policy(merge))
+        merge.peers_.reserve(
+            std::min(remote.nodes.size(), context_.config.members_bytes_max / MemberTable::bytes_of(0, 0)));
+    for (; merge.next_ < end; ++merge.next_) {
+        const wire::PushNodeState& node = remote.nodes[merge.next_];
+        check_versions(node, merge);
+        collect_peer(node, merge);
+        note_own_record(node, merge);
+    }
+    return end == remote.nodes.size();
+}
+
+// Go refuses the whole exchange if any two live members of either table do not fit, so a single
+// forged entry blocks every join and push/pull of a cluster. Here an entry that does not fit us is
+// skipped (Membership), and the exchange fails only if none does.
+void TableMerger::check_versions(const wire::PushNodeState& node, TableMerge& merge) const {
+    if (merge.has_compatible_ || state_of(node) != NodeState::alive || context_.is_self(node.name)) return;
+    const auto versions = parse_versions(node.versions.bytes);
+    if (!versions) return;
+    const auto reason = incompatibility(*versions, context_.local.versions);
+    merge.has_compatible_ = !reason;
+    if (reason && !merge.incompatible_)
+        merge.incompatible_ = Error{Errc::incompatible_protocol,
+                                    "Node '" + render_text(node.name, name_bytes_shown, TextForm::printable) +
+                                        "' does not fit us: " + *reason};
+}
+
+bool TableMerger::asks_policy(const TableMerge& merge) const {
+    return merge.join_ && context_.questions.admission != nullptr;
+}
+
+void TableMerger::collect_peer(const wire::PushNodeState& node, TableMerge& merge) const {
+    if (!asks_policy(merge)) return;
+    const auto address = context_.address_in(node.address.bytes, node.port);
+    const auto state = state_of(node);
+    if (!address || !state) return;
+    merge.peer_bytes_ += MemberTable::bytes_of(node.name.size(), node.meta.bytes.size());
+    if (merge.peer_bytes_ > context_.config.members_bytes_max) return;  // judge() refuses the merge
+    merge.peers_.push_back({.name = std::string(node.name),
+                            .address = *address,
+                            .meta = to_bytes(node.meta.bytes),
+                            .state = *state,
+                            .incarnation = node.incarnation,
+                            .versions = parse_versions(node.versions.bytes).value_or(ProtocolVersions{})});
+}
+
+void TableMerger::note_own_record(const wire::PushNodeState& node, TableMerge& merge) const {
+    if (!context_.is_self(node.name)) merge.lists_others_ = true;
+    if (merge.own_record_ || !context_.is_self(node.name)) return;
+    const auto address = context_.address_in(node.address.bytes, node.port);
+    const auto state = state_of(node);
+    if (!address || !state) return;
+    merge.own_record_ = OwnRecord{.address = *address,
+                                  .state = *state,
+                                  .incarnation = node.incarnation,
+                                  .is_here = *address == context_.self_member().address()};
+}
+
+Result<void> TableMerger::judge(TableMerge& merge) const {
+    if (merge.incompatible_ && !merge.has_compatible_) return *merge.incompatible_;
+    if (!asks_policy(merge)) return {};
+    if (merge.peer_bytes_ > context_.config.members_bytes_max)
+        return Error{Errc::limit_exceeded, "merge refused: the peer lists more members than we could hold"};
+    const std::vector<Node> peers = std::move(merge.peers_);
+    if (const std::error_code refusal = context_.questions.admission->on_merge(peers))
+        return Error{Errc::refused_by_policy,
+                     "merge refused by this node's own admission policy: " + refusal.message()};
+    return {};
+}
+
+// --- the merge -----------------------------------------------------------------------------------
+
+bool TableMerger::apply(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out) {
+    const std::size_t end =
+        std::min(remote.nodes.size(), merge.next_ + context_.config.merge_entries_per_step);
+    const std::size_t effects_max = out.list().size() + context_.config.merge_effects_per_step;
+    for (; merge.next_ < end && out.list().size() < effects_max; ++merge.next_) {
+        const wire::PushNodeState& node = remote.nodes[merge.next_];
+        const HashedName name = context_.members.hashed(node.name);
+        const auto known = context_.members.find(name);
+        if (is_repeated(remote, known, merge)) continue;
+        if (known && is_known(node, *known)) {
+            note_answer(node, merge);
+            continue;
+        }
+        const std::size_t effects = out.list().size();
+        const std::uint64_t news = context_.counters.news();
+        apply_entry(now, node, name, known, out);
+        note_answer(node, merge);
+        const bool is_news = context_.counters.news() != news;
+        merge.had_news_ = merge.had_news_ || is_news;
+        if (!is_news && out.list().size() == effects) continue;
+        if (const auto id = known ? known : context_.members.find(name)) mark_changed(*id, merge);
+    }
+    return merge.next_ == remote.nodes.size();
+}
+
+// Applies the newest of the further entries about each member.
+bool TableMerger::apply_repeated(TimePoint now, const wire::PushPull& remote, TableMerge& merge,
+                                 Effects& out) {
+    if (!merge.has_repeated_) return true;
+    const std::size_t end =
+        std::min(merge.marks_.size(), merge.next_ + context_.config.merge_entries_per_step);
+    const std::size_t effects_max = out.list().size() + context_.config.merge_effects_per_step;
+    for (; merge.next_ < end && out.list().size() < effects_max; ++merge.next_) {
+        const std::uint32_t mark = merge.marks_[merge.next_];
+        if (mark < TableMerge::first_repeated) continue;
+        const wire::PushNodeState& node = remote.nodes[mark - TableMerge::first_repeated];
+        const HashedName name = context_.members.hashed(node.name);
+        apply_entry(now, node, name, context_.members.find(name), out);
+    }
+    return merge.next_ == merge.marks_.size();
+}
+
+// Whether the next entry must wait, because earlier ones have changed its member and many others.
+// If so, notes it if it is the newest about the member since.
+bool TableMerger::is_repeated(const wire::PushPull& remote, std::optional<MemberId> known,
+                              TableMerge& merge) const {
+    const auto index = known ? static_cast<std::size_t>(*known) : merge.marks_.size();
+    if (index >= merge.marks_.size() || merge.marks_[index] == TableMerge::unchanged) return false;
+    if (merge.repeated_in_order_ < repeated_in_order_max) {
+        ++merge.repeated_in_order_;
+        return false;
+    }
+    std::uint32_t& mark = merge.marks_[index];
+    // An earlier entry is already waiting; only the newer of the two will be applied.
+    if (mark != TableMerge::changed) context_.peer_log.count(Errc::limit_exceeded);
+    const bool is_newest =
+        mark == TableMerge::changed ||
+        remote.nodes[merge.next_].incarnation >= remote.nodes[mark - TableMerge::first_repeated].incarnation;
+    if (is_newest) mark = static_cast<std::uint32_t>(merge.next_) + TableMerge::first_repeated;
+    merge.has_repeated_ = true;
+    return true;
+}
+
+void TableMerger::mark_changed(MemberId id, TableMerge& merge) {
+    const auto index = static_cast<std::size_t>(id);
+    if (index >= merge.marks_.size()) merge.marks_.resize(index + 1, TableMerge::unchanged);
+    merge.marks_[index] = TableMerge::changed;
+}
+
+// A peer that we dialed has answered at that address. That proves one member, however many the peer
+// lists there. A peer that dialed us proves nothing: it may have chosen any port of its own.
+void TableMerger::note_answer(const wire::PushNodeState& node, TableMerge& merge) const {
+    const auto& peer = context_.peer_log.sender();
+    if (merge.partner_ || !peer || state_of(node) != NodeState::alive) return;
+    const bool has_dialed = merge.role_ == StreamRole::dialed;
+    if ((!has_dialed && !merge.join_) || IpAddress::from_bytes(node.address.bytes) != peer->ip) return;
+    const auto id = context_.members.find(node.name);
+    if (!id) return;
+    const Member& member = context_.members[*id];
+    if (has_dialed && member.address() == *peer) {
+        context_.members.note_answer(*id, *peer);
+        merge.partner_ = id;
+    } else if (!has_dialed && *id != context_.self && member.address().ip == peer->ip &&
+               !member.has_answered) {
+        merge.partner_ = id;
+    }
+}
+
+// Most entries of a push/pull repeat what we know. They would change nothing.
+bool TableMerger::is_known(const wire::PushNodeState& node, MemberId known) const {
+    if (context_.questions.admission != nullptr) return false;  // it is asked about each entry
+    const Member& member = context_.members[known];
+    return state_of(node) == NodeState::alive && !member.is_gone() &&
+           member.incarnation == node.incarnation &&
+           context_.repeats_address(member, node.address.bytes, node.port) &&
+           repeats_versions(member.versions(), node.versions.bytes) &&
+           member.description.repeats_meta(node.meta);
+}
+
+void TableMerger::apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
+                              std::optional<MemberId> known, Effects& out) {
+    const auto state = state_of(node);
+    if (!state) return;
+    const std::string_view us = context_.local.name;
+    switch (*state) {
+        case NodeState::alive:
+            membership_.on_alive(now,
+                                 {.incarnation = node.incarnation,
+                                  .node = node.name,
+                                  .address = node.address,
+                                  .port = node.port,
+                                  .meta = node.meta,
+                                  .versions = node.versions},
+                                 name.hash, known, AliveOrigin::peer, out);
+            if (known) corrections_.report_divergence(now, *known, node, out);
+            return;
+        case NodeState::left:
+            return failure_rules_.on_dead(
+                now, {.incarnation = node.incarnation, .node = node.name, .from = node.name}, out);
+        case NodeState::dead:
+            return failure_rules_.on_failed_elsewhere(
+                now, {.incarnation = node.incarnation, .node = node.name, .from = us}, out);
+        case NodeState::suspect:
+            return failure_rules_.on_suspected_elsewhere(
+                now, {.incarnation = node.incarnation, .node = node.name, .from = us}, out);
+    }
+}
+
+}  // namespace memberlist::core

@@ -1,0 +1,107 @@
+// TableMerge: the progress of one merge. TableMerger: merges the table that a peer sent in a
+// push/pull, a slice at a time (Go: state.go mergeState, verifyProtocol; net.go mergeRemoteState).
+//
+// A slice looks at no more entries than SwimConfig::merge_entries_per_step and causes about
+// merge_effects_per_step effects, so the node answers pings between slices, whatever it was sent.
+// The events of one merge are bounded, too: after 64 entries about members that the merge had
+// already changed, only the newest of the further ones about each member is applied, at the end.
+// The others are counted as `limit_exceeded`. Honest peers list each member once. Not thread-safe.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "base/stream_role.hpp"
+#include "core/rules/corrections.hpp"
+#include "core/rules/failure_rules.hpp"
+#include "core/rules/membership.hpp"
+#include "core/state/node_context.hpp"
+#include "core/sync/own_record.hpp"
+
+namespace memberlist::core {
+
+class TableMerge {
+public:
+    // `join`: two clusters may meet, so the application's merge policy is asked. `role`: ours on
+    // the stream of the push/pull.
+    TableMerge(bool join, StreamRole role) : join_(join), role_(role) {}
+
+    // What the peer's table holds under our name, if it has a readable record of us. Complete when
+    // the merge is.
+    const std::optional<OwnRecord>& own_record() const { return own_record_; }
+    // Whether the peer's table holds anybody but us. Complete when the merge is.
+    bool lists_others() const { return lists_others_; }
+    // Whether any entry changed a member or made us refute. Complete when the merge is.
+    bool had_news() const { return had_news_; }
+    // In a join, the member at the other end of the stream. If it dialed us, this is a guess: the
+    // first member at its IP address that has not answered us. Complete when the merge is.
+    std::optional<MemberId> join_partner() const { return join_ ? partner_ : std::nullopt; }
+
+private:
+    friend class TableMerger;
+
+    enum class Stage : std::uint8_t { check, apply, apply_repeated };
+
+    bool join_;
+    StreamRole role_;
+    std::optional<MemberId> partner_;
+    Stage stage_ = Stage::check;
+    std::size_t next_ = 0;  // the entry, or in the last stage the member, to look at next
+    std::optional<OwnRecord> own_record_;
+    bool lists_others_ = false;
+    bool had_news_ = false;
+
+    // The check.
+    bool has_compatible_ = false;
+    std::optional<Error> incompatible_;  // the first live entry that does not fit us
+    std::vector<Node> peers_;            // for the merge policy
+    std::size_t peer_bytes_ = 0;
+
+    // By MemberId: `unchanged`, `changed`, or `first_repeated` plus the position of the newest
+    // further entry. Empty until an entry changes something.
+    static constexpr std::uint32_t unchanged = 0;
+    static constexpr std::uint32_t changed = 1;
+    static constexpr std::uint32_t first_repeated = 2;
+    std::vector<std::uint32_t> marks_;
+    bool has_repeated_ = false;
+    std::size_t repeated_in_order_ = 0;  // applied although an earlier entry changed the member
+};
+
+class TableMerger {
+public:
+    TableMerger(NodeContext& context, Membership& membership, FailureRules& failure_rules,
+                Corrections& corrections)
+        : context_(context),
+          membership_(membership),
+          failure_rules_(failure_rules),
+          corrections_(corrections) {}
+
+    // Merges the next slice of `remote`, which must be the same message each time. Returns true
+    // when everything is merged. Errors: `incompatible_protocol`, `refused_by_policy`,
+    // `limit_exceeded`; nothing was merged then.
+    Result<bool> advance(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
+
+private:
+    bool check(const wire::PushPull& remote, TableMerge& merge);
+    void check_versions(const wire::PushNodeState& node, TableMerge& merge) const;
+    bool asks_policy(const TableMerge& merge) const;
+    void collect_peer(const wire::PushNodeState& node, TableMerge& merge) const;
+    void note_own_record(const wire::PushNodeState& node, TableMerge& merge) const;
+    Result<void> judge(TableMerge& merge) const;
+
+    bool apply(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
+    bool apply_repeated(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
+    bool is_repeated(const wire::PushPull& remote, std::optional<MemberId> known, TableMerge& merge) const;
+    static void mark_changed(MemberId id, TableMerge& merge);
+    bool is_known(const wire::PushNodeState& node, MemberId known) const;
+    void apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
+                     std::optional<MemberId> known, Effects& out);
+    void note_answer(const wire::PushNodeState& node, TableMerge& merge) const;
+
+    NodeContext& context_;
+    Membership& membership_;
+    FailureRules& failure_rules_;
+    Corrections& corrections_;
+};
+
+}  // namespace memberlist::core

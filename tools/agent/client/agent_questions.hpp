@@ -1,0 +1,15 @@
+// Asks the agents of members over HTTP for what only their hosts know.
+#pragma once
+
+#include <vector>
+
+#include "doctor/observations.hpp"
+#include "memberlist/time.hpp"
+
+namespace memberlist::agent {
+
+// Sets `buffer_drops` of each member whose agent answers at `port` of the member's IP address
+// within `timeout`. Asks all at once, and reads at most 64 KiB from each.
+void ask_agents(std::uint16_t port, Duration timeout, std::vector<tools::ObservedMember>& members);
+
+}  // namespace memberlist::agent

@@ -1,0 +1,21 @@
+// The answers of the control socket, for people.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/commands/commands.hpp"
+
+namespace memberlist::agent {
+
+// Returns lines without line breaks. A list of objects becomes a table whose headings are the names
+// of their fields; every other field becomes "name: value". Text is escaped for a terminal.
+std::vector<std::string> answer_lines(const Json& answer);
+
+// The value as one line of JSON. Bytes that are not UTF-8, for example in tags, are replaced.
+std::string json_text(const Json& value);
+
+// Prints these lines, or the answer itself as one line of JSON.
+void print_answer(const Json& answer, bool as_json);
+
+}  // namespace memberlist::agent

@@ -1,0 +1,22 @@
+// Commands that change the keys of this node. Answers and errors name a key by its fingerprint and
+// never contain the key.
+#pragma once
+
+#include "agent/commands/commands.hpp"
+
+namespace memberlist::agent {
+
+// Whose keys the command `keys` lists with --consul, in the field `of`.
+constexpr const char* consul_lan_pool = "this datacenter's LAN pool only";
+
+std::vector<Command> key_commands();
+
+// The keys of a Serf cluster, by fingerprint, and how many members have each.
+Json key_list(const serf::KeyReport& report);
+
+// The first 16 hexadecimal digits of the key's SHA-256.
+std::string fingerprint(BytesView key);
+// Fails if OpenSSL cannot compute fingerprints. They are all "?" then, and must not choose a key.
+Result<void> check_fingerprints();
+
+}  // namespace memberlist::agent

@@ -1,0 +1,136 @@
+#include "agent/commands/key_rotation.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "agent/commands/key_commands.hpp"
+#include "agent/options/consul_options.hpp"
+#include "memberlist/keyring.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+// A key in base64 has another fingerprint than itself.
+std::string fingerprint_of(const std::string& key) {
+    const auto bytes = parse_key(key);
+    if (!bytes) return key;
+    const Wiped secret(*bytes);
+    return agent::fingerprint(*secret);
+}
+
+}  // namespace
+
+KeyRotation::KeyRotation(std::string key, Call call, Report report)
+    : key_(std::move(key)),
+      fingerprint_(fingerprint_of(*key_)),
+      call_(std::move(call)),
+      report_(std::move(report)) {}
+
+Result<bool> KeyRotation::advance() {
+    ++attempt_;
+    const auto before = call_("keys", Json::object());
+    if (!before) return before.error();
+    if (!before->contains("members"))
+        return Error{Errc::invalid_argument,
+                     "only agents that run with --serf can rotate keys; without it, change the keys on each "
+                     "agent"};
+    if (before->value("of", "") == consul_lan_pool) return key_change_refused();
+    const bool is_new = fingerprint_ != *key_;
+    if (!is_new && !lists(*before, fingerprint_))
+        return Error{Errc::unknown_key, "no member has a key with this fingerprint"};
+    if (!everybody_confirms("keys install", *key_, {"has the new key", "all members have the new key"}) ||
+        !everybody_confirms("keys use", *key_,
+                            {"encrypts with the new key", "all members encrypt with the new key"}))
+        return false;
+    return remove_old_keys();
+}
+
+// A member with many keys lists only some. The next ones show when those are removed.
+Result<bool> KeyRotation::remove_old_keys() {
+    constexpr int rounds_max = 16;
+    for (int round = 0; round < rounds_max; ++round) {
+        const auto keys = list_all_keys();
+        if (!keys) return keys.error();
+        if (!is_complete(*keys) || !remove_others(*keys)) return false;
+        if (!keys->contains("truncated")) return true;
+        report_once("some members have more keys than fit into an answer; asking for the rest");
+    }
+    return false;
+}
+
+// Asks up to three times, because some answers may be lost each time. Returns all keys that any
+// member has named; `missing` has the members that have never answered.
+Result<Json> KeyRotation::list_all_keys() const {
+    auto all = call_("keys", Json::object());
+    for (int again = 0; again < 2 && all && all->contains("missing"); ++again) {
+        auto next = call_("keys", Json::object());
+        if (!next) return next;
+        for (const Json& key : all->at("keys")) next->at("keys").push_back(key);
+        if (all->contains("truncated")) (*next)["truncated"] = true;
+        const Json before = all->at("missing");
+        Json missing = Json::array();
+        for (const Json& name : next->value("missing", Json::array())) {
+            if (std::find(before.begin(), before.end(), name) != before.end()) missing.push_back(name);
+        }
+        next->erase("missing");
+        if (!missing.empty()) (*next)["missing"] = std::move(missing);
+        all = std::move(next);
+    }
+    return all;
+}
+
+bool KeyRotation::lists(const Json& keys, const std::string& fingerprint) {
+    const Json& list = keys.at("keys");
+    return std::any_of(list.begin(), list.end(),
+                       [&](const Json& entry) { return entry.at("key") == fingerprint; });
+}
+
+bool KeyRotation::everybody_confirms(const std::string& command, const std::string& key, const Done& done) {
+    const auto answer = call_(command, {{"key", key}, {"partial", true}});
+    if (!answer) {
+        report_once(answer.error().message());
+        return false;
+    }
+    for (const Json& name : answer->at("confirmed")) report_once(name.get<std::string>() + ' ' + done.each);
+    const Json& refused = answer->at("refused");
+    for (const auto& [name, reason] : refused.items()) report_once(name + ": " + reason.get<std::string>());
+    if (!is_complete(*answer, done.each) || !refused.empty()) return false;
+    report_once(done.all);
+    return true;
+}
+
+// Members that have failed count, because they may come back. `step`: what members confirm.
+bool KeyRotation::is_complete(const Json& answer, const std::string& step) {
+    std::string members;
+    for (const Json& name : answer.value("missing", Json::array())) {
+        const auto& member = name.get_ref<const std::string&>();
+        if (!has_confirmed(member, step)) members += ' ' + member;
+    }
+    if (!members.empty()) report_once("waiting for" + members);
+    return members.empty();
+}
+
+// Whether it was reported in this attempt, or in one of the two before.
+bool KeyRotation::has_confirmed(const std::string& member, const std::string& step) const {
+    constexpr unsigned attempts = 3;
+    const auto reported = reported_.find(member + ' ' + step);
+    return reported != reported_.end() && attempt_ - reported->second < attempts;
+}
+
+bool KeyRotation::remove_others(const Json& keys) {
+    std::set<std::string> others;
+    for (const Json& entry : keys.at("keys")) others.insert(entry.at("key").get<std::string>());
+    others.erase(fingerprint_);
+    return std::all_of(others.begin(), others.end(), [this](const std::string& other) {
+        return everybody_confirms(
+            "keys remove", other,
+            {"no longer has the key " + other, "no member has the key " + other + " any more"});
+    });
+}
+
+void KeyRotation::report_once(const std::string& line) {
+    if (reported_.insert_or_assign(line, attempt_).second) report_(line);
+}
+
+}  // namespace memberlist::agent

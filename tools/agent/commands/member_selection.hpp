@@ -1,0 +1,32 @@
+// MemberSelection: which members the command `members` lists, for agents with and without --serf.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/commands/commands.hpp"
+
+namespace memberlist::agent {
+
+class MemberSelection {
+public:
+    // Reads the arguments `name`, `state` and `glob`. `states`: the values allowed for `state`.
+    // Error: `invalid_argument`.
+    static Result<MemberSelection> parse(const Json& arguments, const std::vector<std::string>& states);
+
+    bool wants(const std::string& name, std::string_view state) const;
+    const std::string& name() const { return name_; }
+
+private:
+    std::string name_;
+    std::string state_;
+    std::string glob_;
+};
+
+// The answer: `members`, or the error `unknown_node` if one was asked for by name and is not there.
+Result<Json> listed_members(const MemberSelection& selection, const Json& arguments, Json members);
+
+// A member's name. One that is not UTF-8 can be given as "hex:" and its bytes in hexadecimal.
+std::string member_name(const Json& arguments, std::string_view argument);
+
+}  // namespace memberlist::agent

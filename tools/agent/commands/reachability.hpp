@@ -1,0 +1,26 @@
+// The command `reachability`: which members can reach which, with packets and over a stream.
+//
+// Agents of ours answer that question for themselves (reachability_answers.hpp). Go's do not, so
+// this node pings through them instead, which needs packets only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/commands/commands.hpp"
+
+namespace memberlist::agent {
+
+// Queries all live members, or only those in the argument `node`. Returns one record per pair of
+// members: {"from", "to", "udp", "tcp", "heard", "asked"}.
+// - `udp`, `tcp`: whether `to` answers pings; null if that is unknown.
+// - `heard`: `to` gives no answer over UDP, but its packets reach `from`. So only the way from
+//   `from` to `to` is blocked.
+// - `asked`: false if `from` did not answer the query and we pinged through it.
+Result<Json> find_reachability(Controlled& node, const Json& arguments);
+
+// The records as a table: a row for each member that pings, a column for each that is pinged, and
+// an explanation. Exceptions are marked.
+std::vector<std::string> reachability_lines(const Json& records);
+
+}  // namespace memberlist::agent

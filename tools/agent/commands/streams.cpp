@@ -1,0 +1,101 @@
+#include "agent/commands/streams.hpp"
+
+#include <sstream>
+#include <utility>
+
+#include "agent/commands/serf_commands.hpp"
+#include "agent/events/event_lines.hpp"
+#include "agent/events/log_history.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+// How long it takes to notice that a reader has gone, or that the agent ends.
+constexpr std::chrono::milliseconds stream_pause{250};
+
+// Sent when there is nothing else to send, because only a failed write shows that the reader has
+// gone.
+constexpr const char* idle_comment = ":\n\n";
+
+// Events are sent together up to this size, because a message costs more than an event.
+constexpr std::size_t usual_message_bytes = 16 * 1024;
+
+// Turns each line into a message.
+std::string as_messages(const std::string& lines) {
+    std::istringstream input(lines);
+    std::string text;
+    for (std::string line; std::getline(input, line);) text += "data: " + line + "\n\n";
+    return text;
+}
+
+// Reads the events for one follower.
+class EventReader {
+public:
+    explicit EventReader(std::shared_ptr<EventFeed::Follower> follower) : follower_(std::move(follower)) {}
+
+    std::string next() {
+        std::string text = std::exchange(follower_->missed, {});
+        while (text.size() < usual_message_bytes && next_earlier_ < follower_->earlier.size())
+            text += std::exchange(follower_->earlier[next_earlier_++], nullptr)->text;
+        return text.empty() ? next_live() : text;
+    }
+
+private:
+    std::string next_live() {
+        std::string text;
+        ClientOutput& messages = follower_->messages;
+        auto message = messages.take_waiting(stream_pause);
+        if (!message) {
+            follower_->feed->report_dropped();
+            message = messages.take_waiting();
+        }
+        for (; message; message = messages.take_waiting()) {
+            text += as_text(*message);
+            if (text.size() >= usual_message_bytes) break;
+        }
+        const std::size_t lost = messages.dropped() - reported_;
+        if (lost == 0) return text;
+        reported_ += lost;
+        return text + as_messages(event_line({.format = OutputFormat::json}, std::chrono::system_clock::now(),
+                                             "dropped", {{"count", lost}}));
+    }
+
+    std::shared_ptr<EventFeed::Follower> follower_;
+    std::size_t next_earlier_ = 0;
+    std::size_t reported_ = 0;  // lost events that the follower knows of
+};
+
+}  // namespace
+
+NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower) {
+    return [reader = EventReader(std::move(follower))]() mutable {
+        const std::string text = reader.next();
+        return text.empty() ? idle_comment : text;
+    };
+}
+
+Result<NextMessages> follow_events(Controlled& node, const std::string& kinds,
+                                   std::optional<std::uint64_t> after) {
+    std::optional<EventFilter> filter;
+    if (!kinds.empty()) {
+        if (const auto serf = serf_of(node); !serf) return serf.error();
+        auto parsed = parse_event_filter(kinds);
+        if (!parsed) return parsed.error();
+        filter = std::move(*parsed);
+    }
+    return messages_for(node.events->follow(std::move(filter), after));
+}
+
+Result<NextMessages> follow_log(Controlled& node, const std::string& level) {
+    if (const auto serf = serf_of(node); !serf) return serf.error();
+    const auto reader = LogReader::create(*node.log, level);
+    if (!reader) return reader.error();
+    return NextMessages([reader = *reader]() mutable {
+        std::string text;
+        for (const std::string& line : reader.next(stream_pause)) text += as_messages(line);
+        return text.empty() ? idle_comment : text;
+    });
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,30 @@
+// Streams that clients can follow over HTTP: events and the log.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "agent/commands/commands.hpp"
+#include "agent/events/event_feed.hpp"
+
+namespace memberlist::agent {
+
+// Returns the next server-sent events, each with one line of data. If there are none within a
+// quarter of a second, returns a comment.
+using NextMessages = std::function<std::string()>;
+
+// Reads the events of a follower, those from before it came first. Its feed outlives
+// the result.
+NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower);
+// Follows the agent's events. `kinds` selects some of them, such as "member-join,query:load", and
+// requires --serf; empty means all. A reader that is too slow loses events; the event `dropped`
+// says how many. `after`: see EventFeed::follow(). Error: `invalid_argument`.
+Result<NextMessages> follow_events(Controlled& node, const std::string& kinds,
+                                   std::optional<std::uint64_t> after = std::nullopt);
+// Follows the log, beginning with its latest lines. `level` is the lowest level to include, such as
+// "info". Error: `invalid_argument` for an unknown level, or without --serf.
+Result<NextMessages> follow_log(Controlled& node, const std::string& level);
+
+}  // namespace memberlist::agent

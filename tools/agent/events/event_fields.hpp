@@ -1,0 +1,21 @@
+// Serf's events as lines of the agent's output; see event_lines.hpp.
+#pragma once
+
+#include <utility>
+#include <vector>
+
+#include "agent/events/event_lines.hpp"
+#include "memberlist/result.hpp"
+#include "serf/event.hpp"
+
+namespace memberlist::agent {
+
+// One entry for each line: its event, and the fields. An event about several members has several.
+std::vector<std::pair<const char*, Json>> serf_fields(const serf::Event& event, std::size_t members,
+                                                      const EventStyle& style);
+
+// Reads the `id` in the line of a query. The result can be passed to Serf::respond(). Error:
+// `invalid_argument`.
+Result<serf::Query> query_with_id(const std::string& text);
+
+}  // namespace memberlist::agent

@@ -1,0 +1,84 @@
+#include "agent/node/guest.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "common/alertmanager.hpp"
+
+namespace memberlist::agent {
+
+Guest::Guest(std::optional<bool> relays, const Config& config, std::function<const Memberlist*()> node)
+    : relays_(relays),
+      name_(config.name),
+      log_(config.log, config.log_level, config.name),
+      node_(std::move(node)) {}
+
+bool Guest::should_relay(BytesView message) {
+    const bool is_alertmanagers = tools::is_alertmanager_message(message);
+    if (is_alertmanagers) on_alertmanager();
+    if (relays_) return *relays_;
+    // A packet does not show whether it is gossip, so the line cannot claim that it is.
+    if (!is_in_alertmanager_ && !std::exchange(has_named_option_, true))
+        log_.info(
+            "application messages arrive in packets, and this agent does not pass them on; if the "
+            "application gossips them, other members will miss some unless you use --relay true");
+    return is_alertmanagers;
+}
+
+void Guest::on_state(BytesView state) {
+    if (!is_in_alertmanager_ && tools::is_alertmanager_state(state)) on_alertmanager();
+}
+
+void Guest::on_event(const Event& event) {
+    // Large messages come over streams, which should_relay() does not see.
+    const auto* const message = std::get_if<UserMessage>(&event);
+    if (message != nullptr && tools::is_alertmanager_message(message->payload)) on_alertmanager();
+    if (is_in_alertmanager_ && std::holds_alternative<NodeJoined>(event)) check_name_soon();
+}
+
+std::string Guest::why_no_topics() const {
+    if (!is_in_alertmanager_ || relays_ == false) return {};
+    return "this agent sends nothing on topics in an Alertmanager cluster, because Alertmanager logs a "
+           "warning for each such message; --relay false allows it";
+}
+
+void Guest::on_alertmanager() {
+    const Memberlist* const node = node_();
+    if (node == nullptr || is_in_alertmanager_.exchange(true)) return;
+    check_name_soon();
+    if (relays_ == false) return;
+    Memberlist(*node).mute_topics();
+    log_.info(
+        "this is an Alertmanager cluster: relaying its gossip and sending nothing on topics; --relay false "
+        "turns this off");
+}
+
+// Waits a moment, because the members of a join are reported one by one.
+void Guest::check_name_soon() {
+    constexpr std::chrono::milliseconds delay{100};
+    if (has_warned_of_name_ || std::exchange(is_name_check_due_, true)) return;
+    Memberlist(*node_()).start_timer(delay, [self = shared_from_this()](std::error_code error) {
+        self->is_name_check_due_ = false;
+        if (!error) self->check_name(*self->node_());
+    });
+}
+
+// Only its default name shows that a member is an Alertmanager. If no member has one, any of them
+// may be, except those that have taken our advice.
+void Guest::check_name(const Memberlist& list) {
+    std::string last_default;
+    std::string last_chosen;
+    for (const Node& member : list.members()) {  // sorted by name
+        if (member.name == name_ || member.name.starts_with('~')) continue;
+        (tools::is_default_alertmanager_name(member.name) ? last_default : last_chosen) = member.name;
+    }
+    const std::string& last = last_default.empty() ? last_chosen : last_default;
+    if (name_ >= last) return;
+    has_warned_of_name_ = true;
+    log_.warn(
+        "our name sorts before {node}, and an Alertmanager delays its notifications by 15 s for each member "
+        "that sorts before it; use a name such as '{suggestion}'",
+        {{"node", last}, {"suggestion", tools::name_sorting_after(last, name_)}});
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,120 @@
+#include "agent/node/member_filter.hpp"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "memberlist/text.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::size_t tag_filters_max = 16;
+constexpr std::chrono::seconds filter_time_max(5);  // for compiling and matching together
+// Enough for an alternation of several hundred names.
+constexpr std::size_t expression_bytes_max = 8'192;
+constexpr std::int64_t expression_memory_max = std::int64_t{1} << 20;
+
+// Null matches any text.
+using Expression = std::unique_ptr<re2::RE2>;
+
+struct Filters {
+    Expression name;
+    Expression status;
+    std::map<std::string, Expression> tags;
+};
+
+Error too_slow() {
+    return {Errc::timed_out, "the filters take too long: the limit is five seconds; use simpler expressions"};
+}
+
+// Like Go, adds no parentheses, so "a|b" matches texts that begin with "a" or end with "b".
+Result<void> compile(const std::string& text, Clock::time_point deadline, Expression& expression) {
+    if (text.size() > expression_bytes_max)
+        return Error{Errc::invalid_argument, "a filter is longer than 8 KiB"};
+    re2::RE2::Options options;
+    options.set_log_errors(false);
+    options.set_max_mem(expression_memory_max);
+    expression = std::make_unique<re2::RE2>('^' + text + '$', options);
+    if (expression->error_code() == re2::RE2::ErrorPatternTooLarge)
+        return Error{Errc::invalid_argument,
+                     "a filter needs more than 1 MiB of memory; use a simpler expression"};
+    if (!expression->ok())
+        return Error{Errc::invalid_argument,
+                     "a filter is not a regular expression: " +
+                         render_text(expression->error(), error_bytes_shown, TextForm::printable)};
+    if (Clock::now() > deadline) return too_slow();
+    return {};
+}
+
+// Stops at the first error, because even a refused expression can take a tenth of a second.
+Result<void> compile_all(const serf::MemberExpressions& texts, Clock::time_point deadline, Filters& filters) {
+    if (texts.tags.size() > tag_filters_max)
+        return Error{Errc::invalid_argument,
+                     "at most " + std::to_string(tag_filters_max) + " tags can have a filter"};
+    std::vector<std::pair<const std::string*, Expression*>> wanted;
+    if (!texts.name.empty()) wanted.emplace_back(&texts.name, &filters.name);
+    if (!texts.status.empty()) wanted.emplace_back(&texts.status, &filters.status);
+    for (const auto& [tag, text] : texts.tags) wanted.emplace_back(&text, &filters.tags[tag]);
+    for (const auto& [text, expression] : wanted) {
+        if (auto compiled = compile(*text, deadline, *expression); !compiled) return compiled;
+    }
+    return {};
+}
+
+bool finds(const Expression& expression, std::string_view text) {
+    return expression == nullptr ||
+           re2::RE2::PartialMatch(re2::StringPiece(text.data(), text.size()), *expression);
+}
+
+bool matches(const Filters& filters, const serf::Member& member) {
+    const auto has_tag = [&](const auto& tag) {
+        const auto found = member.tags.find(tag.first);
+        return finds(tag.second, found == member.tags.end() ? "" : std::string_view(found->second));
+    };
+    return finds(filters.name, member.name) && finds(filters.status, member_status_name(member.status)) &&
+           std::all_of(filters.tags.begin(), filters.tags.end(), has_tag);
+}
+
+}  // namespace
+
+Result<std::vector<serf::Member>> find_members(const serf::Serf& serf,
+                                               const serf::MemberExpressions& expressions) {
+    const auto begin = Clock::now();
+    Filters filters;
+    if (auto compiled = compile_all(expressions, begin + filter_time_max, filters); !compiled)
+        return compiled.error();
+    // Only the expressions count: reading very many tags takes long, too, but is nobody's mistake.
+    Clock::duration spent = Clock::now() - begin;
+    std::vector<serf::Member> members;
+    visit_members(serf, [&](serf::Member& member) {
+        const auto start = Clock::now();
+        const bool is_match = matches(filters, member);
+        spent += Clock::now() - start;
+        if (is_match) members.push_back(std::move(member));
+        return spent <= filter_time_max;
+    });
+    if (spent > filter_time_max) return too_slow();
+    return members;
+}
+
+void visit_members(const serf::Serf& serf, const std::function<bool(serf::Member&)>& visit) {
+    constexpr std::size_t at_a_time = 500;
+    std::string last;
+    do {
+        std::vector<serf::Member> members = serf.members_after(last, at_a_time);
+        last = members.size() == at_a_time ? members.back().name : std::string();
+        for (serf::Member& member : members) {
+            if (!visit(member)) return;
+        }
+    } while (!last.empty());
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,46 @@
+#include "agent/node/readiness.hpp"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdlib>
+#include <string_view>
+#include <tuple>
+
+namespace memberlist::agent {
+
+std::string Readiness::obstacle() const {
+    if (is_leaving_) return "the agent is leaving the cluster";
+    return has_joined_ ? "" : "the agent has not joined any of its seeds yet";
+}
+
+// The first node of a cluster often finds only itself among the seeds.
+bool Readiness::is_complete(const JoinSummary& summary) {
+    const auto failures = summary.failures();
+    const auto is_ourselves = [](const SeedFailure& failure) {
+        return failure.error.code == Errc::own_address;
+    };
+    return summary.joined > 0 || std::all_of(failures.begin(), failures.end(), is_ourselves);
+}
+
+void report_ready() {
+    const char* const path = std::getenv("NOTIFY_SOCKET");
+    const std::string_view name = path == nullptr ? "" : path;
+    sockaddr_un address{};
+    if (name.empty() || name.size() >= sizeof address.sun_path) return;
+    address.sun_family = AF_UNIX;
+    name.copy(address.sun_path, name.size());
+    if (name.starts_with('@')) address.sun_path[0] = '\0';  // an abstract socket
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
+    const int descriptor = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) return;
+    constexpr std::string_view message = "READY=1";
+    std::ignore = ::sendto(descriptor, message.data(), message.size(), MSG_NOSIGNAL,
+                           reinterpret_cast<const sockaddr*>(&address), size);
+    ::close(descriptor);
+}
+
+}  // namespace memberlist::agent

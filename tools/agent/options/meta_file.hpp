@@ -1,0 +1,19 @@
+// Metadata that changes while the node runs: SIGHUP rereads the file.
+#pragma once
+
+#include <string>
+
+#include "common/small_file.hpp"
+#include "memberlist/config.hpp"
+
+namespace memberlist::agent {
+
+// Returns at most 512 bytes: binary data as it is, or text as decode_text() makes it, without its
+// final line break. Warns about blanks and comments, which are part of the metadata.
+Result<std::string> read_meta_file(const std::string& path, tools::Pipes pipes = tools::Pipes::read);
+
+// Refuses metadata that does not fit into the gossip packets of a node with this configuration. The
+// node would cut what a delegate supplies. Error: `invalid_argument`.
+Result<void> check_meta(Config config, std::string_view meta);
+
+}  // namespace memberlist::agent

@@ -1,0 +1,54 @@
+// The command line of memberlist-agent. It is checked before anything is opened.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "agent/options/flag_values.hpp"
+#include "agent/options/http_options.hpp"
+#include "agent/options/serf_options.hpp"
+#include "agent/system/stop_request.hpp"
+#include "common/manual.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::agent {
+
+struct Options {
+    Config config;
+    std::string meta;
+    OutputFormat event_format = OutputFormat::text;
+    OutputFormat log_format = OutputFormat::text;
+    std::optional<std::string> control;  ///< Path of the control socket; empty: none; absent: the
+                                         ///< usual one.
+    HttpOptions http;
+    std::size_t payload_bytes = payload_bytes_shown;  ///< Bytes of a payload that an event shows.
+    bool shows_user_messages = true;
+    std::optional<bool> relays;  ///< Absent: only in an Alertmanager cluster.
+    std::optional<Duration> send_every;
+    std::optional<Duration> topics_every;
+    std::string meta_file;     ///< Source of `meta`; empty: `meta` comes from the command line.
+    std::string keys_file;     ///< Source of the keyring; empty: the key comes from the command
+                               ///< line.
+    std::string on_streams;    ///< Payload of messages on streams; empty: a text that names the
+                               ///< sender.
+    std::string refuse_merge;  ///< Reason for refusing every join; empty: joins are accepted.
+    std::uint32_t broadcasts = 0;
+    std::optional<Duration> stats_every;
+    bool leaves_on_terminate = true;
+    bool leaves_on_interrupt = true;
+    SerfOptions serf;
+
+    bool leaves_after(StopCause cause) const {
+        if (cause == StopCause::command) return true;
+        return cause == StopCause::terminate ? leaves_on_terminate : leaves_on_interrupt;
+    }
+};
+
+// Returns the options, or an exit code. Help and version go to standard output. An error goes to
+// standard error as one line that names the flag and its allowed values.
+std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* argv,
+                                                   const tools::Manual& manual = {});
+
+}  // namespace memberlist::agent

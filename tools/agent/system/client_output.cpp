@@ -1,0 +1,119 @@
+#include "agent/system/client_output.hpp"
+
+#include <utility>
+
+namespace memberlist::agent {
+
+namespace {
+
+constexpr std::size_t answers_max = 16;
+constexpr std::size_t client_bytes_max = 1024 * 1024;  // of answers, and of records
+
+}  // namespace
+
+void ClientOutput::answer(Bytes message) {
+    std::unique_lock lock(mutex_);
+    const bool is_reading =
+        changed_.wait_for(lock, patience_, [&] { return has_room_for(message) || is_closed_; });
+    if (is_closed_) return;
+    if (is_reading) {
+        answer_bytes_ += message.size();
+        answers_.push_back(std::move(message));
+    } else {
+        is_closed_ = true;
+    }
+    changed_.notify_all();
+}
+
+// With the lock. A single answer may be larger.
+bool ClientOutput::has_room_for(const Bytes& answer) const {
+    return answers_.empty() ||
+           (answers_.size() < answers_max && answer_bytes_ + answer.size() <= client_bytes_max);
+}
+
+void ClientOutput::record(Bytes message, bool is_last) {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_ || (!is_last && !admit_record())) return;
+    record_bytes_ += message.size();
+    records_.push_back(std::move(message));
+    changed_.notify_all();
+}
+
+bool ClientOutput::has_room_for_record() {
+    const std::lock_guard lock(mutex_);
+    return !is_closed_ && admit_record();
+}
+
+// With the lock. The last record that fits may exceed the limit on bytes.
+bool ClientOutput::admit_record() {
+    const bool has_room = records_.size() < records_max_ && record_bytes_ < client_bytes_max;
+    if (!has_room) ++dropped_;
+    has_stalled_ = !has_room;
+    return has_room;
+}
+
+std::size_t ClientOutput::dropped() const {
+    const std::lock_guard lock(mutex_);
+    return dropped_;
+}
+
+bool ClientOutput::has_stalled() const {
+    const std::lock_guard lock(mutex_);
+    return has_stalled_;
+}
+
+void ClientOutput::set_paused(bool is_paused) {
+    const std::lock_guard lock(mutex_);
+    is_paused_ = is_paused;
+    changed_.notify_all();
+}
+
+std::optional<Bytes> ClientOutput::take() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return !answers_.empty() || may_take_record() || is_closed_; });
+    std::optional<Bytes> next = take_next();
+    has_ended_ = !next;
+    changed_.notify_all();
+    return next;
+}
+
+std::optional<Bytes> ClientOutput::take_waiting(std::chrono::milliseconds limit) {
+    std::unique_lock lock(mutex_);
+    if (!changed_.wait_for(lock, limit, [this] { return !answers_.empty() || may_take_record(); }))
+        return std::nullopt;
+    changed_.notify_all();
+    return take_next();
+}
+
+// With the lock.
+std::optional<Bytes> ClientOutput::take_next() {
+    std::optional<Bytes> next;
+    if (!answers_.empty()) {
+        next = std::move(answers_.front());
+        answers_.pop_front();
+        answer_bytes_ -= next->size();
+    } else if (!records_.empty()) {
+        next = std::move(records_.front());
+        records_.pop_front();
+        record_bytes_ -= next->size();
+    }
+    return next;
+}
+
+void ClientOutput::close() {
+    const std::lock_guard lock(mutex_);
+    is_closed_ = true;
+    changed_.notify_all();
+}
+
+bool ClientOutput::is_closed() const {
+    const std::lock_guard lock(mutex_);
+    return is_closed_;
+}
+
+void ClientOutput::finish(std::chrono::steady_clock::time_point deadline) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_until(lock, deadline, [this] { return has_ended_; });
+}
+
+}  // namespace memberlist::agent

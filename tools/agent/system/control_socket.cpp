@@ -1,0 +1,150 @@
+#include "agent/system/control_socket.hpp"
+
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <set>
+#include <thread>
+
+namespace memberlist::agent {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+fs::path folder_from(const char* variable) {
+    const char* const value = std::getenv(variable);
+    const std::string_view folders = value == nullptr ? "" : value;
+    return fs::path(folders.substr(0, folders.find(':')));  // systemd may set several
+}
+
+// Where this user's agents put their sockets.
+std::vector<fs::path> own_folders() {
+    std::vector<fs::path> all;
+    if (auto own = folder_from("RUNTIME_DIRECTORY"); !own.empty()) all.push_back(std::move(own));
+    if (const auto user = folder_from("XDG_RUNTIME_DIR"); !user.empty()) all.push_back(user / "memberlist");
+    return all;
+}
+
+// 0 if a process accepts connections there; otherwise why not. Does not wait for it.
+int try_to_connect(const std::string& path) {
+    sockaddr_un address{};
+    if (path.size() >= sizeof address.sun_path) return ENAMETOOLONG;
+    address.sun_family = AF_UNIX;
+    path.copy(address.sun_path, path.size());
+    const int descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (descriptor < 0) return errno;
+    const bool is_open = ::connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+    const int error = is_open || errno == EAGAIN ? 0 : errno;  // EAGAIN: it is busy
+    ::close(descriptor);
+    return error;
+}
+
+// The sockets on which agents listen, by whether this user may connect to them.
+struct Sockets {
+    std::set<std::string> open;
+    std::set<std::string> forbidden;
+};
+
+Sockets sockets_in(const std::vector<fs::path>& folders) {
+    Sockets found;
+    for (const fs::path& folder : folders) {
+        std::error_code error;
+        for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+             entry.increment(error)) {
+            const std::string name = entry->path().filename();
+            if (!name.starts_with("agent-") || !name.ends_with(".sock")) continue;
+            const int refused = try_to_connect(entry->path());
+            if (refused == 0) found.open.insert(entry->path());
+            if (refused == EACCES) found.forbidden.insert(entry->path());
+        }
+    }
+    return found;
+}
+
+std::string joined(const std::set<std::string>& paths) {
+    std::string text;
+    for (const std::string& path : paths) text += (text.empty() ? "" : ", ") + path;
+    return text;
+}
+
+std::pair<std::uint64_t, std::uint64_t> identity_of(const std::string& path) {
+    struct stat file {};
+    if (::lstat(path.c_str(), &file) != 0) return {};
+    return {file.st_dev, file.st_ino};
+}
+
+}  // namespace
+
+std::string usual_control_path(const SocketAddress& bound) {
+    const auto all = own_folders();
+    if (all.empty()) return {};
+    std::error_code ignored;
+    if (fs::create_directory(all.front(), ignored))
+        fs::permissions(all.front(), fs::perms::owner_all, ignored);
+    const std::string name = std::to_string(bound.port) + ".sock";
+    std::string path = all.front() / ("agent-" + name);
+    if (try_to_connect(path) != 0) return path;
+    return all.front() / ("agent-" + bound.ip.to_string() + "-" + name);
+}
+
+std::vector<fs::path> control_folders() {
+    auto all = own_folders();
+    all.emplace_back("/run/memberlist");
+    return all;
+}
+
+Result<std::string> find_agent(const std::vector<fs::path>& folders) {
+    const auto fail = [](const std::string& why) { return Error{Errc::invalid_argument, why}; };
+    const Sockets found = sockets_in(folders);
+    if (found.open.size() == 1) return *found.open.begin();
+    if (!found.open.empty())
+        return fail("several agents are running: " + joined(found.open) + "; choose one with --control PATH");
+    if (!found.forbidden.empty())
+        return fail("permission denied for the socket of the running agent (" + joined(found.forbidden) +
+                    "). Run the command as root or as the agent's user");
+    return fail(
+        "no running agent found in $RUNTIME_DIRECTORY, $XDG_RUNTIME_DIR/memberlist or /run/memberlist. If "
+        "neither variable is set, start the agent with --control PATH, and repeat that option here");
+}
+
+// Another agent may take its place at once.
+std::function<bool()> watch_agent(const std::string& path) {
+    return
+        [path, agent = identity_of(path)] { return identity_of(path) != agent || try_to_connect(path) != 0; };
+}
+
+bool wait_for_end(const std::string& path, Duration limit) {
+    const auto end = std::chrono::steady_clock::now() + limit;
+    const auto has_ended = watch_agent(path);
+    while (!has_ended()) {
+        if (std::chrono::steady_clock::now() >= end) return false;
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+    return true;
+}
+
+Result<void> clear_control_path(const std::string& path) {
+    std::error_code error;
+    const auto status = fs::symlink_status(path, error);
+    if (status.type() == fs::file_type::not_found) return {};
+    if (status.type() != fs::file_type::socket)
+        return Error{Errc::bind_failed, "the file exists and is not a socket"};
+    if (try_to_connect(path) != ECONNREFUSED) return Error{Errc::bind_failed, "another agent listens on it"};
+    if (!fs::remove(path, error))
+        return Error{Errc::bind_failed, "cannot remove the old socket: " + error.message()};
+    return {};
+}
+
+SocketFile::SocketFile(std::string path) : path_(std::move(path)), identity_(identity_of(path_)) {}
+
+SocketFile::~SocketFile() {
+    if (identity_of(path_) == identity_) ::unlink(path_.c_str());
+}
+
+}  // namespace memberlist::agent

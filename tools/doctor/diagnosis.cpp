@@ -1,0 +1,174 @@
+#include "doctor/diagnosis.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "common/alertmanager.hpp"
+#include "doctor/finding_text.hpp"
+#include "doctor/reach_diagnosis.hpp"
+#include "doctor/view_diagnosis.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+constexpr std::size_t accusations_tolerated = 2;
+
+struct Explanation {
+    std::string problem;
+    std::string advice;
+};
+
+Explanation explain(const ObservedTarget& target) {
+    const std::string node = "The node at " + target.text;
+    if (!target.is_resolved)
+        return {"The host is unknown: " + target.error + ".", "Check its name and this host's DNS."};
+    switch (target.answer) {
+        case StreamAnswer::understood:
+            return {node + " lists no members, so it has probably left its cluster.",
+                    "Try another member, or start the node again."};
+        case StreamAnswer::closed:
+            return {node + " closes the connection without an answer, as nodes with a different label do.",
+                    "Pass the label of the cluster with --label, or none if it has none."};
+        case StreamAnswer::other_key:
+            return {node + " does not share our key: " + target.error + ".",
+                    "Pass the key of the cluster with --key or --keys-file, or none if it has none."};
+        case StreamAnswer::not_memberlist:
+            return {node + " does not answer as a memberlist node does: " + target.error + ".",
+                    "Check the port. By default, memberlist and Serf use 7946, and Consul uses 8301."};
+        case StreamAnswer::silent:
+            return {
+                node + " accepts connections, but does not answer.",
+                "It may be paused or overloaded: look at its log and its CPU usage. Or the port may belong "
+                "to another program."};
+        case StreamAnswer::none:
+        case StreamAnswer::refused: break;
+    }
+    return {"Nothing answers over TCP at " + target.text + ": " + target.error + ".",
+            "Check the address and any firewalls in between, and make sure that the node is running."};
+}
+
+void diagnose_targets(const Observations& seen, std::vector<Finding>& findings) {
+    for (const ObservedTarget& target : seen.targets) {
+        if (target.answer == StreamAnswer::understood && target.lists_members) continue;
+        Explanation explanation = explain(target);
+        findings.push_back({.severity = Severity::error,
+                            .kind = "target",
+                            .members = {},
+                            .problem = std::move(explanation.problem),
+                            .advice = std::move(explanation.advice)});
+    }
+}
+
+void diagnose_sizes_and_buffers(const Observations& seen, std::vector<Finding>& findings) {
+    for (const ObservedMember& member : seen.members) {
+        if (member.answers_packets && member.packet_bytes < seen.packet_bytes) {
+            const std::string passing = member.packet_bytes == 0
+                                            ? "small ones"
+                                            : "packets of " + std::to_string(member.packet_bytes) + " bytes";
+            findings.push_back({.severity = Severity::error,
+                                .kind = "packet-size",
+                                .members = {member.name},
+                                .problem = "Packets of " + std::to_string(seen.packet_bytes) +
+                                           " bytes do not reach " + shown(member) + ", but " + passing +
+                                           " do.",
+                                .advice = "Raise the path MTU, or make all members send smaller packets "
+                                          "(--udp-buffer-size, or UDPBufferSize in Go)."});
+        }
+        if (member.buffer_drops.value_or(0) > 0) {
+            findings.push_back(
+                {.severity = Severity::warning,
+                 .kind = "buffer-drops",
+                 .members = {member.name},
+                 .problem = shown(member) + " has lost " + std::to_string(*member.buffer_drops) +
+                            " packets since it started, because its receive buffer was full.",
+                 .advice = "Raise net.core.rmem_max on its host and restart it, or give it more CPU time."});
+        }
+    }
+}
+
+// A member counts as another program only if it sent its state and that is no Alertmanager's.
+void diagnose_alertmanager_names(const Observations& seen, std::vector<Finding>& findings) {
+    std::string last;
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_alertmanager) last = std::max(last, member.name);
+    }
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_alertmanager || !member.first_view || member.name >= last) continue;
+        findings.push_back({.severity = Severity::warning,
+                            .kind = "delays-alertmanager",
+                            .members = {member.name},
+                            .problem = "The name of " + shown(member) +
+                                       " sorts before that of Alertmanager " + shown(last) +
+                                       ", which therefore delays its notifications by 15 s.",
+                            .advice = "Restart the member with a name that sorts last, such as '" +
+                                      shown(name_sorting_after(last, member.name)) + "'."});
+    }
+}
+
+// Members that suspect others although these answer. The fault is then usually their own.
+void diagnose_accusers(const Observations& seen, std::vector<Finding>& findings) {
+    std::set<std::string, std::less<>> answering;
+    for (const ObservedMember& member : seen.members) {
+        if (member.answers_packets) answering.insert(member.name);
+    }
+    std::map<std::string, std::vector<std::string>> accused_by;
+    std::map<std::string, std::size_t> count;
+    for (const Accusation& accusation : seen.accusations) {
+        if (accusation.from == accusation.node || !answering.contains(accusation.node)) continue;
+        ++count[accusation.from];
+        auto& accused = accused_by[accusation.from];  // in order, because the set is
+        if (accused.empty() || accused.back() != accusation.node) accused.push_back(accusation.node);
+    }
+    for (auto& [accuser, accused] : accused_by) {
+        if (count[accuser] <= accusations_tolerated) continue;
+        const bool is_one = accused.size() == 1;
+        const std::string others = shown(accused);
+        accused.insert(accused.begin(), accuser);
+        findings.push_back({.severity = Severity::warning,
+                            .kind = "accuser",
+                            .members = std::move(accused),
+                            .problem = shown(accuser) + " suspected " + others + " " +
+                                       std::to_string(count[accuser]) + " times during the check, although " +
+                                       (is_one ? "it answers." : "they answer."),
+                            .advice = "Look for the fault at " + shown(accuser) +
+                                      ": a busy CPU, a paused process, or packets that do not reach it."});
+    }
+}
+
+// Errors come first. Findings of one kind stand together, in the order of the members' names.
+void sort_by_importance(std::vector<Finding>& findings) {
+    std::map<std::string_view, std::size_t> first;  // by kind: the position of the first one
+    for (std::size_t i = 0; i < findings.size(); ++i) first.emplace(findings[i].kind, i);
+    std::stable_sort(findings.begin(), findings.end(), [&](const Finding& a, const Finding& b) {
+        const auto rank = [&](const Finding& finding) {
+            return std::pair(finding.severity != Severity::error, first.at(finding.kind));
+        };
+        return rank(a) != rank(b) ? rank(a) < rank(b) : a.members < b.members;
+    });
+}
+
+// A hostile member can accuse others in thousands of names.
+void limit_each_kind(std::vector<Finding>& findings) {
+    std::map<std::string_view, std::size_t> count;
+    std::erase_if(findings,
+                  [&](const Finding& finding) { return ++count[finding.kind] > findings_per_kind_max; });
+}
+
+}  // namespace
+
+std::vector<Finding> diagnose(const Observations& seen) {
+    std::vector<Finding> findings;
+    diagnose_targets(seen, findings);
+    diagnose_reach(seen, findings);
+    diagnose_sizes_and_buffers(seen, findings);
+    diagnose_accusers(seen, findings);
+    diagnose_views(seen, findings);
+    diagnose_alertmanager_names(seen, findings);
+    sort_by_importance(findings);
+    limit_each_kind(findings);
+    return findings;
+}
+
+}  // namespace memberlist::tools

@@ -1,0 +1,40 @@
+// How findings name members.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "doctor/observations.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::tools {
+
+inline std::string shown(std::string_view name) {
+    return render_text(name, name_bytes_shown, TextForm::sentence);
+}
+
+// "db-1 (10.0.0.1:7946)"
+inline std::string shown(const ObservedMember& member) {
+    return shown(member.name) + " (" + member.address.to_string() + ")";
+}
+
+// "a", "a and b", "a, b and c", or "a, b, c, d and 7 others".
+inline std::string shown(const std::vector<std::string>& names) {
+    constexpr std::size_t names_max = 5;
+    const std::size_t listed = names.size() <= names_max ? names.size() : names_max - 1;
+    std::string text;
+    for (std::size_t i = 0; i < listed; ++i) {
+        const bool is_last = i + 1 == names.size();
+        text += (i == 0 ? "" : is_last ? " and " : ", ") + shown(names[i]);
+    }
+    if (listed < names.size()) text += " and " + std::to_string(names.size() - listed) + " others";
+    return text;
+}
+
+// "lists" or "list", for so many subjects.
+inline std::string verb(const std::string& plural, std::size_t subjects) {
+    return subjects == 1 ? plural + "s" : plural;
+}
+
+}  // namespace memberlist::tools

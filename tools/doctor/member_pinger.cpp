@@ -1,0 +1,148 @@
+#include "doctor/member_pinger.hpp"
+
+#include <asio/redirect_error.hpp>
+#include <asio/use_awaitable.hpp>
+
+#include "base/overloaded.hpp"
+#include "msgpack/writer.hpp"
+#include "wire/encode.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+constexpr int attempts = 3;
+constexpr std::size_t accusations_max = 10'000;
+constexpr std::size_t name_bytes_max = 512;  // members have no longer names
+
+// Our questions name no address: the answer then goes to where they came from, which also works
+// behind address translation. Go needs the name if it has RequireNodeNames.
+constexpr wire::Source doctor{.address = {}, .port = 0, .name = "memberlist-doctor"};
+
+Bytes encode_ping(std::uint32_t seq_no, std::string_view node, const wire::Source& answer_to = doctor) {
+    Bytes message;
+    wire::encode(wire::Ping{seq_no, node, answer_to}, message);
+    return message;
+}
+
+Bytes encode_indirect_ping(std::uint32_t seq_no, const SocketAddress& target, std::string_view node) {
+    Bytes message;
+    wire::encode(wire::IndirectPing{.seq_no = seq_no,
+                                    .target = target.ip.wire_bytes(),
+                                    .port = target.port,
+                                    .node = node,
+                                    .wants_nack = false,
+                                    .source = doctor},
+                 message);
+    return message;
+}
+
+// Adds an entry to the map of an encoded ping, under a key that no node knows and each skips.
+void append_padding(std::size_t bytes, Bytes& ping) {
+    constexpr std::size_t map_head_at = 1;  // after the type; a ping has at most 15 entries
+    ++ping[map_head_at];
+    msgpack::Writer writer(ping);
+    writer.write(std::string_view("Padding"));
+    writer.write(BytesView(Bytes(bytes)));
+    writer.finish();
+}
+
+}  // namespace
+
+MemberPinger::MemberPinger(asio::io_context& io, const Settings& settings, const ObservedMember& member)
+    : io_(io), settings_(settings), member_(member) {
+    auto opened = PacketSocket::open(
+        io, settings.frame, member.address,
+        {.on_message = [this](const wire::PacketMessage& message, const SocketAddress&) { take(message); }});
+    if (!opened) return;
+    socket_ = std::move(*opened);
+    own_ = socket_->address();
+}
+
+asio::awaitable<bool> MemberPinger::ping(std::string_view node) {
+    const std::uint32_t seq_no = ++last_seq_no_;
+    return ask(seq_no, encode_ping(seq_no, node));
+}
+
+asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes) {
+    constexpr std::size_t longer_head = 2;  // of a text of more than 31 bytes
+    const std::uint32_t seq_no = ++last_seq_no_;
+    const Bytes ping = encode_ping(seq_no, member_.name);
+    Bytes padded = ping;
+    append_padding(0, padded);
+    const auto packet = socket_ ? socket_->pack(padded) : Result<Bytes>(Errc::no_response);
+    if (packet && packet->size() + longer_head < packet_bytes) {
+        padded = ping;
+        append_padding(packet_bytes - packet->size() - longer_head, padded);
+    }
+    return ask(seq_no, std::move(padded));
+}
+
+asio::awaitable<bool> MemberPinger::reaches(const ObservedMember& target) {
+    const std::uint32_t seq_no = ++last_seq_no_;
+    return ask(seq_no, encode_indirect_ping(seq_no, target.address, target.name));
+}
+
+asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
+    const std::uint32_t seq_no = ++last_seq_no_;
+    const std::string name = "memberlist-doctor-" + std::to_string(seq_no);
+    bool has_pinged = false;
+    expected_pings_[name] = [&](std::uint32_t expected) {
+        has_pinged = true;
+        if (!sender.socket_) return;
+        const wire::Source answer_to{member_.address.ip.wire_bytes(), member_.address.port, doctor.name};
+        const auto packet = sender.socket_->pack(encode_ping(expected, sender.member_.name, answer_to));
+        if (packet) sender.socket_->send(*packet, sender.member_.address);
+    };
+    const bool is_heard = co_await ask(seq_no, encode_indirect_ping(seq_no, own_, name));
+    expected_pings_.erase(name);
+    if (!has_pinged) co_return std::nullopt;
+    co_return is_heard;
+}
+
+asio::awaitable<bool> MemberPinger::ask(std::uint32_t seq_no, Bytes message) {
+    if (!socket_) co_return false;
+    const auto packet = socket_->pack(message);
+    if (!packet) co_return false;
+    Question question{asio::steady_timer(io_)};
+    questions_[seq_no] = &question;
+    for (int attempt = 0; attempt < attempts && !question.is_answered; ++attempt) {
+        // An error, for example that the packet is too large, counts as a lost packet.
+        socket_->send(*packet, member_.address);
+        question.timer.expires_after(settings_.timeout / attempts);
+        std::error_code canceled;
+        co_await question.timer.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
+    }
+    questions_.erase(seq_no);
+    co_return question.is_answered;
+}
+
+void MemberPinger::take(const wire::PacketMessage& message) {
+    std::visit(Overloaded{
+                   [&](const wire::Ack& ack) {
+                       const auto question = questions_.find(ack.seq_no);
+                       if (question == questions_.end()) return;
+                       question->second->is_answered = true;
+                       question->second->timer.cancel();
+                   },
+                   [&](const wire::Ping& ping) {
+                       const auto expected = expected_pings_.find(ping.node);
+                       if (expected != expected_pings_.end()) expected->second(ping.seq_no);
+                   },
+                   [&](const wire::Suspect& suspect) {
+                       note({std::string(suspect.from), std::string(suspect.node), suspect.incarnation});
+                   },
+                   [&](const wire::Dead& dead) {
+                       note({std::string(dead.from), std::string(dead.node), dead.incarnation});
+                   },
+                   [](const auto&) {},
+               },
+               message);
+}
+
+void MemberPinger::note(const Accusation& accusation) {
+    if (accusation.from.size() > name_bytes_max || accusation.node.size() > name_bytes_max) return;
+    if (settings_.accusations.size() < accusations_max) settings_.accusations.insert(accusation);
+}
+
+}  // namespace memberlist::tools

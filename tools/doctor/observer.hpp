@@ -1,0 +1,31 @@
+// observe() looks at a running cluster from outside, without joining or changing it.
+//
+// It asks the targets for their members, then all of these at once, or a sample. It ends within
+// about six times `timeout` plus `watch`. Lists of members take up to about 200 MB altogether: in
+// a large cluster, only some members are asked for theirs.
+#pragma once
+
+#include "doctor/observations.hpp"
+#include "frame/frame_config.hpp"
+#include "memberlist/time.hpp"
+
+namespace memberlist::tools {
+
+struct ObserveOptions {
+    std::vector<std::string> targets;  ///< HOST[:PORT]
+    frame::FrameConfig frame;
+    /// A larger cluster is sampled. At most 400: each takes two of the 1024 descriptors that most
+    /// systems allow.
+    std::size_t members_max = 50;
+    Duration timeout = std::chrono::seconds(2);  ///< For each answer.
+    Duration watch = std::chrono::seconds(3);    ///< At least so long passes between two looks.
+    std::size_t packet_bytes = 1400;             ///< The cluster's packet size, at least 512.
+};
+
+Observations observe(const ObserveOptions& options);
+
+// Chooses up to `most` of the members: first those that are suspected or dead, up to half of the
+// sample, then others at random.
+std::vector<ObservedMember> choose_sample(std::vector<ObservedMember> members, std::size_t most);
+
+}  // namespace memberlist::tools

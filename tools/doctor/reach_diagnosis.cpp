@@ -1,0 +1,236 @@
+#include "doctor/reach_diagnosis.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "doctor/finding_text.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// The members that got an answer from this one when we asked them to ping it.
+std::vector<std::string> reached_by(const Observations& seen, std::size_t member) {
+    std::vector<std::string> names;
+    for (const ObservedPath& path : seen.paths) {
+        if (path.to == member && path.is_answered) names.push_back(seen.members[path.from].name);
+    }
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+Finding about(const ObservedMember& member, Severity severity, std::string_view kind,
+              const std::string& predicate, std::string advice) {
+    return {.severity = severity,
+            .kind = kind,
+            .members = {member.name},
+            .problem = shown(member) + " " + predicate + ".",
+            .advice = std::move(advice)};
+}
+
+Finding about_cut_off_host(const ObservedMember& member, const std::string& protocols,
+                           const std::vector<std::string>& reached) {
+    return about(member, Severity::warning, "unreachable-from-here",
+                 "does not answer this host " + protocols + ", but it answers " + shown(reached),
+                 "The cluster is not affected. If this host will join it, allow UDP and TCP between the "
+                 "two; otherwise, run the doctor on a member's host.");
+}
+
+bool accepts_connections(const ObservedMember& member) {
+    return member.stream != StreamAnswer::none && member.stream != StreamAnswer::refused;
+}
+
+// It answers pings, but not over TCP.
+Finding about_streams(const ObservedMember& member) {
+    const std::string consequence =
+        "Until then, nodes cannot join through the member or compare their lists with it.";
+    if (!accepts_connections(member)) {
+        return about(member, Severity::error, "tcp-blocked", "answers over UDP, but not over TCP",
+                     "Allow TCP to port " + std::to_string(member.address.port) +
+                         " on the member's host and in any firewalls in between. " + consequence);
+    }
+    return about(member, Severity::error, "tcp-unanswered",
+                 "accepts TCP connections, but does not answer correctly: " + member.stream_error,
+                 "Look at the member's log and CPU usage, and at any firewalls in between. " + consequence);
+}
+
+// It answers nothing.
+Finding about_silence(const ObservedMember& member) {
+    if (member.stream == StreamAnswer::silent) {
+        return about(member, Severity::error, "stuck", "accepts TCP connections, but never answers",
+                     "The process is probably paused, stuck or overloaded. Look at its CPU usage and its "
+                     "log, and restart it if it does not recover.");
+    }
+    if (member.state == NodeState::dead) {
+        return about(member, Severity::warning, "failed", "has failed, and still does not answer",
+                     "Restart it. If it is gone for good, Go members soon forget it, but C++ members keep "
+                     "trying to reach it for a day by default. To stop them, run: memberlist-agent "
+                     "force-leave " +
+                         shown(member.name));
+    }
+    const std::string listed =
+        ", although the cluster lists it as " + std::string(node_state_name(member.state));
+    if (member.stream == StreamAnswer::refused) {
+        return about(
+            member, Severity::error, "unreachable", "is not running at this address" + listed,
+            "Start it, or correct the address that it advertises. If it is running there, a firewall "
+            "is refusing connections to it.");
+    }
+    return about(member, Severity::error, "unreachable", "answers neither over UDP nor over TCP" + listed,
+                 "Check its host, the address that it advertises, and that firewalls allow UDP and TCP to "
+                 "port " +
+                     std::to_string(member.address.port) + ".");
+}
+
+Finding about_other_node(const Observations& seen, const ObservedMember& member) {
+    Finding finding{.severity = Severity::warning,
+                    .kind = "other-name",
+                    .members = {member.name},
+                    .problem = "The node at " + member.address.to_string() + " does not answer to the name " +
+                               shown(member.name),
+                    .advice =
+                        "Probably the member was renamed, or another node took over its address. The cluster "
+                        "soon forgets the old name."};
+    for (const ObservedMember& other : seen.members) {
+        if (other.address != member.address || !other.answers_packets) continue;
+        finding.members.push_back(other.name);
+        finding.problem += ", but to " + shown(other.name);
+        break;
+    }
+    finding.problem += ".";
+    return finding;
+}
+
+// Whether no member answers over UDP, but several do over TCP. Then the fault is not theirs.
+bool is_udp_blocked_for_all(const Observations& seen) {
+    const auto answers_packets = [](const ObservedMember& member) { return member.answers_packets; };
+    const auto answers_streams = [](const ObservedMember& member) {
+        return member.stream == StreamAnswer::understood;
+    };
+    return std::none_of(seen.members.begin(), seen.members.end(), answers_packets) &&
+           std::count_if(seen.members.begin(), seen.members.end(), answers_streams) > 1;
+}
+
+Finding about_blocked_udp(const Observations& seen) {
+    Finding finding{.severity = Severity::error,
+                    .kind = "udp-blocked",
+                    .members = {},
+                    .problem = "No member answers over UDP, but they answer over TCP.",
+                    .advice =
+                        "Allow UDP, not only TCP, in firewalls and security groups. To see whether only "
+                        "this host is cut off, run the doctor on a member's host."};
+    for (const ObservedMember& member : seen.members) {
+        if (member.stream == StreamAnswer::understood) finding.members.push_back(member.name);
+    }
+    return finding;
+}
+
+Finding about_member(const Observations& seen, std::size_t index) {
+    const ObservedMember& member = seen.members[index];
+    if (member.is_other_node) return about_other_node(seen, member);
+    if (member.answers_packets) return about_streams(member);
+    const auto reached = reached_by(seen, index);
+    switch (member.stream) {
+        case StreamAnswer::other_key:
+            return about(member, Severity::error, "key", "is running, but does not share the cluster's key",
+                         "Compare its keys with those of another member, by their fingerprints "
+                         "(memberlist-agent keys), and install the missing one.");
+        case StreamAnswer::closed:
+            return about(member, Severity::error, "label",
+                         "accepts TCP connections, but closes them without an answer, as nodes with a "
+                         "different label do",
+                         "Compare its label with that of another member.");
+        case StreamAnswer::understood:
+            if (!reached.empty()) return about_cut_off_host(member, "over UDP", reached);
+            return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
+                         "Allow UDP to and from port " + std::to_string(member.address.port) +
+                             " on the member's host and in any firewalls in between. Without it, gossip "
+                             "does not arrive.");
+        case StreamAnswer::none:
+        case StreamAnswer::refused:
+        case StreamAnswer::silent:
+        case StreamAnswer::not_memberlist: break;
+    }
+    if (!reached.empty()) return about_cut_off_host(member, "over UDP or TCP", reached);
+    return about_silence(member);
+}
+
+// Packets that get lost between members, by their positions in Observations::members.
+struct LostPackets {
+    std::map<std::size_t, std::vector<std::string>> one_way;  // by receiver: the senders
+    std::map<std::size_t, std::vector<std::string>> no_way;
+    std::map<std::size_t, std::vector<std::string>> unclear;
+};
+
+LostPackets find_lost_packets(const Observations& seen) {
+    std::set<std::pair<std::size_t, std::size_t>> lost;
+    std::set<std::pair<std::size_t, std::size_t>> unclear;
+    for (const ObservedPath& path : seen.paths) {
+        const bool both_answer =
+            seen.members[path.from].answers_packets && seen.members[path.to].answers_packets;
+        if (path.is_answered || !both_answer) continue;
+        if (path.passes_forward == false) lost.emplace(path.from, path.to);
+        if (path.passes_back == false) lost.emplace(path.to, path.from);
+        if (!path.passes_forward || !path.passes_back) unclear.insert(std::minmax(path.from, path.to));
+    }
+    LostPackets result;
+    for (const auto& [from, to] : lost) {
+        if (!lost.contains({to, from})) {
+            result.one_way[to].push_back(seen.members[from].name);
+        } else if (from < to) {
+            result.no_way[from].push_back(seen.members[to].name);
+        }
+    }
+    for (const auto& [one, other] : unclear) {
+        if (!lost.contains({one, other}) && !lost.contains({other, one}))
+            result.unclear[one].push_back(seen.members[other].name);
+    }
+    return result;
+}
+
+void diagnose_paths(const Observations& seen, std::vector<Finding>& findings) {
+    const auto add = [&](std::string_view kind, std::size_t member, const std::vector<std::string>& others,
+                         std::string problem, std::string advice) {
+        std::vector<std::string> members{seen.members[member].name};
+        members.insert(members.end(), others.begin(), others.end());
+        findings.push_back({.severity = Severity::error,
+                            .kind = kind,
+                            .members = std::move(members),
+                            .problem = std::move(problem),
+                            .advice = std::move(advice)});
+    };
+    const LostPackets lost = find_lost_packets(seen);
+    for (const auto& [to, senders] : lost.one_way) {
+        const std::string name = shown(seen.members[to].name);
+        add("one-way", to, senders,
+            "Packets from " + shown(senders) + " do not reach " + name +
+                ", although packets in the other direction arrive.",
+            "Check the firewall and the routes on the host of " + name + ".");
+    }
+    for (const auto& [member, others] : lost.no_way)
+        add("no-path", member, others,
+            "No packets pass between " + shown(seen.members[member].name) + " and " + shown(others) + ".",
+            "Check the firewalls and the routes between their hosts.");
+    for (const auto& [member, others] : lost.unclear)
+        add("no-path", member, others,
+            "Pings between " + shown(seen.members[member].name) + " and " + shown(others) +
+                " are not answered.",
+            "Check the firewalls and the routes between their hosts, in both directions.");
+}
+
+}  // namespace
+
+void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
+    const bool is_udp_blocked = is_udp_blocked_for_all(seen);
+    if (is_udp_blocked) findings.push_back(about_blocked_udp(seen));
+    for (std::size_t i = 0; i < seen.members.size(); ++i) {
+        const ObservedMember& member = seen.members[i];
+        const bool answers_streams = member.stream == StreamAnswer::understood;
+        if (answers_streams && (member.answers_packets || is_udp_blocked)) continue;
+        findings.push_back(about_member(seen, i));
+    }
+    diagnose_paths(seen, findings);
+}
+
+}  // namespace memberlist::tools

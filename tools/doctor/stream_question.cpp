@@ -1,0 +1,118 @@
+#include "doctor/stream_question.hpp"
+
+#include <asio/error.hpp>
+#include <asio/redirect_error.hpp>
+#include <asio/use_awaitable.hpp>
+
+#include "common/alertmanager.hpp"
+#include "wire/encode.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// Takes the answer, or returns false if it is not an answer to our question.
+using TakeAnswer = bool (*)(const wire::StreamMessage& answer, StreamReply& reply);
+
+// The exchange may outlive the question by a moment, so both share this.
+struct Pending {
+    explicit Pending(asio::io_context& io) : done(io, asio::steady_timer::time_point::max()) {}
+
+    void finish(StreamAnswer answer, std::string error = {}) {
+        reply.answer = answer;
+        reply.error = std::move(error);
+        done.cancel();
+    }
+
+    asio::steady_timer done;
+    bool is_connected = false;
+    StreamReply reply;
+};
+
+// Compares errors of the system with Asio's own, because those do not equal std::errc.
+StreamAnswer meaning(const Error& why, bool is_connected) {
+    if (!is_connected)
+        return why.code == asio::error::connection_refused ? StreamAnswer::refused : StreamAnswer::none;
+    // A peer that closes the connection without reading everything resets it.
+    if (why.code == Errc::stream_closed || why.code == asio::error::connection_reset ||
+        why.code == asio::error::broken_pipe)
+        return StreamAnswer::closed;
+    for (const Errc code :
+         {Errc::decrypt_failed, Errc::not_encrypted, Errc::not_decryptable, Errc::remote_error}) {
+        if (why.code == code) return StreamAnswer::other_key;
+    }
+    return StreamAnswer::not_memberlist;
+}
+
+std::optional<Listed> listed(const wire::PushNodeState& node) {
+    const auto ip = IpAddress::from_bytes(node.address.bytes);
+    const BytesView versions = node.versions.bytes;
+    const bool is_known = node.state >= 0 && node.state <= static_cast<std::int64_t>(NodeState::left);
+    if (!ip || !is_known || versions.size() < 6) return std::nullopt;
+    return Listed{.address = {.ip = *ip, .port = node.port, .scope_id = 0},
+                  .state = static_cast<NodeState>(node.state),
+                  .incarnation = node.incarnation,
+                  .versions = {versions[0], versions[1], versions[2], versions[3], versions[4], versions[5]}};
+}
+
+bool take_members(const wire::StreamMessage& answer, StreamReply& reply) {
+    constexpr std::size_t field_bytes = 100;  // keys, numbers and addresses
+    const auto* const state = std::get_if<wire::PushPull>(&answer);
+    if (state == nullptr) return false;
+    reply.view.emplace();
+    reply.is_alertmanager = is_alertmanager_state(state->user_state);
+    reply.view_bytes = state->user_state.size();
+    for (const wire::PushNodeState& node : state->nodes) {
+        reply.view_bytes += field_bytes + node.name.size() + node.meta.bytes.size();
+        if (const auto entry = listed(node)) reply.view->emplace(node.name, *entry);
+    }
+    return true;
+}
+
+bool take_ack(const wire::StreamMessage& answer, StreamReply&) {
+    return std::holds_alternative<wire::Ack>(answer);
+}
+
+asio::awaitable<StreamReply> ask(asio::io_context& io, const frame::FrameConfig& config,
+                                 std::vector<SocketAddress> addresses, Bytes message, TakeAnswer take,
+                                 Duration timeout) {
+    const auto pending = std::make_shared<Pending>(io);
+    StreamExchange::Handlers handlers;
+    handlers.request = [pending, message](const SocketAddress&) {
+        pending->is_connected = true;
+        return message;
+    };
+    handlers.on_answer = [pending, take](const wire::StreamMessage& answer) {
+        if (take(answer, pending->reply)) return pending->finish(StreamAnswer::understood);
+        pending->finish(StreamAnswer::not_memberlist, "it sent the wrong kind of answer");
+    };
+    handlers.on_failure = [pending](const Error& why) {
+        pending->finish(meaning(why, pending->is_connected), why.message());
+    };
+    handlers.on_timeout = [pending] {
+        pending->finish(pending->is_connected ? StreamAnswer::silent : StreamAnswer::none,
+                        "no answer in time");
+    };
+    std::make_shared<StreamExchange>(io, config, std::move(handlers))->start(std::move(addresses), timeout);
+    std::error_code canceled;
+    co_await pending->done.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
+    co_return std::move(pending->reply);
+}
+
+}  // namespace
+
+asio::awaitable<StreamReply> ask_for_members(asio::io_context& io, const frame::FrameConfig& config,
+                                             std::vector<SocketAddress> addresses, Duration timeout) {
+    Bytes message;
+    wire::encode_push_pull_header(false, 0, 0, message);
+    return ask(io, config, std::move(addresses), std::move(message), take_members, timeout);
+}
+
+asio::awaitable<StreamReply> ping_over_stream(asio::io_context& io, const frame::FrameConfig& config,
+                                              SocketAddress address, Duration timeout) {
+    Bytes message;
+    wire::encode(wire::Ping{.seq_no = 1, .node = {}, .source = {}}, message);
+    return ask(io, config, {address}, std::move(message), take_ack, timeout);
+}
+
+}  // namespace memberlist::tools

@@ -1,0 +1,27 @@
+// Asks a node over TCP, without joining the cluster or changing anything in it.
+#pragma once
+
+#include <asio/awaitable.hpp>
+
+#include "debug/stream_exchange.hpp"
+#include "doctor/observations.hpp"
+
+namespace memberlist::tools {
+
+struct StreamReply {
+    StreamAnswer answer = StreamAnswer::none;
+    std::string error;             ///< Why there was no proper answer.
+    std::optional<View> view;      ///< The node's list of members.
+    std::size_t view_bytes = 0;    ///< About the size of that list on the wire.
+    bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.
+};
+
+// Sends a push/pull without members, to which the node answers with its own list.
+asio::awaitable<StreamReply> ask_for_members(asio::io_context& io, const frame::FrameConfig& config,
+                                             std::vector<SocketAddress> addresses, Duration timeout);
+
+// Sends a ping.
+asio::awaitable<StreamReply> ping_over_stream(asio::io_context& io, const frame::FrameConfig& config,
+                                              SocketAddress address, Duration timeout);
+
+}  // namespace memberlist::tools

@@ -1,0 +1,300 @@
+#include "doctor/view_diagnosis.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "doctor/finding_text.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// Nodes of this library believe no accusation above this incarnation.
+constexpr std::uint32_t incarnation_high = 0xffff'0000U;
+// A member that refutes one accusation while we look is no news.
+constexpr std::uint32_t rise_tolerated = 1;
+
+// What is said about one name by all members whose lists we have.
+struct Opinions {
+    std::vector<const ObservedMember*> seen_by;  // as alive or suspect, at both times
+    std::vector<const ObservedMember*> missed_by;
+    std::map<SocketAddress, std::vector<std::string>> addresses;  // of live entries: who lists them
+};
+
+const Listed* find(const View& view, std::string_view name) {
+    const auto found = view.find(name);
+    return found == view.end() ? nullptr : &found->second;
+}
+
+std::map<std::string, Opinions> collect_opinions(const Observations& seen) {
+    std::map<std::string, Opinions> opinions;
+    for (const ObservedMember& viewer : seen.members) {
+        if (!viewer.last_view) continue;
+        for (const auto& [name, entry] : *viewer.last_view) opinions[name];
+    }
+    for (auto& [name, opinion] : opinions) {
+        for (const ObservedMember& viewer : seen.members) {
+            if (!viewer.first_view || !viewer.last_view) continue;
+            const Listed* const first = find(*viewer.first_view, name);
+            const Listed* const last = find(*viewer.last_view, name);
+            const bool was_live = first != nullptr && first->is_live();
+            const bool is_live = last != nullptr && last->is_live();
+            if (was_live != is_live) continue;
+            (is_live ? opinion.seen_by : opinion.missed_by).push_back(&viewer);
+            if (is_live && first->address == last->address)
+                opinion.addresses[last->address].push_back(viewer.name);
+        }
+    }
+    return opinions;
+}
+
+// Whether a name belongs to a member that answers; absent if we did not ask.
+std::optional<bool> answers(const Observations& seen, const std::string& name) {
+    std::optional<bool> result;
+    for (const ObservedMember& member : seen.members) {
+        if (member.name == name)
+            result =
+                result.value_or(false) || member.answers_packets || member.stream == StreamAnswer::understood;
+    }
+    return result;
+}
+
+std::string answer_text(const std::vector<std::string>& names) {
+    return names.size() == 1 ? "it answers and " : "they answer and ";
+}
+
+// Members with the same gaps in their lists share a finding, so a split cluster gives one per part.
+void diagnose_differences(const Observations& seen, const std::map<std::string, Opinions>& opinions,
+                          std::vector<Finding>& findings) {
+    std::map<std::string, std::vector<std::string>> missing;  // by viewer
+    std::set<std::string> answering;
+    for (const auto& [name, opinion] : opinions) {
+        if (opinion.seen_by.empty() || opinion.missed_by.empty()) continue;
+        const auto answer = answers(seen, name);
+        if (answer == false) continue;  // a finding of its own
+        if (answer == true) answering.insert(name);
+        for (const ObservedMember* viewer : opinion.missed_by) missing[viewer->name].push_back(name);
+    }
+    std::map<std::vector<std::string>, std::vector<std::string>> viewers;  // by what they miss
+    for (const auto& [viewer, names] : missing) viewers[names].push_back(viewer);
+    for (const auto& [names, blind] : viewers) {
+        const bool is_certain = std::any_of(names.begin(), names.end(),
+                                            [&](const auto& name) { return answering.contains(name); });
+        std::vector<std::string> concerned = blind;
+        concerned.insert(concerned.end(), names.begin(), names.end());
+        findings.push_back(
+            {.severity = is_certain ? Severity::error : Severity::warning,
+             .kind = "views-differ",
+             .members = std::move(concerned),
+             .problem = shown(blind) + " " + (blind.size() == 1 ? "does" : "do") + " not see " +
+                        shown(names) + ", although " + (is_certain ? answer_text(names) : "") +
+                        "others list " + (names.size() == 1 ? "it" : "them") + " as alive.",
+             .advice = "Check the network between them. If it works, make a member on one side join a member "
+                       "on the other (memberlist-agent join HOST:PORT)."});
+    }
+}
+
+// The addresses at which a node answers to this name.
+std::vector<std::string> places_of(const Observations& seen, const std::string& name) {
+    std::vector<std::string> places;
+    for (const ObservedMember& member : seen.members) {
+        if (member.name == name && member.answers_packets) places.push_back(member.address.to_string());
+    }
+    std::sort(places.begin(), places.end());
+    return places;
+}
+
+// "10.0.0.2:7946 according to a, and 10.0.0.3:7946 according to b"
+std::string places_listed(const Opinions& opinion) {
+    constexpr std::size_t places_max = 4;
+    std::string places;
+    std::size_t count = 0;
+    for (const auto& [address, viewers] : opinion.addresses) {
+        if (++count > places_max) return places + ", and at more addresses";
+        places += (places.empty() ? "" : ", and ") + address.to_string() + " according to " + shown(viewers);
+    }
+    return places;
+}
+
+void diagnose_names(const Observations& seen, const std::map<std::string, Opinions>& opinions,
+                    std::vector<Finding>& findings) {
+    for (const auto& [name, opinion] : opinions) {
+        if (opinion.addresses.size() < 2) continue;
+        Finding finding{.severity = Severity::error,
+                        .kind = "name-conflict",
+                        .members = {name},
+                        .problem = {},
+                        .advice = {}};
+        const auto answering = places_of(seen, name);
+        if (answering.size() > 1) {
+            finding.problem = std::to_string(answering.size()) + " nodes use the name " + shown(name) +
+                              ", at " + shown(answering) + ".";
+            finding.advice = "Names must be unique. Restart all but one of them under new names.";
+        } else {
+            finding.problem =
+                "Members disagree about the address of " + shown(name) + ": " + places_listed(opinion) + ".";
+            finding.advice =
+                "If it has moved, wait a minute: others accept its new address once they have forgotten the "
+                "old one. Otherwise, two nodes use this name.";
+        }
+        findings.push_back(std::move(finding));
+    }
+}
+
+Finding odd_incarnation(const ObservedMember& member, std::string problem, std::string advice) {
+    return {.severity = Severity::warning,
+            .kind = "incarnation",
+            .members = {member.name},
+            .problem = std::move(problem),
+            .advice = std::move(advice)};
+}
+
+void diagnose_incarnation(const ObservedMember& member, const Opinions& opinion,
+                          std::vector<Finding>& findings) {
+    const Listed* const first = find(*member.first_view, member.name);
+    const Listed* const last = find(*member.last_view, member.name);
+    if (first == nullptr || last == nullptr) return;
+    const std::string now = std::to_string(last->incarnation);
+    if (last->incarnation >= incarnation_high) {
+        findings.push_back(odd_incarnation(
+            member, shown(member) + " is at incarnation " + now + ", close to the highest possible one.",
+            "Somebody has probably forged messages about it: protect the cluster with a key. The member "
+            "will soon be unable to refute suspicions, so restart it with another name."));
+        return;
+    }
+    if (last->incarnation > first->incarnation && last->incarnation - first->incarnation > rise_tolerated) {
+        findings.push_back(
+            odd_incarnation(member,
+                            "The incarnation of " + shown(member) + " rose from " +
+                                std::to_string(first->incarnation) + " to " + now + " during the check.",
+                            "Either its metadata changes often, or it keeps refuting suspicions. In the "
+                            "second case, look for a busy CPU or lost packets on its host."));
+    }
+    for (const ObservedMember* viewer : opinion.seen_by) {
+        const Listed& theirs = *find(*viewer->first_view, member.name);
+        if (theirs.address != member.address || theirs.incarnation <= last->incarnation) continue;
+        findings.push_back(odd_incarnation(
+            member,
+            shown(viewer->name) + " lists " + shown(member) + " at incarnation " +
+                std::to_string(theirs.incarnation) + ", but the member itself is still at " + now + ".",
+            "Other members ignore its updates until its incarnation is higher than the one that they list. "
+            "Check that their packets reach it. With --incarnation clock, nodes restart with a higher "
+            "incarnation."));
+        return;
+    }
+}
+
+using VersionKey = std::array<std::uint8_t, 6>;
+
+struct VersionGroup {
+    ProtocolVersions versions;
+    std::vector<std::string> names;
+};
+
+std::map<VersionKey, VersionGroup> group_by_version(const Observations& seen) {
+    std::map<std::string_view, ProtocolVersions> by_name;
+    for (const ObservedMember& viewer : seen.members) {
+        if (!viewer.last_view) continue;
+        for (const auto& [name, entry] : *viewer.last_view) {
+            if (entry.is_live()) by_name.emplace(name, entry.versions);
+        }
+    }
+    std::map<VersionKey, VersionGroup> groups;
+    for (const auto& [name, is] : by_name) {
+        VersionGroup& group = groups[{is.protocol, is.delegate, is.protocol_min, is.protocol_max,
+                                      is.delegate_min, is.delegate_max}];
+        group.versions = is;
+        group.names.emplace_back(name);
+    }
+    return groups;
+}
+
+// "protocol 2 (supported: 1 to 5)". Leaves out the protocol, or the application, if all members
+// have the same versions of it.
+std::string versions_text(const ProtocolVersions& versions,
+                          const std::map<VersionKey, VersionGroup>& groups) {
+    const auto part = [](const char* what, int speaks, int least, int most) {
+        return std::string(what) + " " + std::to_string(speaks) + " (supported: " + std::to_string(least) +
+               " to " + std::to_string(most) + ")";
+    };
+    const auto differ = [&](auto field) {
+        return std::any_of(groups.begin(), groups.end(), [&](const auto& entry) {
+            return field(entry.second.versions) != field(versions);
+        });
+    };
+    const bool protocols_differ = differ(
+        [](const ProtocolVersions& v) { return std::tuple(v.protocol, v.protocol_min, v.protocol_max); });
+    const bool applications_differ = differ(
+        [](const ProtocolVersions& v) { return std::tuple(v.delegate, v.delegate_min, v.delegate_max); });
+    std::string text;
+    if (protocols_differ)
+        text = part("protocol", versions.protocol, versions.protocol_min, versions.protocol_max);
+    if (applications_differ)
+        text += (text.empty() ? "" : " and ") +
+                part("application protocol", versions.delegate, versions.delegate_min, versions.delegate_max);
+    return text;
+}
+
+// Whether all of them understand what each of them speaks.
+bool understand_each_other(const std::map<VersionKey, VersionGroup>& groups) {
+    ProtocolVersions common{.protocol_min = 0, .protocol_max = 255, .delegate_min = 0, .delegate_max = 255};
+    for (const auto& [key, group] : groups) {
+        common.protocol_min = std::max(common.protocol_min, group.versions.protocol_min);
+        common.protocol_max = std::min(common.protocol_max, group.versions.protocol_max);
+        common.delegate_min = std::max(common.delegate_min, group.versions.delegate_min);
+        common.delegate_max = std::min(common.delegate_max, group.versions.delegate_max);
+    }
+    return std::all_of(groups.begin(), groups.end(), [&](const auto& entry) {
+        const ProtocolVersions& is = entry.second.versions;
+        return is.protocol >= common.protocol_min && is.protocol <= common.protocol_max &&
+               is.delegate >= common.delegate_min && is.delegate <= common.delegate_max;
+    });
+}
+
+void diagnose_versions(const Observations& seen, std::vector<Finding>& findings) {
+    constexpr std::size_t groups_shown = 5;
+    const auto groups = group_by_version(seen);
+    if (groups.size() < 2) return;
+    const bool is_harmless = understand_each_other(groups);
+    Finding finding{.severity = is_harmless ? Severity::warning : Severity::error,
+                    .kind = "versions",
+                    .members = {},
+                    .problem = "The members run different versions: ",
+                    .advice = is_harmless
+                                  ? "They understand each other. If an upgrade is under way, complete it."
+                                  : "Some do not understand others, and refuse to merge their lists. "
+                                    "Set a version that all understand, or upgrade the oldest."};
+    const auto usual = std::max_element(groups.begin(), groups.end(), [](const auto& a, const auto& b) {
+        return a.second.names.size() < b.second.names.size();
+    });
+    std::size_t count = 0;
+    for (const auto& [key, group] : groups) {
+        if (key != usual->first)
+            finding.members.insert(finding.members.end(), group.names.begin(), group.names.end());
+        if (++count > groups_shown) continue;
+        finding.problem += (count == 1 ? "" : "; ") + shown(group.names) + " " +
+                           verb("speak", group.names.size()) + " " + versions_text(group.versions, groups);
+    }
+    if (count > groups_shown) finding.problem += "; and " + std::to_string(count - groups_shown) + " more";
+    finding.problem += ".";
+    findings.push_back(std::move(finding));
+}
+
+}  // namespace
+
+void diagnose_views(const Observations& seen, std::vector<Finding>& findings) {
+    const auto opinions = collect_opinions(seen);
+    diagnose_differences(seen, opinions, findings);
+    diagnose_names(seen, opinions, findings);
+    for (const ObservedMember& member : seen.members) {
+        if (!member.first_view || !member.last_view) continue;
+        const auto opinion = opinions.find(member.name);
+        if (opinion != opinions.end()) diagnose_incarnation(member, opinion->second, findings);
+    }
+    diagnose_versions(seen, findings);
+}
+
+}  // namespace memberlist::tools

@@ -1,0 +1,12 @@
+// The part of diagnose() that compares what the members say about each other.
+#pragma once
+
+#include "doctor/diagnosis.hpp"
+
+namespace memberlist::tools {
+
+// Appends findings about different lists of members, names at two addresses, odd incarnations and
+// mixed versions. What changed while we looked counts as news under way, not as a difference.
+void diagnose_views(const Observations& seen, std::vector<Finding>& findings);
+
+}  // namespace memberlist::tools

@@ -1,0 +1,184 @@
+#include "sim/chaos/swarm.hpp"
+
+#include "core/state/member_table.hpp"
+#include "core/state/timing_profiles.hpp"
+
+namespace memberlist::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+bool one_in(std::uint64_t count, Rng& rng) { return rng.below(count) == 0; }
+
+void pick_protocol(endpoint::EndpointConfig& config, Rng& rng) {
+    core::SwimConfig& swim = config.swim;
+    if (one_in(2, rng)) {
+        core::use_local_timing(swim);
+    } else if (one_in(8, rng)) {
+        core::use_wan_timing(swim);
+    }
+    if (one_in(4, rng)) swim.push_pull_interval /= 3;
+    if (one_in(4, rng)) swim.heal_interval = 5s;
+    if (one_in(4, rng)) swim.dead_node_reclaim_time = 5s;
+    if (one_in(4, rng)) swim.indirect_checks = static_cast<std::uint32_t>(rng.below(4));
+    if (one_in(4, rng)) swim.leave_streams = 0;
+    if (one_in(5, rng)) swim.gossip_nodes = 1 + static_cast<std::uint32_t>(rng.below(4));
+    if (one_in(5, rng)) swim.corrects_the_outdated = false;
+    if (one_in(5, rng)) swim.urgent_news_first = false;
+    if (one_in(5, rng)) swim.catches_up = false;
+    if (one_in(5, rng)) swim.stream_pings = false;
+    if (one_in(5, rng)) config.frame.packet_bytes_max = 512 + rng.below(1'500);
+    if (one_in(10, rng)) swim.broadcasts_max = 2 + rng.below(6);
+}
+
+LinkProfile pick_network(Rng& rng) {
+    LinkProfile link;
+    const auto share = [&](std::uint64_t odds, std::uint64_t max_ppm) {
+        return one_in(odds, rng) ? static_cast<std::uint32_t>(rng.below(max_ppm)) : 0U;
+    };
+    link.delay = 100us + rng.below(Duration(one_in(4, rng) ? 80ms : 5ms));
+    link.jitter = one_in(2, rng) ? rng.below(Duration(120ms)) : Duration::zero();
+    link.loss_ppm = share(2, 250'000);
+    link.duplicate_ppm = share(2, 150'000);
+    link.reorder_ppm = share(2, 150'000);
+    link.reorder_by = 1ms + rng.below(Duration(300ms));
+    link.piece_loss_ppm = share(2, 150'000);
+    link.reset_ppm = share(3, 100'000);
+    link.dial_refused_ppm = share(3, 100'000);
+    link.dial_hangs_ppm = share(3, 50'000);
+    link.piece_max = one_in(2, rng) ? 200 : 16'384;
+    // Small and slow enough to matter: a full packet has 1400 bytes.
+    if (one_in(4, rng)) link.mtu = 600 + rng.below(900);
+    if (one_in(6, rng)) {
+        link.bytes_per_second = 500 + rng.below(8'000);
+        link.queue_max = 20ms + rng.below(Duration(500ms));
+    }
+    return link;
+}
+
+std::uint32_t pick_pings_per_probe(Rng& rng) {
+    if (one_in(4, rng)) return 1;
+    return one_in(8, rng) ? 3 + static_cast<std::uint32_t>(rng.below(8)) : 2;
+}
+
+// Limits that a small cluster reaches. `has_seeds` says whether nodes can find each other without
+// remembering each other.
+void pick_limits(endpoint::EndpointConfig& config, std::size_t nodes, bool has_seeds, Rng& rng) {
+    core::SwimConfig& swim = config.swim;
+    if (one_in(6, rng)) swim.relays_max = 1 + rng.below(3);
+    if (one_in(6, rng)) swim.merge_entries_per_step = 1 + rng.below(4);
+    if (one_in(6, rng)) swim.merge_effects_per_step = 1 + rng.below(4);
+    if (one_in(6, rng)) swim.members_encoded_per_step = 1 + rng.below(4);
+    if (one_in(6, rng)) config.streams.push_pulls_max = 1 + rng.below(4);
+    // Enough for a few push/pulls of the whole cluster.
+    if (one_in(6, rng)) config.streams.held_bytes_max = (64 + 2 * nodes) * 1024;
+    if (one_in(6, rng)) config.streams.seeds_remembered_max = 1 + rng.below(3);
+    // The halves of a partition find each other through the members that they remember.
+    if (one_in(6, rng) && has_seeds) swim.lost_members_max = 1 + rng.below(3);
+    // Only invented members can fill these tables. The last eighth is for members that have
+    // answered before, and has to hold all nodes.
+    constexpr std::size_t reserved_part = 8;
+    constexpr std::size_t name_and_meta_bytes = 256;
+    if (one_in(3, rng)) swim.members_max = reserved_part * nodes;
+    if (one_in(6, rng))
+        swim.members_bytes_max = reserved_part * nodes * core::MemberTable::bytes_of(0, name_and_meta_bytes);
+}
+
+// What older releases announced: some highest protocol version, and that they speak version 2.
+ProtocolVersions older_versions(Rng& rng) {
+    ProtocolVersions versions;
+    versions.protocol_max = static_cast<std::uint8_t>(2 + rng.below(4));
+    return versions;
+}
+
+// Names the limits that differ from the default.
+std::string limits_text(const endpoint::EndpointConfig& config) {
+    const endpoint::EndpointConfig usual;
+    std::string text;
+    const auto add = [&](std::size_t limit, std::size_t usual_limit, const char* what) {
+        if (limit != usual_limit) text += ", at most " + std::to_string(limit) + " " + what;
+    };
+    add(config.swim.members_max, usual.swim.members_max, "members");
+    add(config.swim.members_bytes_max, usual.swim.members_bytes_max, "bytes of members");
+    add(config.swim.broadcasts_max, usual.swim.broadcasts_max, "broadcasts");
+    add(config.swim.lost_members_max, usual.swim.lost_members_max, "lost members");
+    add(config.swim.relays_max, usual.swim.relays_max, "relayed pings");
+    add(config.swim.members_encoded_per_step, usual.swim.members_encoded_per_step,
+        "members encoded per step");
+    add(config.swim.merge_entries_per_step, usual.swim.merge_entries_per_step, "entries merged per step");
+    add(config.swim.merge_effects_per_step, usual.swim.merge_effects_per_step, "effects of a merge per step");
+    add(config.streams.accepted_max, usual.streams.accepted_max, "accepted streams");
+    add(config.streams.dialed_max, usual.streams.dialed_max, "dialed streams");
+    add(config.streams.push_pulls_max, usual.streams.push_pulls_max, "push/pulls");
+    add(config.streams.held_bytes_max, usual.streams.held_bytes_max, "bytes held by streams");
+    add(config.streams.seeds_remembered_max, usual.streams.seeds_remembered_max, "remembered seeds");
+    return text;
+}
+
+}  // namespace
+
+Swarm::Swarm(Rng rng, std::size_t nodes) {
+    pick_protocol(config, rng);
+    config.streams.timeout = one_in(3, rng) ? 1s : 10s;
+    if (one_in(8, rng)) config.streams.accepted_max = 2 + rng.below(4);
+    if (one_in(8, rng)) config.streams.dialed_max = 4 + rng.below(4);
+    if (one_in(3, rng)) config.frame.label = std::string(1 + rng.below(30), 'l');
+    if (one_in(2, rng)) key = Bytes(16 + 8 * rng.below(3), static_cast<std::uint8_t>(1 + rng.below(255)));
+    if (one_in(8, rng)) config.frame.encryption = security::EncryptionVersion::padded;
+    config.frame.compression = static_cast<wire::Compression>(rng.below(3));
+    mixes_compression = one_in(3, rng);
+    config.frame.accept_lz4 = true;
+    mixes_versions = one_in(4, rng);
+    has_delegate = one_in(2, rng);
+    if (one_in(2, rng)) skew_max_ppm = static_cast<std::int64_t>(rng.below(50'000));
+    chaos = pick_network(rng);
+    calm.piece_max = chaos.piece_max;
+    has_seeds = one_in(2, rng);
+    if (has_seeds) config.seed_rejoin_interval = one_in(2, rng) ? 1min : 5min;
+    config.swim.resilience = {.pings_per_probe = pick_pings_per_probe(rng),
+                              .answers_accusers = !one_in(4, rng)};
+    config.swim.resilience.repeats_refutations = config.swim.resilience.answers_accusers;
+    if (one_in(3, rng)) zones = 2 + static_cast<std::uint32_t>(rng.below(3));
+    chaos_between_zones = pick_network(rng);
+    chaos_between_zones.delay += rng.below(Duration(150ms));
+    calm_between_zones = calm;
+    calm_between_zones.delay += rng.below(Duration(60ms));  // no timeout expires
+    pick_limits(config, nodes, has_seeds, rng);
+    config.swim.resilience.prefers_responsive_helpers = one_in(4, rng);
+    config.swim.resilience.extends_suspicions_on_loss = one_in(4, rng);
+    if (one_in(5, rng)) config.swim.ignores_hearsay = false;
+}
+
+void Swarm::configure(endpoint::EndpointConfig& node, Rng& rng) const {
+    const core::LocalNode local = node.local;
+    node = config;
+    node.local = local;
+    if (mixes_versions) node.local.versions = older_versions(rng);
+    if (mixes_compression) node.frame.compression = static_cast<wire::Compression>(rng.below(3));
+}
+
+std::string Swarm::to_string() const {
+    const auto ms = [](Duration time) {
+        return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count()) + " ms";
+    };
+    std::string text =
+        "probe " + ms(config.swim.probe_interval) + ", push/pull " + ms(config.swim.push_pull_interval) +
+        ", packets of " + std::to_string(config.frame.packet_bytes_max) + " bytes, key of " +
+        std::to_string(key.size()) + " bytes, label of " + std::to_string(config.frame.label.size()) +
+        " bytes, delay " + ms(chaos.delay) + " + " + ms(chaos.jitter) + ", loss " +
+        std::to_string(chaos.loss_ppm) + " ppm, skew up to " + std::to_string(skew_max_ppm) + " ppm";
+    if (mixes_versions) text += ", mixed versions";
+    if (config.swim.resilience.prefers_responsive_helpers) text += ", responsive helpers";
+    if (config.swim.resilience.extends_suspicions_on_loss) text += ", extended suspicions";
+    if (!config.swim.ignores_hearsay) text += ", trusts hearsay";
+    if (has_delegate) text += ", delegate";
+    if (has_seeds) text += ", seeds";
+    if (zones > 1) {
+        text += ", " + std::to_string(zones) + " zones with a delay of " + ms(chaos_between_zones.delay) +
+                " + " + ms(chaos_between_zones.jitter) + " between them";
+    }
+    return text + limits_text(config);
+}
+
+}  // namespace memberlist::sim

@@ -1,0 +1,212 @@
+#include "sim/experiments/false_deaths.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/seconds.hpp"
+#include "sim/cluster/converged_start.hpp"
+
+namespace memberlist::sim {
+
+namespace {
+
+constexpr Duration quiet_time = 20s;
+constexpr Duration disturbed_time = 60s;
+constexpr Duration detection_limit = 120s;
+
+core::SwimConfig go_config() {
+    core::SwimConfig swim;
+    core::drop_extensions(swim);
+    return swim;
+}
+
+core::SwimConfig our_config(core::Resilience resilience) {
+    core::SwimConfig swim;
+    swim.resilience = resilience;
+    return swim;
+}
+
+template <class T>
+core::SwimConfig with_only(T core::Resilience::*measure, T value) {
+    core::SwimConfig swim = our_config(core::no_resilience);
+    swim.resilience.*measure = value;
+    return swim;
+}
+
+core::SwimConfig trusting_hearsay() {
+    core::SwimConfig swim;
+    swim.ignores_hearsay = false;
+    return swim;
+}
+
+class Meter final : public Observer {
+public:
+    Meter(const World& world, std::size_t ill)
+        : world_(world), ill_(ill), probes_failed_(world.host_count()) {}
+
+    void on_action(HostId host, const endpoint::Action& action, BytesView datagram) override {
+        if (std::holds_alternative<endpoint::SendDatagram>(action)) {
+            bytes_ += datagram.size();
+        } else if (const auto* written = std::get_if<endpoint::WriteStream>(&action)) {
+            bytes_ += written->data.size();
+        } else if (const auto* announce = std::get_if<endpoint::Announce>(&action)) {
+            count(host, announce->event);
+        }
+    }
+    void on_step(HostId host) override {
+        probes_failed_[static_cast<std::size_t>(host)] = probes_failed(host);
+    }
+
+    std::uint64_t bytes() const { return bytes_; }
+    const FalseDeathFigures& figures() const { return figures_; }
+
+private:
+    std::uint64_t probes_failed(HostId host) const {
+        return world_.process(host).state().counters.probes_failed;
+    }
+
+    void count(HostId host, const Event& event) {
+        const Host& observer = world_.host(host);
+        if (const auto* suspected = std::get_if<NodeSuspected>(&event)) {
+            // The accuser's name cannot tell us this: Go also names itself as the accuser of
+            // suspects from a push/pull.
+            const bool has_probed = probes_failed(host) > probes_failed_[static_cast<std::size_t>(host)];
+            if (has_probed && is_healthy(suspected->node)) ++figures_.suspicions;
+        } else if (const auto* left = std::get_if<NodeLeft>(&event)) {
+            if (left->graceful || !is_healthy(left->node)) return;
+            ++figures_.deaths;
+            if (verdicts_.emplace(left->node.name, left->node.incarnation).second) ++figures_.verdicts;
+            if (is_go(observer) && is_go(world_.host(world_.find(left->node.address))))
+                ++figures_.deaths_among_go;
+        }
+    }
+    bool is_healthy(const Node& node) const {
+        const HostId id = world_.find(node.address);
+        return static_cast<std::size_t>(id) >= ill_ && world_.host(id).is_running();
+    }
+    static bool is_go(const Host& host) { return !host.process->state().config.corrects_the_outdated; }
+
+    const World& world_;
+    std::size_t ill_;
+    std::vector<std::uint64_t> probes_failed_;  // by host, after its last step
+    std::set<std::pair<std::string, std::uint32_t>> verdicts_;
+    std::uint64_t bytes_ = 0;
+    FalseDeathFigures figures_;
+};
+
+// A node that has crashed, and the nodes that still list it.
+struct Crash {
+    std::string name;
+    std::vector<HostId> unaware;
+    bool is_detected = false;
+};
+
+bool lists(const World& world, HostId observer, const std::string& name) {
+    const core::MemberTable& members = world.process(observer).state().members;
+    const auto id = members.find(name);
+    return id && !members[*id].is_gone();
+}
+
+// The last nodes crash: one, or a sixteenth of a large cluster.
+std::vector<Crash> crash_some(Cluster& cluster, std::size_t nodes) {
+    const std::size_t running = nodes - std::max<std::size_t>(1, nodes / 16);
+    std::vector<Crash> crashes;
+    for (std::size_t i = running; i < nodes; ++i) {
+        Crash& crash = crashes.emplace_back();
+        crash.name = "n" + std::to_string(i);
+        cluster.kill(crash.name);
+        for (std::uint32_t observer = 0; observer < running; ++observer) {
+            if (lists(cluster.world(), HostId{observer}, crash.name))
+                crash.unaware.push_back(HostId{observer});
+        }
+    }
+    return crashes;
+}
+
+std::uint64_t looks_in(const World& world) {
+    std::uint64_t looks = 0;
+    for (std::uint32_t i = 0; i < world.host_count(); ++i) {
+        if (world.host(HostId{i}).process) looks += world.process(HostId{i}).state().counters.suspect_looks;
+    }
+    return looks;
+}
+
+void time_detections(Cluster& cluster, std::vector<Crash> crashes, FalseDeathFigures& figures) {
+    const std::uint64_t looks_before = looks_in(cluster.world());
+    const TimePoint begun = cluster.now();
+    const auto is_known = [](const Crash& crash) { return crash.unaware.empty(); };
+    while (!std::all_of(crashes.begin(), crashes.end(), is_known) &&
+           cluster.now() - begun < detection_limit) {
+        cluster.run_for(100ms);
+        const double seconds = to_seconds(cluster.now() - begun);
+        for (Crash& crash : crashes) {
+            const auto has_noticed = [&](HostId observer) {
+                return !lists(cluster.world(), observer, crash.name);
+            };
+            if (std::erase_if(crash.unaware, has_noticed) == 0) continue;
+            if (!std::exchange(crash.is_detected, true)) figures.first_detections.push_back(seconds);
+            if (crash.unaware.empty()) figures.full_detections.push_back(seconds);
+        }
+    }
+    figures.looks = looks_in(cluster.world()) - looks_before;
+}
+
+}  // namespace
+
+std::vector<ClusterKind> main_cluster_kinds() {
+    return {{"Go", go_config()}, {"C++", core::SwimConfig{}}, {"half of each", core::SwimConfig{}, true}};
+}
+
+std::vector<ClusterKind> partial_cluster_kinds() {
+    using core::Resilience;
+    return {
+        {"no measure", our_config(core::no_resilience)},
+        {"only repeated pings", with_only(&Resilience::pings_per_probe, 2U)},
+        {"only direct answers", with_only(&Resilience::answers_accusers, true)},
+        {"only looks at suspects", with_only(&Resilience::looks_at_suspects, true)},
+        {"only repeated refutations", with_only(&Resilience::repeats_refutations, true)},
+        {"only responsive helpers", with_only(&Resilience::prefers_responsive_helpers, true)},
+        {"only extended suspicions", with_only(&Resilience::extends_suspicions_on_loss, true)},
+        {"C++ that trusts hearsay", trusting_hearsay()},
+        {"C++ with ten pings", our_config({.pings_per_probe = 10})},
+        {"C++ with responsive helpers", our_config({.prefers_responsive_helpers = true})},
+        {"C++ with extended suspicions", our_config({.extends_suspicions_on_loss = true})},
+        {"C++ with all three", our_config({.pings_per_probe = 10,
+                                           .prefers_responsive_helpers = true,
+                                           .extends_suspicions_on_loss = true})},
+    };
+}
+
+void FalseDeathFigures::add(const FalseDeathFigures& other) {
+    suspicions += other.suspicions;
+    deaths += other.deaths;
+    deaths_among_go += other.deaths_among_go;
+    verdicts += other.verdicts;
+    looks += other.looks;
+    bytes += other.bytes;
+    first_detections.insert(first_detections.end(), other.first_detections.begin(),
+                            other.first_detections.end());
+    full_detections.insert(full_detections.end(), other.full_detections.begin(), other.full_detections.end());
+}
+
+FalseDeathFigures count_false_deaths(const ClusterKind& kind, const Disturbance& disturbance,
+                                     std::size_t nodes, std::uint64_t seed) {
+    Cluster cluster{Seed{seed}, Recording::counts_only};
+    std::uint64_t turn = seed;  // so that a node of either kind crashes, depending on the seed
+    start_converged(cluster, nodes, [&](endpoint::EndpointConfig& config, core::Questions&) {
+        config.swim = kind.is_half_go && ++turn % 2 == 0 ? go_config() : kind.swim;
+    });
+    cluster.run_for(quiet_time);
+    Meter meter(cluster.world(), disturbance.ill(nodes));
+    cluster.world().add_observer(meter);
+    disturbance.begin(cluster, nodes);
+    cluster.run_for(disturbed_time);
+    FalseDeathFigures figures = meter.figures();
+    figures.bytes =
+        static_cast<double>(meter.bytes()) / static_cast<double>(nodes) / to_seconds(disturbed_time);
+    time_detections(cluster, crash_some(cluster, nodes), figures);
+    return figures;
+}
+
+}  // namespace memberlist::sim

@@ -1,0 +1,103 @@
+#include "sim/scenario/scenario.hpp"
+
+#include "sim/scenario/scenario_runner.hpp"
+
+namespace memberlist::sim {
+
+namespace {
+
+ScenarioResult run_chaos_scenario(const Scenario& scenario) {
+    const RunResult run = run_seed(*scenario.chaos);
+    ScenarioResult result;
+    for (const Finding& finding : run.findings) result.trace.push_back(finding.rule + ": " + finding.text);
+    if (run.findings.empty()) {
+        result.trace.push_back("all agree after " + duration_text(run.calm_needed) + " of " +
+                               duration_text(run.calm_bound));
+    } else {
+        result.failure = scenario.file + ": a rule was broken: " + result.trace.front();
+    }
+    return result;
+}
+
+struct Failure {
+    std::string text;  // empty if there was none
+    bool is_bad_luck = false;
+};
+
+// Returns the first failure.
+Failure run_statements(const Scenario& scenario, ScenarioRunner& runner) {
+    const auto where = [&](const Statement& statement) {
+        return scenario.file + ":" + std::to_string(statement.line) + ": ";
+    };
+    for (const Statement& statement : scenario.statements) {
+        if (!statement.text.empty()) runner.trace().add_statement(statement.text);
+        try {
+            statement.run(runner);
+        } catch (const Unmet& unmet) {
+            return {where(statement) + unmet.what(), statement.needs_luck};
+        }
+        if (!runner.findings().empty()) {
+            const Finding& finding = runner.findings().list().front();
+            return {where(statement) + "a rule was broken: " + finding.rule + ": " + finding.text};
+        }
+    }
+    runner.sum_up();
+    return {};
+}
+
+// Returns the first run that had its luck, or the last one. A broken rule is never bad luck.
+ScenarioResult run_until_lucky(const Scenario& scenario) {
+    for (ScenarioSetup setup = scenario.setup;; ++setup.seed, --setup.tries) {
+        ScenarioRunner runner(setup);
+        Failure failure = run_statements(scenario, runner);
+        std::vector<std::string> trace = runner.trace().lines();
+        runner.end();
+        if ((failure.text.empty() || failure.is_bad_luck) && !runner.findings().empty()) {
+            const Finding& finding = runner.findings().list().front();
+            failure = {scenario.file + ": a rule was broken: " + finding.rule + ": " + finding.text};
+        }
+        if (!failure.is_bad_luck || setup.tries <= 1)
+            return {.trace = std::move(trace), .failure = std::move(failure.text)};
+    }
+}
+
+}  // namespace
+
+ScenarioResult run_scenario(const Scenario& scenario) {
+    ScenarioResult result = scenario.chaos ? run_chaos_scenario(scenario) : run_until_lucky(scenario);
+    result.is_broken = !result.failure.empty();
+    const bool needs_trace = scenario.trace_line != 0 || !(scenario.has_expectations || scenario.chaos);
+    if (!result.is_broken && needs_trace) result.failure = trace_difference(scenario, result.trace);
+    return result;
+}
+
+std::string trace_difference(const Scenario& scenario, const std::vector<std::string>& trace) {
+    if (scenario.trace_line == 0) return scenario.file + ": has no trace yet; record one with --rewrite";
+    const auto line = [](const std::vector<std::string>& lines, std::size_t i) {
+        return i < lines.size() ? "'" + lines[i] + "'" : std::string("the end of the trace");
+    };
+    for (std::size_t i = 0; i < std::max(trace.size(), scenario.trace.size()); ++i) {
+        const std::string expected = line(scenario.trace, i);
+        const std::string found = line(trace, i);
+        if (expected == found) continue;
+        return scenario.file + ":" + std::to_string(scenario.trace_line + i) + ": expected " + expected +
+               ", found " + found;
+    }
+    return {};
+}
+
+std::string with_trace(const Scenario& scenario, const std::vector<std::string>& trace) {
+    std::string text = scenario.head + "----\n";
+    for (const std::string& line : trace) text += line + "\n";
+    return text;
+}
+
+std::string chaos_scenario(const RunPlan& plan) {
+    std::string text = "# " + swarm_of(plan).to_string() + "\nchaos seed " + std::to_string(plan.seed) +
+                       " nodes " + std::to_string(plan.nodes) + " ticks " + std::to_string(plan.ticks) +
+                       (plan.is_hostile ? " hostile\n" : "\n");
+    for (const Fault& fault : plan.faults) text += fault.to_string() + "\n";
+    return text;
+}
+
+}  // namespace memberlist::sim
