@@ -346,41 +346,52 @@ ExitCode print_text(const std::string& text) {
     return ExitCode::success;
 }
 
+Result<Options> complete(Settings& settings) {
+    Options options;
+    options.config = std::move(settings.profile);
+    options.config.name = host_name();
+    options.config.bind_port = default_port(settings.app);
+    for (const auto& change : settings.changes) change(options);
+    if (const std::string* seed = nameless_seed(options.config))
+        return Error{Errc::invalid_argument, "--join " + *seed + ": --require-node-names requires NAME/HOST"};
+    if (auto checked = complete_serf(settings.app, options); !checked) return checked.error();
+    return options;
+}
+
 }  // namespace
 
-std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* argv,
-                                                   const tools::Manual& manual) {
-    CLI::App app("", "memberlist-agent");
-    tools::set_manual(app, manual);
-    Settings settings{app};
-    add_all(settings);
+std::function<Result<Options>()> add_agent_options(CLI::App& app) {
+    const auto settings = std::make_shared<Settings>(Settings{app});
+    add_all(*settings);
+    return [settings] { return complete(*settings); };
+}
+
+std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* const* argv) {
     try {
         app.parse(tools::reversed_arguments(argc, argv));
+        return std::nullopt;
     } catch (const CLI::Success& help_or_version) {
         std::ostringstream text;
         app.exit(help_or_version, text);
         return print_text(text.str());
     } catch (const CLI::ExcludesError& error) {
         complain(explain_exclusion(app, error, argc, argv));
-        return ExitCode::bad_input;
     } catch (const CLI::ParseError& error) {
         complain(explain_value(app, error, argc, argv));
-        return ExitCode::bad_input;
     }
-    Options options;
-    options.config = std::move(settings.profile);
-    options.config.name = host_name();
-    options.config.bind_port = default_port(app);
-    for (const auto& change : settings.changes) change(options);
-    if (const std::string* seed = nameless_seed(options.config)) {
-        complain("--join " + *seed + ": --require-node-names requires NAME/HOST");
-        return ExitCode::bad_input;
-    }
-    if (const auto checked = complete_serf(app, options); !checked) {
-        complain(checked.error().message());
-        return ExitCode::bad_input;
-    }
-    return options;
+    return ExitCode::bad_input;
+}
+
+std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* argv,
+                                                   const tools::Manual& manual) {
+    CLI::App app("", "memberlist-agent");
+    tools::set_manual(app, manual);
+    const auto completed = add_agent_options(app);
+    if (const auto code = parse_arguments(app, argc, argv)) return *code;
+    auto options = completed();
+    if (options) return std::move(*options);
+    complain(options.error().message());
+    return ExitCode::bad_input;
 }
 
 }  // namespace memberlist::agent

@@ -1,6 +1,7 @@
 // The command line of memberlist-agent. It is checked before anything is opened.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <variant>
@@ -46,8 +47,15 @@ struct Options {
     }
 };
 
-// Returns the options, or an exit code. Help and version go to standard output. An error goes to
-// standard error as one line that names the flag and its allowed values.
+// Adds the options of a running agent. Call the result once, after parse_arguments(); it checks
+// what concerns several options.
+std::function<Result<Options>()> add_agent_options(CLI::App& app);
+
+// Returns an exit code if the program is to end. Help and version go to standard output. An error
+// goes to standard error as one line that names the flag and its allowed values.
+std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* const* argv);
+
+// Both of these, for a command line without a command.
 std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* argv,
                                                    const tools::Manual& manual = {});
 
