@@ -1,7 +1,6 @@
 #include "common/man_page.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <set>
 #include <sstream>
@@ -72,34 +71,15 @@ std::set<std::string> long_names(const CLI::App& app) {
     return names;
 }
 
-// Adds what may follow the first word of a command, which is taken from `usage`: "use" and
-// "--partial" of "keys use KEY [--partial]".
-void add_next_words(std::istringstream usage, std::set<std::string>& next) {
-    std::string word;
-    for (bool is_second = true; usage >> word; is_second = false) {
-        if (word.starts_with('[')) word.erase(0, 1);
-        if (word.ends_with(']')) word.pop_back();
-        const bool is_part_of_name = is_second && std::islower(static_cast<unsigned char>(word.front())) != 0;
-        if (is_part_of_name || word.starts_with("--")) next.insert(word);
-    }
-}
-
 // The first word of each command, with the words that may follow: options and second words.
-std::map<std::string, std::set<std::string>> command_words(const CLI::App& app, const Manual& manual) {
+std::map<std::string, std::set<std::string>> command_words(const CLI::App& app) {
     std::map<std::string, std::set<std::string>> found;
     for (const CLI::App* command : named_subcommands(app)) {
-        found[command->get_name()] = long_names(*command);
-        for (const CLI::App* inner : named_subcommands(*command))
-            found[command->get_name()].insert(inner->get_name());
-    }
-    for (const auto& [text, help] : manual.commands) {
-        std::istringstream usage(text);
-        std::string first;
-        usage >> first;
-        // "serf COMMAND" has options of its own.
-        if (!text.ends_with(" COMMAND"))
-            found[first].insert(manual.command_options.begin(), manual.command_options.end());
-        add_next_words(std::move(usage), found[first]);
+        std::set<std::string>& next = found[command->get_name()] = long_names(*command);
+        for (const CLI::App* inner : named_subcommands(*command)) {
+            next.insert(inner->get_name());
+            next.merge(long_names(*inner));
+        }
     }
     return found;
 }
@@ -110,12 +90,16 @@ std::string joined(const std::set<std::string>& words) {
     return text;
 }
 
-void append_option_list(const CLI::App& app, std::string& page) {
+void append_option_list(const CLI::App& app, const Manual& manual, std::string& page) {
     page += ".SH OPTIONS\n";
-    for (const CLI::Option* option : shown_options(app)) {
-        const std::string value = option->get_positional() ? "" : option->get_type_name();
-        page += ".TP\n.B " + escaped(option->get_name(option->get_positional(), true)) + " " +
-                escaped(value) + "\n" + escaped(option->get_description()) + "\n";
+    const auto groups = grouped_options(app, manual);
+    for (const auto& [group, options] : groups) {
+        if (groups.size() > 1) page += ".SS " + escaped(group) + "\n";
+        for (const CLI::Option* option : options) {
+            const std::string value = option->get_positional() ? "" : option->get_type_name();
+            page += ".TP\n.B " + escaped(option->get_name(option->get_positional(), true)) + " " +
+                    escaped(value) + "\n" + escaped(option->get_description()) + "\n";
+        }
     }
 }
 
@@ -147,7 +131,7 @@ std::string man_page(const CLI::App& app, const Manual& manual) {
     if (!commands.empty()) page += ".SH COMMANDS\n";
     for (const auto& [usage, help] : commands)
         page += ".TP\n.B " + escaped(usage) + "\n" + escaped(help) + "\n";
-    append_option_list(app, page);
+    append_option_list(app, manual, page);
     for (const auto& [title, text] : manual.sections) {
         page += ".SH " + title + "\n";
         append_roff(text, page);
@@ -158,10 +142,10 @@ std::string man_page(const CLI::App& app, const Manual& manual) {
     return page;
 }
 
-std::string bash_completion(const CLI::App& app, const Manual& manual) {
+std::string bash_completion(const CLI::App& app) {
     std::string words = joined(long_names(app));
     std::string cases;
-    for (const auto& [first, next] : command_words(app, manual)) {
+    for (const auto& [first, next] : command_words(app)) {
         words += " " + first;
         cases += "        " + first + ") words='" + joined(next) + "' ;;\n";
     }
@@ -174,10 +158,10 @@ std::string bash_completion(const CLI::App& app, const Manual& manual) {
            function + " " + app.get_name() + "\n";
 }
 
-std::string zsh_completion(const CLI::App& app, const Manual& manual) {
+std::string zsh_completion(const CLI::App& app) {
     std::string cases;
     std::string commands;
-    for (const auto& [first, next] : command_words(app, manual)) {
+    for (const auto& [first, next] : command_words(app)) {
         commands += " " + first;
         cases += "  " + first + ") compadd -- " + joined(next) + "; _files; return ;;\n";
     }

@@ -12,7 +12,7 @@ namespace memberlist::tools {
 std::string man_page(const CLI::App& app, const Manual& manual);
 
 // Completes options and commands, and otherwise file names.
-std::string bash_completion(const CLI::App& app, const Manual& manual);
-std::string zsh_completion(const CLI::App& app, const Manual& manual);
+std::string bash_completion(const CLI::App& app);
+std::string zsh_completion(const CLI::App& app);
 
 }  // namespace memberlist::tools

@@ -1,4 +1,4 @@
-// The help of the debug tools, laid out like a manual page: NAME, SYNOPSIS, DESCRIPTION, COMMANDS,
+// The help of the programs, laid out like a manual page: NAME, SYNOPSIS, DESCRIPTION, COMMANDS,
 // OPTIONS, further sections, EXIT STATUS, EXAMPLES.
 #pragma once
 
@@ -20,19 +20,25 @@ struct Manual {
     /// "0  everything could be decoded".
     std::vector<std::string> exit_status;
     std::vector<std::string> examples;  ///< Command lines.
-    /// Commands that are not subcommands of the CLI::App: how to use each of them, such as
-    /// "keys use FINGERPRINT", and its help.
-    std::vector<std::pair<std::string, std::string>> commands = {};
-    /// Options that all of these commands have, for the completions: "--json".
-    std::vector<std::string> command_options = {};
+    /// For a program with many options: the group of those that most users need. Then --help is an
+    /// overview, and --help-all has everything.
+    std::string common_group = {};
+};
+/// Options that all of these commands have, for the completions: "--json".
+std::vector<std::string> command_options = {};
 };
 
 // CLI11 stores both as subcommands; option groups have no name.
 std::vector<const CLI::App*> named_subcommands(const CLI::App& app);
 std::vector<const CLI::App*> option_groups(const CLI::App& app);
 
-// All commands in the form of Manual::commands: the subcommands of `app`, then those of `manual`.
+// How to use each command, and its help. With an overview, these are all levels of subcommands with
+// their arguments, such as "keys use KEY [--partial]". Otherwise they are the names of the first.
 std::vector<std::pair<std::string, std::string>> all_commands(const CLI::App& app, const Manual& manual);
+
+// The options that are not hidden, by group: the common one first, the others as they were added.
+std::vector<std::pair<std::string, std::vector<const CLI::Option*>>> grouped_options(const CLI::App& app,
+                                                                                     const Manual& manual);
 
 // Sets the help of `app`, including its options and option groups. A program, unlike a subcommand,
 // also gets --version.
