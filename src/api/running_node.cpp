@@ -16,18 +16,6 @@ using endpoint::Endpoint;
 
 namespace {
 
-// Adds the drops of topic messages to those of the protocol.
-void add_drops(Stats& stats, Errc reason, const DropCounters& drops) {
-    if (drops[reason] == 0) return;
-    const auto known = std::find_if(stats.drops.begin(), stats.drops.end(),
-                                    [&](const DropCount& drop) { return drop.reason == errc_name(reason); });
-    if (known != stats.drops.end()) {
-        known->count += drops[reason];
-    } else {
-        stats.drops.push_back({std::string(errc_name(reason)), drops[reason]});
-    }
-}
-
 void report_end(RunningNode::Done& done, OpId id, Error error) {
     const std::error_code code = error.code;
     done(code, {.operation = id, .error = std::move(error)});
@@ -59,9 +47,10 @@ RunningNode::RunningNode(const net::EngineConfig& engine_config, Config config)
       requires_node_names_(engine_config.endpoint.require_node_names),
       uses_topics_(config.topics),
       log_(engine_config.log),
+      metrics_(engine_config.metrics),
       application_(std::move(config)),
       topics_(application_, budget_.gossip_payload_bytes_max(), engine_config.endpoint.swim.hash_key, view_,
-              Telemetry(log_, engine_config.metrics)) {}
+              Telemetry(log_, metrics_)) {}
 
 OpId RunningNode::begin(OpId id, endpoint::Operation operation, Done done, Task prepare) {
     if (id == OpId{}) id = reserve();
@@ -215,9 +204,21 @@ void RunningNode::shutdown() {
 
 // --- what the engine reports ---------------------------------------------------------------------
 
-void RunningNode::on_step(const core::NodeContext& state, const net::NetCounters& counters) {
-    view_.publish(state, counters);
-    topics_.expire(engine_->now());
+void RunningNode::on_step(const core::NodeContext& state, std::uint64_t over_limit) {
+    view_.publish(state, over_limit);
+    const TimePoint now = engine_->now();
+    topics_.expire(now);
+    if (metrics_.is_enabled() && now >= next_poll_) poll_gauges(now);
+}
+
+void RunningNode::poll_gauges(TimePoint now) {
+    if (application_.queue_check_interval == Duration::zero()) return;
+    next_poll_ = now + application_.queue_check_interval;
+    const Stats current = stats();
+    for (const CounterRow& row : counter_rows) {
+        if (row.kind == CounterRow::polled_gauge)
+            metrics_.gauge(row.metric, static_cast<double>(row.value_in(current)));
+    }
 }
 
 void RunningNode::offer_to_relay(TimePoint now, BytesView message) {
@@ -228,14 +229,15 @@ void RunningNode::offer_to_relay(TimePoint now, BytesView message) {
 // Streams receive the event before the callback, so their readers need not wait for it.
 void RunningNode::on_event(Event event, const core::MemberTable& members) {
     if (auto* message = std::get_if<UserMessage>(&event)) {
-        ++user_messages_received_;
+        counters_.count<&Stats::user_messages_received>();
         if (uses_topics_) {
             Memberlist node = handle();
             if (topics_.on_message(node, engine_->now(), *message)) return;
         }
     }
     EventRecord record{++last_event_, std::move(event)};
-    view_.apply(record, members);
+    view_.apply(record, members);  // which counts it
+    metrics_.count(metric_of<&Stats::events>);
     if (const auto* left = std::get_if<NodeLeft>(&record.event)) topics_.on_gone(left->node.name);
     const auto shared = std::make_shared<const EventRecord>(std::move(record));
     feed_queues(shared);
@@ -256,7 +258,7 @@ void RunningNode::feed_queues(const EventQueue::Record& record) {
             return false;
         });
     }
-    for (const auto& queue : open) events_dropped_ += queue->push(record);
+    for (const auto& queue : open) counters_.count<&Stats::events_dropped>(queue->push(record));
 }
 
 std::shared_ptr<EventQueue> RunningNode::open_queue(EventStreamLimits limits) {
@@ -276,16 +278,9 @@ std::shared_ptr<EventQueue> RunningNode::open_queue(EventStreamLimits limits) {
 }
 
 Stats RunningNode::stats() const {
-    Stats stats = view_.stats(engine_->now());
-    stats.events_dropped = events_dropped_;
-    stats.user_messages_received = user_messages_received_;
-    const Topics::Queue queue = topics_.queue();
-    stats.queued_topic_broadcasts = queue.size;
-    stats.topic_broadcasts_dropped = queue.dropped;
-    stats.relayed_messages = queue.relayed;
-    stats.relayed_messages_dropped = queue.relayed_dropped;
-    const DropCounters drops = topics_.drops();
-    for (std::size_t i = 0; i < DropCounters::reasons; ++i) add_drops(stats, static_cast<Errc>(i), drops);
+    Stats stats = view_.stats(engine_->now(), topics_.drops());
+    counters_.add_to(stats);
+    topics_.counters().add_to(stats);
     return stats;
 }
 

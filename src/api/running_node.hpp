@@ -79,11 +79,12 @@ public:
 private:
     RunningNode(const net::EngineConfig& engine_config, Config config);
 
-    void on_step(const core::NodeContext& state, const net::NetCounters& counters) override;
+    void on_step(const core::NodeContext& state, std::uint64_t over_limit) override;
     void on_event(Event event, const core::MemberTable& members) override;
     void on_finish(endpoint::Finish finish) override;
     void on_stopped() override;
     Error attempt(OpId id, std::error_code refused, FunctionRef<Result<void>()> task);
+    void poll_gauges(TimePoint now);
     Result<void> check_may_use_topics() const;
     void offer_to_relay(TimePoint now, BytesView message);
     void feed_queues(const EventQueue::Record& record);
@@ -96,6 +97,7 @@ private:
     const bool requires_node_names_;
     const bool uses_topics_;
     const Logger log_;
+    const Metrics metrics_;
     // Kept for its delegates and callbacks; cleared when the engine has stopped.
     Config application_;
     MemberView view_;
@@ -104,11 +106,11 @@ private:
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
     std::uint64_t last_event_ = 0;               // engine's thread only
+    TimePoint next_poll_ = TimePoint::min();     // engine's thread only
     std::mutex queues_mutex_;                    // guards `queues_` and `is_stopped_`
     std::vector<std::weak_ptr<EventQueue>> queues_;
     bool is_stopped_ = false;
-    std::atomic<std::uint64_t> events_dropped_{0};
-    std::atomic<std::uint64_t> user_messages_received_{0};
+    SharedCounters counters_{metrics_};
     std::atomic<std::uint64_t> last_operation_{0};
     std::atomic<bool> is_shut_down_{false};
     std::unique_ptr<net::Engine> engine_;  // destroyed first: it refers to all of the above

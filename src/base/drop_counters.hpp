@@ -14,6 +14,9 @@ namespace memberlist {
 class DropCounters {
 public:
     void count(Errc reason, std::uint64_t times = 1) { counts_[static_cast<std::size_t>(reason)] += times; }
+    void add(const DropCounters& other) {
+        for (std::size_t i = 0; i < reasons; ++i) counts_[i] += other.counts_[i];
+    }
     std::uint64_t operator[](Errc reason) const { return counts_[static_cast<std::size_t>(reason)]; }
     std::uint64_t total() const {
         std::uint64_t sum = 0;

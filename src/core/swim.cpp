@@ -207,7 +207,7 @@ void Swim::ping(TimePoint now, OpId operation, const Node& target, const PingPat
 }
 
 void Swim::send_user_message(const Node& to, BytesView payload, Effects& out) {
-    count_user_message();
+    context_.counters.count<&Stats::user_messages_sent>();
     out.begin_packet(to.address, understands_crc(to.versions));
     out.add_message(wire::UserData{payload});
 }

@@ -71,6 +71,7 @@ void Endpoint::start(TimePoint now, Actions& out) {
 // --- packets -------------------------------------------------------------------------------------
 
 void Endpoint::on_datagram(TimePoint now, const SocketAddress& from, BytesView datagram, Actions& out) {
+    counters().count<&Stats::datagrams_received>();
     if (refuses_source(from, "Blocked packet: {error}")) return;
     swim_.state().metrics.count("memberlist.udp.received", datagram.size());
     swim_.on_packet();

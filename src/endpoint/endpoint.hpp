@@ -89,6 +89,7 @@ public:
     // --- looking ---
     const core::MemberTable& members() const { return swim_.state().members; }
     const core::NodeContext& state() const { return swim_.state(); }
+    Counters& counters() { return swim_.counters(); }  // for the shell: sent and dropped datagrams
     const core::PingService& pings() const { return swim_.pings(); }
 
 private:

@@ -66,10 +66,10 @@ struct BoundCarrier {
 
 Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
                                   const std::shared_ptr<Mailbox>& mailbox, EngineConfig& config) {
-    const Telemetry telemetry{config.log, config.metrics};
     if (config.transport != nullptr) {
-        auto carrier = std::make_unique<TransportCarrier>(std::move(config.transport),
-                                                          config.endpoint.streams, mailbox, telemetry);
+        auto carrier =
+            std::make_unique<TransportCarrier>(std::move(config.transport), config.endpoint.streams, mailbox,
+                                               Telemetry(config.log, config.metrics));
         const auto bound = carrier->bind(config.bind);
         if (!bound) return bound.error();
         return BoundCarrier{std::move(carrier), *bound};
@@ -78,7 +78,7 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
     if (!sockets) return sockets.error();
     fit_streams(config);
     const SocketAddress bound = sockets->address;
-    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), telemetry), bound};
+    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), config.log), bound};
 }
 
 }  // namespace

@@ -45,9 +45,10 @@ public:
     // Starts reporting to the observer.
     virtual void start() = 0;
 
-    // Sends what can be sent without waiting and drops the rest, as a network would. Appends
-    // destinations that cannot be reached to `refused`.
-    virtual void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused) = 0;
+    // Sends what can be sent without waiting and drops the rest, as a network would, and counts
+    // both. Appends destinations that cannot be reached to `refused`.
+    virtual void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+                      Counters& counters) = 0;
 
     // No effect on a stream that has ended.
     virtual void dial(StreamId id, const SocketAddress& to) = 0;
@@ -57,7 +58,8 @@ public:
 
     virtual void stop_accepting() = 0;
     virtual void close() = 0;
-    virtual NetCounters counters() const = 0;
+    // How many packets and streams it has refused for lack of room.
+    virtual std::uint64_t over_limit() const { return 0; }
 
 protected:
     Observer& observer() { return *observer_; }

@@ -37,24 +37,14 @@ struct EngineConfig {
     Metrics metrics;  // its sink must live until on_stopped()
 };
 
-struct NetCounters {
-    std::uint64_t datagrams_received = 0;
-    std::uint64_t datagrams_sent = 0;
-    // Not sent; see UdpSocket::Counters and Transport::send_packet().
-    std::uint64_t datagrams_dropped = 0;
-    // Packets and streams that a NodePort refused; counted as limit_exceeded.
-    std::uint64_t over_limit = 0;
-    std::uint64_t streams_accepted = 0;
-    std::uint64_t streams_dialed = 0;
-};
-
 // Called on the engine's thread, after the step that caused the report, in order. A slow listener
 // delays the node.
 struct EngineListener {
     virtual ~EngineListener() = default;
     // Called after each step, before the events and results of that step. `state` is valid only
-    // during the call.
-    virtual void on_step(const core::NodeContext& state, const NetCounters& counters) = 0;
+    // during the call. `over_limit`: drops that `state` does not count, such as packets and streams
+    // that a NodePort refused; the total since the start.
+    virtual void on_step(const core::NodeContext& state, std::uint64_t over_limit) = 0;
     // `members`: the node's table, which may be ahead of the event; valid only during the call.
     virtual void on_event(Event event, const core::MemberTable& members) = 0;
     virtual void on_finish(endpoint::Finish finish) = 0;

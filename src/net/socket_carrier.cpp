@@ -10,9 +10,9 @@ constexpr std::size_t read_buffer_bytes = 64 * 1024;
 
 }  // namespace
 
-SocketCarrier::SocketCarrier(BoundSockets sockets, const Telemetry& telemetry)
-    : udp_(std::make_shared<UdpSocket>(std::move(sockets.udp), *this, telemetry)),
-      acceptor_(std::make_shared<Listener>(std::move(sockets.acceptor), *this, telemetry.log)),
+SocketCarrier::SocketCarrier(BoundSockets sockets, const Logger& log)
+    : udp_(std::make_shared<UdpSocket>(std::move(sockets.udp), *this, log)),
+      acceptor_(std::make_shared<Listener>(std::move(sockets.acceptor), *this, log)),
       read_buffer_(std::make_unique_for_overwrite<std::uint8_t[]>(read_buffer_bytes)) {}
 
 void SocketCarrier::start() {
@@ -20,8 +20,9 @@ void SocketCarrier::start() {
     acceptor_->start();
 }
 
-void SocketCarrier::send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused) {
-    udp_->send(datagrams, refused);
+void SocketCarrier::send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+                         Counters& counters) {
+    udp_->send(datagrams, refused, counters);
 }
 
 void SocketCarrier::stop_accepting() { acceptor_->close(); }
@@ -29,14 +30,6 @@ void SocketCarrier::stop_accepting() { acceptor_->close(); }
 void SocketCarrier::close() {
     udp_->close();
     for (const auto& stream : std::exchange(streams_, {})) stream.second->abort();
-}
-
-NetCounters SocketCarrier::counters() const {
-    NetCounters counters = stream_counters_;
-    counters.datagrams_received = udp_->counters().received;
-    counters.datagrams_sent = udp_->counters().sent;
-    counters.datagrams_dropped = udp_->counters().dropped;
-    return counters;
 }
 
 // --- streams -------------------------------------------------------------------------------------
@@ -53,7 +46,6 @@ void SocketCarrier::with_stream(StreamId id, Call call) {
 }
 
 void SocketCarrier::dial(StreamId id, const SocketAddress& to) {
-    ++stream_counters_.streams_dialed;
     add_stream(id, asio::ip::tcp::socket(acceptor_->get_executor())).dial(to);
 }
 
@@ -77,10 +69,8 @@ void SocketCarrier::on_datagrams(std::span<const InboundDatagram> datagrams) {
 }
 
 void SocketCarrier::on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) {
-    const auto id = observer().on_accepted(from, [&](StreamId adopted) {
-        ++stream_counters_.streams_accepted;  // counted before this step publishes the counters
-        add_stream(adopted, std::move(socket));
-    });
+    const auto id =
+        observer().on_accepted(from, [&](StreamId adopted) { add_stream(adopted, std::move(socket)); });
     if (!id) return;  // refused: destroying the socket closes it
     with_stream(*id, [](auto& stream) { stream.start_accepted(); });
 }

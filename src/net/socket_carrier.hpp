@@ -17,17 +17,17 @@ class SocketCarrier final : public Carrier,
                             public Listener::Observer,
                             public StreamConnection::Observer {
 public:
-    SocketCarrier(BoundSockets sockets, const Telemetry& telemetry);
+    SocketCarrier(BoundSockets sockets, const Logger& log);
 
     void start() override;
-    void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused) override;
+    void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+              Counters& counters) override;
     void dial(StreamId id, const SocketAddress& to) override;
     void write(StreamId id, Bytes data) override;
     void finish(StreamId id) override;
     void abort(StreamId id) override;
     void stop_accepting() override;
     void close() override;
-    NetCounters counters() const override;
 
 private:
     void on_datagrams(std::span<const InboundDatagram> datagrams) override;
@@ -45,7 +45,6 @@ private:
     std::shared_ptr<Listener> acceptor_;
     std::unordered_map<StreamId, std::shared_ptr<StreamConnection>> streams_;
     std::unique_ptr<std::uint8_t[]> read_buffer_;
-    NetCounters stream_counters_;
 };
 
 }  // namespace memberlist::net

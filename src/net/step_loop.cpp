@@ -120,9 +120,8 @@ void StepLoop::run_step(Engine::Input input) {
         shortage_.attempt([&] { arm_timer(); });
     }
     shortage_.end_step(start, log_, metrics_);
-    NetCounters counters = carrier_->counters();
-    counters.over_limit += shortage_.count();
-    shortage_.attempt([&] { listener_.on_step(endpoint_.state(), counters); });
+    const std::uint64_t over_limit = carrier_->over_limit() + shortage_.count();
+    shortage_.attempt([&] { listener_.on_step(endpoint_.state(), over_limit); });
 }
 
 // Datagrams are sent together at the end; their order relative to stream bytes does not matter.
@@ -131,7 +130,7 @@ void StepLoop::perform_actions() {
     for (endpoint::Action& action : actions_.list()) {
         if (!shortage_.attempt([&] { perform(action); })) note_failed(std::move(action));
     }
-    shortage_.attempt([&] { carrier_->send(outbound_, refused_); });
+    shortage_.attempt([&] { carrier_->send(outbound_, refused_, endpoint_.counters()); });
 }
 
 // Leaves the reports to deliver().

@@ -41,21 +41,18 @@ void TransportCarrier::close() {
     transport_.reset();  // it may hold a Memberlist of this node
 }
 
-NetCounters TransportCarrier::counters() const { return counters_; }
-
 // As in UdpSocket::send(), errors that say nothing about the receiver are not reported as refused.
-void TransportCarrier::send(std::span<const OutboundDatagram> datagrams,
-                            std::vector<SocketAddress>& refused) {
+void TransportCarrier::send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+                            Counters& counters) {
     for (const OutboundDatagram& datagram : datagrams) {
         const std::error_code error = transport_->send_packet(datagram.to, datagram.payload);
         if (!error) {
-            ++counters_.datagrams_sent;
+            counters.count<&Stats::datagrams_sent>();
             continue;
         }
         log_.debug("Failed to send a UDP packet to {to}: {error}", {{"to", datagram.to}, {"error", error}});
         if (error == std::errc::no_buffer_space || error == std::errc::message_size) {
-            ++counters_.datagrams_dropped;
-            metrics_.count("memberlist.udp.dropped", 1);
+            counters.count<&Stats::datagrams_dropped>();
         } else {
             refused.push_back(datagram.to);
         }
@@ -71,7 +68,6 @@ void TransportCarrier::with_stream(StreamId id, Call call) {
 }
 
 void TransportCarrier::dial(StreamId id, const SocketAddress& to) {
-    ++counters_.streams_dialed;
     StreamPort port = inbox_->port_of(id);
     auto stream = transport_->open_stream(to, port);
     if (stream == nullptr) port.closed(std::make_error_code(std::errc::host_unreachable));
@@ -94,7 +90,7 @@ void TransportCarrier::abort(StreamId id) { streams_.erase(id); }
 bool TransportCarrier::note_dropped() {
     const TransportInbox::Dropped dropped = inbox_->take_dropped();
     if (dropped.total() == 0) return false;
-    counters_.over_limit += dropped.total();
+    over_limit_ += dropped.total();
     metrics_.count("memberlist.drops", {"reason", errc_name(Errc::limit_exceeded)}, dropped.total());
     log_.debug("the transport's inbox is full, dropped {packets} packets and {streams} streams",
                {{"packets", dropped.packets}, {"streams", dropped.streams}});
@@ -139,14 +135,12 @@ void TransportCarrier::flush_datagrams(std::vector<TransportInbox::Packet>& pack
     std::vector<InboundDatagram> datagrams;
     datagrams.reserve(packets.size());
     for (const auto& packet : packets) datagrams.push_back({packet.from, packet.data});
-    counters_.datagrams_received += packets.size();
     observer().on_datagrams(datagrams);
     packets.clear();
 }
 
 void TransportCarrier::on_accepted(TransportInbox::Accepted& accepted) {
     observer().on_accepted(accepted.from, [&](StreamId adopted) {
-        ++counters_.streams_accepted;
         accepted.stream->id = adopted;
         streams_.emplace(adopted, std::move(accepted.hold));
     });

@@ -21,14 +21,15 @@ public:
     Result<SocketAddress> bind(const SocketAddress& wanted);
 
     void start() override;
-    void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused) override;
+    void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+              Counters& counters) override;
     void dial(StreamId id, const SocketAddress& to) override;
     void write(StreamId id, Bytes data) override;
     void finish(StreamId id) override;
     void abort(StreamId id) override;
     void stop_accepting() override;
     void close() override;
-    NetCounters counters() const override;
+    std::uint64_t over_limit() const override { return over_limit_; }
 
 private:
     void on_items(std::deque<TransportInbox::Item> items) override;
@@ -46,7 +47,7 @@ private:
     bool is_started_ = false;  // the transport is started and not stopped
     // Null if the transport could not open the stream.
     std::unordered_map<StreamId, std::unique_ptr<TransportStream>> streams_;
-    NetCounters counters_;
+    std::uint64_t over_limit_ = 0;
 };
 
 }  // namespace memberlist::net

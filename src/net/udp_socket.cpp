@@ -36,12 +36,8 @@ std::string explain_other_family(const asio::ip::address& bound, const IpAddress
            " address; bind it to :: to reach both IPv4 and IPv6";
 }
 
-UdpSocket::UdpSocket(asio::ip::udp::socket bound, Observer& observer, Telemetry telemetry)
-    : socket_(std::move(bound)),
-      observer_(observer),
-      log_(std::move(telemetry.log)),
-      metrics_(std::move(telemetry.metrics)),
-      family_(family_of(socket_)) {
+UdpSocket::UdpSocket(asio::ip::udp::socket bound, Observer& observer, Logger log)
+    : socket_(std::move(bound)), observer_(observer), log_(std::move(log)), family_(family_of(socket_)) {
     grow_receive_buffer();
 }
 
@@ -74,40 +70,37 @@ void UdpSocket::take_turn() {
         const auto datagrams = batch_.receive(socket_.native_handle(), error);
         if (error) log_.error("Error reading UDP packet: {error}", {{"error", error}});
         if (datagrams.empty()) return;
-        counters_.received += datagrams.size();
         observer_.on_datagrams(datagrams);
     }
 }
 
-void UdpSocket::send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused) {
+void UdpSocket::send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+                     Counters& counters) {
     while (!datagrams.empty()) {
         const SendResult result = send_batch(socket_.native_handle(), family_, datagrams);
-        counters_.sent += result.sent;
+        counters.count<&Stats::datagrams_sent>(result.sent);
         datagrams = datagrams.subspan(result.sent);
         if (!result.error || result.error == std::errc::interrupted) continue;
         if (is_full(result.error)) {
-            note_dropped(datagrams.size());
+            counters.count<&Stats::datagrams_dropped>(datagrams.size());
             log_.debug("the UDP send buffer is full, dropped packets", {{"count", datagrams.size()}});
             return;
         }
-        note_failure(datagrams.front().to, result.error, refused);
+        const SocketAddress& to = datagrams.front().to;
+        log_.debug("Failed to send a UDP packet to {to}: {error}", {{"to", to}, {"error", result.error}});
+        // Go treats every failed write as a sign that the peer is unreachable (state.go
+        // failedRemote). Difference: a datagram that is too large says nothing about the peer.
+        if (result.error == std::errc::message_size) {
+            counters.count<&Stats::datagrams_dropped>();
+        } else {
+            refused.push_back(to);
+            warn_of_other_family(to, result.error);
+        }
         datagrams = datagrams.subspan(1);
     }
 }
 
-void UdpSocket::note_dropped(std::size_t datagrams) {
-    counters_.dropped += datagrams;
-    metrics_.count("memberlist.udp.dropped", datagrams);
-}
-
-// Go treats every failed write as a sign that the peer is unreachable (state.go failedRemote).
-// Difference: a datagram that is too large says nothing about the peer, so it only counts as
-// dropped.
-void UdpSocket::note_failure(const SocketAddress& to, const std::error_code& error,
-                             std::vector<SocketAddress>& refused) {
-    log_.debug("Failed to send a UDP packet to {to}: {error}", {{"to", to}, {"error", error}});
-    if (error == std::errc::message_size) return note_dropped(1);
-    refused.push_back(to);
+void UdpSocket::warn_of_other_family(const SocketAddress& to, const std::error_code& error) {
     if (has_met_other_family_) return;
     std::error_code ignored;
     const std::string reason = explain_other_family(socket_.local_endpoint(ignored).address(), to.ip, error);

@@ -12,7 +12,8 @@
 #include <system_error>
 #include <vector>
 
-#include "base/telemetry.hpp"
+#include "base/counters.hpp"
+#include "base/logger.hpp"
 #include "net/datagram_batch.hpp"
 #include "net/standing_operation.hpp"
 
@@ -31,41 +32,29 @@ public:
         virtual void on_datagrams(std::span<const InboundDatagram> datagrams) = 0;
     };
 
-    struct Counters {
-        std::uint64_t received = 0;
-        std::uint64_t sent = 0;
-        /// Not sent: the send buffer was full, or the datagram was too large for the path.
-        std::uint64_t dropped = 0;
-    };
-
     // `bound` must be bound. `observer` must stay valid until close().
-    UdpSocket(asio::ip::udp::socket bound, Observer& observer, Telemetry telemetry);
+    UdpSocket(asio::ip::udp::socket bound, Observer& observer, Logger log);
 
     void start();
     // Sends without waiting. A full send buffer drops the rest, as a network would. Destinations
     // that the system refuses are appended to `refused`.
-    void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused);
+    void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
+              Counters& counters);
     void close();
-
-    const Counters& counters() const { return counters_; }
 
 private:
     void grow_receive_buffer();
     void wait_for_datagrams();
     void take_turn();
-    void note_dropped(std::size_t datagrams);
-    void note_failure(const SocketAddress& to, const std::error_code& error,
-                      std::vector<SocketAddress>& refused);
+    void warn_of_other_family(const SocketAddress& to, const std::error_code& error);
 
     asio::ip::udp::socket socket_;
     Observer& observer_;
     Logger log_;
-    Metrics metrics_;
     int family_;
     bool has_met_other_family_ = false;  // and has said so
     StandingOperation waiting_;
     ReceiveBatch batch_;
-    Counters counters_;
 };
 
 }  // namespace memberlist::net

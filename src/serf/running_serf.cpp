@@ -4,6 +4,7 @@
 
 #include "base/overloaded.hpp"
 #include "serf/consul_admission.hpp"
+#include "serf/core/counter_rows.hpp"
 #include "serf/core_config.hpp"
 
 namespace memberlist::serf {
@@ -199,7 +200,8 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
             },
             event);
     });
-    if (!waits) perform_outputs();
+    if (waits) return report_counters();
+    perform_outputs();
 }
 
 // --- what the core has to do ---------------------------------------------------------------------
@@ -259,6 +261,7 @@ void RunningSerf::perform_outputs() {
             had_memory = false;
         }
     }
+    report_counters();
     if (!had_memory) throw std::bad_alloc();  // the engine counts it
 }
 
@@ -281,6 +284,15 @@ void RunningSerf::perform(Output& output) {
                    [&](const SampleMetric& metric) { metrics_.sample(metric.name, metric.value); },
                },
                output);
+}
+
+void RunningSerf::report_counters() {
+    if (!metrics_.is_enabled()) return;
+    const Stats stats = look([](const Core& core) { return core.stats(); });
+    const Stats before = std::exchange(reported_, stats);
+    for (const CounterRow& row : counter_rows) {
+        if (const std::uint64_t more = stats.*row.field - before.*row.field) metrics_.count(row.metric, more);
+    }
 }
 
 void RunningSerf::deliver(const Event& event) {

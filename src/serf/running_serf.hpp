@@ -96,6 +96,7 @@ private:
     void on_timer(OpId timer, std::error_code error);
     void perform_outputs();
     void perform(Output& output);
+    void report_counters();
     void deliver(const Event& event);
     void save_keys(const SaveKeys& change);
     void deliver(const DeliverReply& reply);
@@ -168,6 +169,7 @@ private:
 
     // On the node's thread only.
     const Metrics metrics_;  // the node keeps the sink until it stops
+    Stats reported_;         // the counters as the sink knows them
     Bytes state_;            // the last large one that we sent, and when we encoded it
     TimePoint state_time_{};
     LimitedLog peer_log_{log_};  // for what peers can cause

@@ -253,22 +253,7 @@ std::optional<Duration> Serf::rtt(std::string_view a, std::string_view b) const 
 }
 
 Stats Serf::stats() const {
-    return impl_->running->look([](const Core& core) {
-        const Context& context = core.context();
-        return Stats{.members = context.members.size(),
-                     .failed = context.members.count(MemberStatus::failed),
-                     .left = context.members.count(MemberStatus::left),
-                     .member_time = context.clock.now(),
-                     .event_time = context.event_clock.now(),
-                     .query_time = context.query_clock.now(),
-                     .queued_intents = context.broadcasts.intents(),
-                     .queued_events = context.broadcasts.events(),
-                     .queued_queries = context.broadcasts.queries(),
-                     .coordinate_resets = core.coordinates().resets(),
-                     .malformed_messages = context.drops.malformed,
-                     .implausible_messages = context.drops.implausible,
-                     .excess_messages = context.drops.over_limit};
-    });
+    return impl_->running->look([](const Core& core) { return core.stats(); });
 }
 
 const Memberlist& Serf::memberlist() const { return impl_->running->node(); }

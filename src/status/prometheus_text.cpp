@@ -13,8 +13,10 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/counter_rows.hpp"
 #include "memberlist/status.hpp"
-#include "status/stats_metrics.hpp"
+#include "serf/core/counter_rows.hpp"
+#include "status/name_text.hpp"
 
 namespace memberlist {
 
@@ -23,6 +25,7 @@ namespace {
 using prometheus::Counter;
 using prometheus::Gauge;
 using prometheus::MetricFamily;
+using prometheus::MetricType;
 using prometheus::Summary;
 
 struct Help {
@@ -72,6 +75,9 @@ constexpr Help help_texts[] = {
 };
 
 std::string help_for(std::string_view name) {
+    for (const serf::CounterRow& row : serf::counter_rows) {
+        if (row.metric == name) return row.help;
+    }
     const auto* const found =
         std::find_if(std::begin(help_texts), std::end(help_texts), [&](const Help& help) {
             return name == help.name || (help.name.ends_with('.') && name.starts_with(help.name));
@@ -92,9 +98,42 @@ std::string exported(std::string_view name, bool keeps_colons) {
     return text;
 }
 
+void add_value(MetricFamily& family, std::uint64_t value,
+               std::vector<prometheus::ClientMetric::Label> labels) {
+    prometheus::ClientMetric& metric = family.metric.emplace_back();
+    metric.label = std::move(labels);
+    (family.type == MetricType::Counter ? metric.counter.value : metric.gauge.value) =
+        static_cast<double>(value);
+}
+
+// Always returns the same metrics, even if some of them have no values yet.
+std::vector<MetricFamily> stats_metrics(const Stats& stats) {
+    std::vector<MetricFamily> all;
+    const auto family = [&](const std::string& name, MetricType type, const char* help) -> MetricFamily& {
+        const auto found =
+            std::find_if(all.begin(), all.end(), [&](const MetricFamily& f) { return f.name == name; });
+        return found != all.end() ? *found : all.emplace_back(MetricFamily{name, help, type, {}});
+    };
+    for (const CounterRow& row : counter_rows) {
+        const MetricType type = row.kind == CounterRow::counter ? MetricType::Counter : MetricType::Gauge;
+        std::vector<prometheus::ClientMetric::Label> labels;
+        if (row.kind == CounterRow::node_state) labels.push_back({"node_state", row.name});
+        add_value(family(exported(row.metric, false), type, row.help), row.value_in(stats),
+                  std::move(labels));
+    }
+    MetricFamily& accusations =
+        family("memberlist_accusations", MetricType::Counter, "Accusations, by the node that made them.");
+    for (const AccuserCount& accuser : stats.top_accusers)
+        add_value(accusations, accuser.count, {{"accuser", status::name_text(accuser.name)}});
+    MetricFamily& drops = family("memberlist_drops", MetricType::Counter,
+                                 "Datagrams, streams and messages dropped, by reason.");
+    for (const DropCount& drop : stats.drops) add_value(drops, drop.count, {{"reason", drop.reason}});
+    return all;
+}
+
 std::set<std::string> names_in_stats() {
     std::set<std::string> names;
-    for (const MetricFamily& family : status::stats_metrics({})) names.insert(family.name);
+    for (const MetricFamily& family : stats_metrics({})) names.insert(family.name);
     return names;
 }
 
@@ -183,7 +222,7 @@ void CollectedMetrics::sample(std::string_view name, double value, MetricLabels)
 }
 
 std::string prometheus_text(const Memberlist& list, const CollectedMetrics* collected) {
-    std::vector<MetricFamily> metrics = status::stats_metrics(list.stats());
+    std::vector<MetricFamily> metrics = stats_metrics(list.stats());
     if (collected != nullptr) {
         for (MetricFamily& family : collected->impl_->collect()) metrics.push_back(std::move(family));
     }

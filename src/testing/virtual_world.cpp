@@ -45,23 +45,13 @@ void VirtualWorld::deliver() {
         if (node == nodes_.end()) continue;
         std::visit(Overloaded{
                        [&, host = host](endpoint::Announce& event) {
-                           node->second.listener->on_event(std::move(event.event),
-                                                           world_.process(host).state().members);
+                           node->second->on_event(std::move(event.event),
+                                                  world_.process(host).state().members);
                        },
-                       [&](endpoint::Finish& finish) { node->second.listener->on_finish(std::move(finish)); },
+                       [&](endpoint::Finish& finish) { node->second->on_finish(std::move(finish)); },
                    },
                    report);
     }
-}
-
-void VirtualWorld::on_datagram(sim::HostId host) {
-    const auto node = nodes_.find(host);
-    if (node != nodes_.end()) ++node->second.counters.datagrams_received;
-}
-
-void VirtualWorld::on_stream_accepted(sim::HostId host) {
-    const auto node = nodes_.find(host);
-    if (node != nodes_.end()) ++node->second.counters.streams_accepted;
 }
 
 void VirtualWorld::on_action(sim::HostId host, const endpoint::Action& action, BytesView datagram) {
@@ -69,11 +59,8 @@ void VirtualWorld::on_action(sim::HostId host, const endpoint::Action& action, B
     if (const auto* sent = std::get_if<endpoint::SendDatagram>(&action);
         sent != nullptr && watcher && *watcher)
         (*watcher)({.from = world_.host(host).address, .to = sent->to, .bytes = datagram});
-    const auto node = nodes_.find(host);
-    if (node == nodes_.end()) return;
+    if (!nodes_.contains(host)) return;
     std::visit(Overloaded{
-                   [&](const endpoint::SendDatagram&) { ++node->second.counters.datagrams_sent; },
-                   [&](const endpoint::Connect&) { ++node->second.counters.streams_dialed; },
                    [&](const endpoint::Announce& event) { reports_.emplace_back(host, event); },
                    [&](const endpoint::Finish& finish) { reports_.emplace_back(host, finish); },
                    [](const auto&) {},
@@ -83,8 +70,7 @@ void VirtualWorld::on_action(sim::HostId host, const endpoint::Action& action, B
 
 void VirtualWorld::on_step(sim::HostId host) {
     const auto node = nodes_.find(host);
-    if (node != nodes_.end())
-        node->second.listener->on_step(world_.process(host).state(), node->second.counters);
+    if (node != nodes_.end()) node->second->on_step(world_.process(host).state(), 0);
 }
 
 }  // namespace memberlist::testing

@@ -33,7 +33,7 @@ public:
         on_packet_ = std::make_shared<const std::function<void(const Packet&)>>(std::move(handler));
     }
 
-    void attach(sim::HostId host, net::EngineListener& listener) { nodes_[host] = {&listener, {}}; }
+    void attach(sim::HostId host, net::EngineListener& listener) { nodes_[host] = &listener; }
     void detach(sim::HostId host) { nodes_.erase(host); }
 
     // Whether a step or a callback is running.
@@ -47,11 +47,6 @@ public:
 
 private:
     using Report = std::variant<endpoint::Announce, endpoint::Finish>;
-
-    struct Node {
-        net::EngineListener* listener;
-        net::NetCounters counters;
-    };
 
     // Marks the world as busy, and this thread as working for a node, for the lifetime of this
     // object.
@@ -68,14 +63,12 @@ private:
         const net::EngineThread::Work work_;
     };
 
-    void on_datagram(sim::HostId host) override;
-    void on_stream_accepted(sim::HostId host) override;
     void on_action(sim::HostId host, const endpoint::Action& action, BytesView datagram) override;
     void on_step(sim::HostId host) override;
     void run_tasks();
 
     sim::World world_;
-    std::map<sim::HostId, Node> nodes_;
+    std::map<sim::HostId, net::EngineListener*> nodes_;
     std::deque<std::pair<sim::HostId, Report>> reports_;
     std::deque<Completion<>> tasks_;
     std::shared_ptr<const std::function<void(const Packet&)>> on_packet_;

@@ -46,11 +46,6 @@ DropCounters Topics::drops() const {
     return drops_;
 }
 
-Topics::Queue Topics::queue() const {
-    const std::lock_guard lock(mutex_);
-    return queue_;
-}
-
 Topics::Handler Topics::handler_of(std::string_view topic) const {
     const std::lock_guard lock(mutex_);
     for (const std::string_view wanted : {topic, std::string_view()}) {
@@ -195,23 +190,12 @@ void Topics::drop(const Error& error, const SocketAddress& from) {
     drops_.count(reason);
 }
 
-// Call whenever the queue may have changed. Calls the metrics sink without the lock, because the
-// sink may call us.
+// Call whenever a queue may have changed, and without the lock, because the sink may call us.
 void Topics::report_queue() {
-    const Queue now{broadcasts_.size(), broadcasts_.dropped(), relay_.relayed(), relay_.dropped()};
-    Queue before;
-    {
-        const std::lock_guard lock(mutex_);
-        before = std::exchange(queue_, now);
-    }
-    if (now.size != before.size)
-        telemetry_.metrics.gauge("memberlist.topics.queue", static_cast<double>(now.size));
-    if (now.dropped != before.dropped)
-        telemetry_.metrics.count("memberlist.topics.dropped", now.dropped - before.dropped);
-    if (now.relayed != before.relayed)
-        telemetry_.metrics.count("memberlist.relay.messages", now.relayed - before.relayed);
-    if (now.relayed_dropped != before.relayed_dropped)
-        telemetry_.metrics.count("memberlist.relay.dropped", now.relayed_dropped - before.relayed_dropped);
+    counters_.set<&Stats::queued_topic_broadcasts>(broadcasts_.size());
+    counters_.set<&Stats::topic_broadcasts_dropped>(broadcasts_.dropped());
+    counters_.set<&Stats::relayed_messages>(relay_.relayed());
+    counters_.set<&Stats::relayed_messages_dropped>(relay_.dropped());
 }
 
 // --- between the core and the application --------------------------------------------------------

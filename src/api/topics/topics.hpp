@@ -2,7 +2,7 @@
 //
 // A Delegate between the core and the application's Delegate: adds our broadcasts and relayed
 // messages to the application's and forwards everything else. set_handler(), forget_handlers(),
-// mute(), is_muted(), drops(), queue(), address() and address_to_all() may be called from any
+// mute(), is_muted(), drops(), counters(), address() and address_to_all() may be called from any
 // thread; all other functions run on the engine's thread, which also calls the handlers.
 #pragma once
 
@@ -16,6 +16,7 @@
 #include "api/topics/topic_broadcasts.hpp"
 #include "api/topics/topic_numbers.hpp"
 #include "api/view/member_view.hpp"
+#include "base/counters.hpp"
 #include "base/log_limit.hpp"
 #include "base/telemetry.hpp"
 #include "memberlist/config.hpp"
@@ -38,14 +39,7 @@ public:
     void mute() { numbers_.mute(); }
     bool is_muted() const { return numbers_.is_muted(); }
     DropCounters drops() const;
-    // The queue of broadcasts on topics, our own and those of others, and the Relay's counters.
-    struct Queue {
-        std::size_t size = 0;
-        std::uint64_t dropped = 0;  // see TopicBroadcasts::dropped()
-        std::uint64_t relayed = 0;
-        std::uint64_t relayed_dropped = 0;
-    };
-    Queue queue() const;
+    const SharedCounters& counters() const { return counters_; }
 
     // Builds the envelope of a message of our own; broadcast() gives it its number.
     // `invalid_argument` if the topic or the key has a wrong length. Any thread.
@@ -96,6 +90,7 @@ private:
     const MemberView& view_;
     const Telemetry telemetry_;
     LimitedLog peer_log_{telemetry_.log};  // for warnings that any member can cause
+    SharedCounters counters_{telemetry_.metrics};
     TopicBroadcasts broadcasts_;
     TopicNumbers numbers_;
     std::set<std::string, std::less<>> stale_senders_;  // for which the log has a warning
@@ -109,7 +104,6 @@ private:
     std::map<std::string, Handler, std::less<>> handlers_;
     bool is_over_ = false;  // forget_handlers() was called; later handlers are ignored
     DropCounters drops_;
-    Queue queue_;
 };
 
 }  // namespace memberlist::api

@@ -80,28 +80,29 @@ void MemberView::change(std::uint64_t sequence,
     sequence_ = sequence;
 }
 
-void MemberView::publish(const core::NodeContext& state, const net::NetCounters& net) {
+void MemberView::publish(const core::NodeContext& state, std::uint64_t over_limit) {
     refresh_local(state.self_member());
-    copy_counters(state, net);
+    copy_counters(state, over_limit);
     if (repair_) repair(state.members);
 }
 
-void MemberView::copy_counters(const core::NodeContext& state, const net::NetCounters& net) {
+void MemberView::copy_counters(const core::NodeContext& state, std::uint64_t over_limit) {
     const std::lock_guard lock(mutex_);
-    counters_.swim = state.counters;
-    counters_.drops = state.drops.counters();
-    counters_.net = net;
-    counters_.health_score = state.awareness.score();
-    counters_.queued_broadcasts = state.broadcasts.size();
-    counters_.oldest_broadcast = state.broadcasts.oldest();
-    counters_.broadcasts_dropped = state.broadcasts.dropped();
+    const Stats& counted = state.counters;
+    stats_ = counted;
+    stats_.dead = state.members.count(NodeState::dead);
+    stats_.left = state.members.count(NodeState::left);
+    stats_.lost = state.lost.answered();
+    stats_.health_score = state.awareness.score();
+    stats_.queued_broadcasts = state.broadcasts.size();
+    stats_.broadcasts_dropped = state.broadcasts.dropped();
+    oldest_broadcast_ = state.broadcasts.oldest();
+    drops_ = state.drops.counters();
+    drops_.count(Errc::limit_exceeded, over_limit);
     if (accusations_ != state.accusations.total()) {
         accusations_ = state.accusations.total();
         accusers_ = state.accusations.list();
     }
-    counters_.dead = state.members.count(NodeState::dead);
-    counters_.left = state.members.count(NodeState::left);
-    counters_.lost = state.lost.answered();
 }
 
 // Events that are still to be reported do no harm: what they say is in the table already, or is
@@ -178,12 +179,14 @@ bool MemberView::has_left() const {
     return local_ && local_->state == NodeState::left;
 }
 
-Stats MemberView::stats(TimePoint now) const {
+Stats MemberView::stats(TimePoint now, DropCounters drops) const {
     Stats stats;
-    Counters counters;
     {
         const std::lock_guard lock(mutex_);
-        counters = counters_;
+        stats = stats_;
+        drops.add(drops_);
+        // A step may have queued it since the caller read the clock.
+        stats.oldest_broadcast_age = now - std::min(now, oldest_broadcast_.value_or(now));
         stats.top_accusers = accusers_;
         stats.suspect = tree_->suspects();
         stats.unreachable = tree_->unreachable();
@@ -193,36 +196,9 @@ Stats MemberView::stats(TimePoint now) const {
     std::sort(stats.top_accusers.begin(), stats.top_accusers.end(), [](const auto& a, const auto& b) {
         return a.count != b.count ? a.count > b.count : a.name < b.name;
     });
-    stats.dead = counters.dead;
-    stats.left = counters.left;
-    stats.lost = counters.lost;
-    stats.health_score = counters.health_score;
-    stats.queued_broadcasts = counters.queued_broadcasts;
-    if (counters.oldest_broadcast) stats.oldest_broadcast_age = now - *counters.oldest_broadcast;
-    stats.broadcasts_dropped = counters.broadcasts_dropped;
-    stats.user_messages_sent = counters.swim.user_messages_sent;
-    stats.probes = counters.swim.probes;
-    stats.probes_failed = counters.swim.probes_failed;
-    stats.degraded_probes = counters.swim.degraded_probes;
-    stats.degraded_timeouts = counters.swim.degraded_timeouts;
-    stats.alive_messages = counters.swim.alive;
-    stats.suspect_messages = counters.swim.suspect;
-    stats.dead_messages = counters.swim.dead;
-    stats.refutations = counters.swim.refutations;
-    stats.name_conflicts = counters.swim.name_conflicts;
-    stats.corrections = counters.swim.corrections;
-    stats.heal_attempts = counters.swim.heal_attempts;
-    stats.states_merged = counters.swim.pushes_merged;
-    stats.datagrams_received = counters.net.datagrams_received;
-    stats.datagrams_sent = counters.net.datagrams_sent;
-    stats.datagrams_dropped = counters.net.datagrams_dropped;
-    stats.streams_accepted = counters.net.streams_accepted;
-    stats.streams_dialed = counters.net.streams_dialed;
-    counters.drops.count(Errc::limit_exceeded, counters.net.over_limit);
     for (std::size_t i = 0; i < DropCounters::reasons; ++i) {
         const auto reason = static_cast<Errc>(i);
-        if (counters.drops[reason] > 0)
-            stats.drops.push_back({std::string(errc_name(reason)), counters.drops[reason]});
+        if (drops[reason] > 0) stats.drops.push_back({std::string(errc_name(reason)), drops[reason]});
     }
     return stats;
 }

@@ -21,10 +21,10 @@
 
 #include "api/view/member_tree.hpp"
 #include "base/function_ref.hpp"
+#include "core/state/node_context.hpp"
 #include "memberlist/event.hpp"
 #include "memberlist/members.hpp"
 #include "memberlist/stats.hpp"
-#include "net/engine.hpp"
 
 namespace memberlist::api {
 
@@ -32,8 +32,9 @@ class MemberView {
 public:
     // `members`: the node's own table, which may be ahead of the event.
     void apply(const EventRecord& record, const core::MemberTable& members);
-    // Called after each step. Publishes our own record and the counters.
-    void publish(const core::NodeContext& state, const net::NetCounters& net);
+    // Called after each step. Publishes our own record and the counters. `over_limit`: see
+    // net::EngineListener.
+    void publish(const core::NodeContext& state, std::uint64_t over_limit);
 
     Members members() const;
     // Unlike members(), the next two do not share the tree, so later changes copy nothing.
@@ -41,29 +42,17 @@ public:
     std::optional<core::CompactNode> find(std::string_view name) const;
     Node local_node() const;
     bool has_left() const;
-    Stats stats(TimePoint now) const;
+    // `drops`: those that the protocol does not count.
+    Stats stats(TimePoint now, DropCounters drops = {}) const;
 
 private:
-    struct Counters {
-        core::SwimCounters swim;
-        DropCounters drops;
-        net::NetCounters net;
-        std::uint32_t health_score = 0;
-        std::size_t queued_broadcasts = 0;
-        std::optional<TimePoint> oldest_broadcast;
-        std::uint64_t broadcasts_dropped = 0;
-        std::size_t dead = 0;
-        std::size_t left = 0;
-        std::size_t lost = 0;
-    };
-
     // Each applies a change and its event number under one lock, so a reader sees both or neither.
     void put(core::CompactNode node, std::uint64_t sequence);
     void remove(std::string_view name, std::uint64_t sequence);
     void count(std::uint64_t sequence);
     void change(std::uint64_t sequence, FunctionRef<void(MemberTree& tree, std::uint64_t edition)> edit);
     void refresh_local(const core::Member& self);
-    void copy_counters(const core::NodeContext& state, const net::NetCounters& net);
+    void copy_counters(const core::NodeContext& state, std::uint64_t over_limit);
     void repair(const core::MemberTable& members);
     std::vector<std::string> departed(const core::MemberTable& members, std::size_t chunk) const;
 
@@ -73,7 +62,9 @@ private:
     mutable bool is_shared_ = false;  // a reader may hold `tree_`
     std::uint64_t sequence_ = 0;      // number of the last event
     std::optional<core::CompactNode> local_;
-    Counters counters_;
+    Stats stats_;  // without its lists, and without what `tree_` knows
+    DropCounters drops_;
+    std::optional<TimePoint> oldest_broadcast_;
     std::vector<AccuserCount> accusers_;  // copied only when changed
     std::uint64_t accusations_ = 0;       // total() of the accusations in `accusers_`
 

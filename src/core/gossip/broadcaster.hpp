@@ -50,7 +50,7 @@ private:
         const std::uint64_t dropped_before = context_.broadcasts.dropped();
         context_.broadcasts.add(now, name, encoded_, urgency, waiter);
         const std::uint64_t dropped = context_.broadcasts.dropped() - dropped_before;
-        if (dropped > 0) context_.metrics.count("memberlist.queue.dropped", dropped);
+        if (dropped > 0) context_.metrics.count(metric_of<&Stats::broadcasts_dropped>, dropped);
     }
 
     template <class Message>

@@ -71,9 +71,8 @@ void Prober::forget_the_long_gone(TimePoint now) {
 void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
     const Member& member = context_.members[target];
     const Duration interval = context_.awareness.scale(context_.config.probe_interval);
-    if (interval > context_.config.probe_interval)
-        context_.count(context_.counters.degraded_probes, "memberlist.degraded.probe");
-    ++context_.counters.probes;
+    if (interval > context_.config.probe_interval) context_.counters.count<&Stats::degraded_probes>();
+    context_.counters.count<&Stats::probes>();
 
     Round round{};
     round.seq_no = context_.next_seq_no();
@@ -237,7 +236,7 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
         return finish_round(now, round.health_delta, out);
     }
     const int delta = health_lost(round);
-    ++context_.counters.probes_failed;
+    context_.counters.count<&Stats::probes_failed>();
     context_.log.info("Suspect {node} has failed, no acks received", {{"node", name}});
     failure_rules_.on_suspect(
         now, {.incarnation = round.incarnation, .node = name, .from = context_.local.name}, out);

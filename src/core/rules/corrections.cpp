@@ -29,7 +29,7 @@ void Corrections::correct_accuser(TimePoint now, Member& gone, std::string_view 
 
 void Corrections::warn_suspect(TimePoint now, Member& suspect, Effects& out) {
     if (!may_correct(now, suspect)) return;
-    ++context_.counters.corrections;
+    context_.counters.count<&Stats::corrections>();
     out.begin_packet(suspect.address(), understands_crc(suspect.versions()));
     out.add_message(wire::Suspect{
         .incarnation = suspect.incarnation, .node = suspect.name(), .from = context_.local.name});
@@ -49,7 +49,7 @@ void Corrections::report_divergence(TimePoint now, MemberId id, const wire::Push
     const bool with_crc = understands_crc(member.versions()) &&
                           understands_crc(parse_versions(other.versions.bytes).value_or(member.versions()));
     for (const wire::Alive& version : {ours, other}) {
-        ++context_.counters.corrections;
+        context_.counters.count<&Stats::corrections>();
         out.begin_packet(member.address(), with_crc);
         out.add_message(version);
     }
@@ -81,7 +81,7 @@ bool Corrections::may_correct(TimePoint now, Member& member) {
 }
 
 void Corrections::tell(const Member& gone, const Member& receiver, Effects& out) {
-    ++context_.counters.corrections;
+    context_.counters.count<&Stats::corrections>();
     const bool has_left = gone.state == NodeState::left;
     out.begin_packet(receiver.address(), understands_crc(receiver.versions()));
     out.add_message(wire::Dead{.incarnation = gone.incarnation,

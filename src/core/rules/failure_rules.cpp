@@ -106,7 +106,7 @@ void FailureRules::start_suspicion(TimePoint now, MemberId id, std::uint32_t inc
     member.suspicion = std::move(suspicion);
     member.incarnation = incarnation;
     context_.members.set_state(id, NodeState::suspect, now);
-    context_.count(context_.counters.suspect, "memberlist.msg.suspect");
+    context_.counters.count<&Stats::suspect_messages>();
     out.push(Announce{NodeSuspected{member.to_node(), std::string(accuser.value_or(""))}});
     plan_look(now, id);
 }
@@ -155,7 +155,7 @@ void FailureRules::on_suspicion_timeout(TimePoint now, MemberId id, Effects& out
         context_.schedule_retry(now, {TimerKind::suspicion, static_cast<std::uint64_t>(id)});
     const std::uint32_t confirmations = member.suspicion->confirmations();
     if (confirmations < member.suspicion->confirmations_wanted()) {
-        context_.count(context_.counters.degraded_timeouts, "memberlist.degraded.timeout");
+        context_.counters.count<&Stats::degraded_timeouts>();
     }
     if (context_.config.unreachable_first) return mark_unreachable(now, member, out);
     context_.peer_log.announce(
@@ -240,7 +240,7 @@ void FailureRules::on_dead(TimePoint now, const wire::Dead& dead, Effects& out, 
     if (!believes(member, dead.incarnation, dead.from)) return;
 
     broadcaster_.broadcast(now, member.name(), dead, waiter);
-    context_.count(context_.counters.dead, "memberlist.msg.dead");
+    context_.counters.count<&Stats::dead_messages>();
     if (!is_graceful && !context_.is_self(dead.from)) note_accuser(dead.from);
     member.incarnation = dead.incarnation;
     if (!is_graceful) remember(context_.lost, now, member);

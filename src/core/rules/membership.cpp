@@ -60,7 +60,7 @@ void Membership::on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t
             LogLevel::warn, "Refuting an alive message for '{node}' ({address})",
             {{"node", alive.node}, {"address", claim->address}, {"incarnation", alive.incarnation}});
         // Go counts the message although it is refuted.
-        context_.count(context_.counters.alive, "memberlist.msg.alive");
+        context_.counters.count<&Stats::alive_messages>();
         return refutation_.refute(now, alive.incarnation);
     }
     if (fits_the_table(*claim, known)) adopt(now, *known, *claim, waiter, out);
@@ -227,7 +227,7 @@ Membership::AddressVerdict Membership::judge_address(TimePoint now, Member& memb
 // Go reports each conflicting message. As long as two nodes have one name, each push/pull with
 // either of them brings another.
 void Membership::report_conflict(TimePoint now, Member& member, const Claim& claim, Effects& out) {
-    ++context_.counters.name_conflicts;
+    context_.counters.count<&Stats::name_conflicts>();
     if (context_.is_self(member.name())) context_.own_name.on_conflict();
     NameConflicts::Conflict& conflict = conflicts_.count(member.name(), claim.address);
     if (now < member.next_conflict) return context_.peer_log.count(Errc::refused_by_policy);
@@ -300,7 +300,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::opti
     if (member.is_gone() && !member.has_answered && id != context_.self) verification_.on_new_member(id);
     if (member.state != NodeState::alive) context_.members.set_state(id, NodeState::alive, now);
     context_.lost.remove(member.name());
-    context_.count(context_.counters.alive, "memberlist.msg.alive");
+    context_.counters.count<&Stats::alive_messages>();
 }
 
 // Announces what `claim` changes about `member`: nothing, if it only raises the incarnation.

@@ -24,7 +24,7 @@ void Refutation::refute(TimePoint now, std::uint32_t accused) {
     // Not before: if there was no memory for the answer, the next accusation must still count.
     self.incarnation = answer.incarnation;
     context_.adjust_health(+1);
-    context_.count(context_.counters.refutations, "memberlist.refutations");
+    context_.counters.count<&Stats::refutations>();
 }
 
 void Refutation::answer(TimePoint now, std::string_view accuser, Effects& out) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/counters.hpp"
 #include "base/deadline_index.hpp"
 #include "base/drop_counters.hpp"
 #include "base/own_name.hpp"
@@ -27,13 +28,26 @@
 #include "core/state/questions.hpp"
 #include "core/state/recent_answers.hpp"
 #include "core/state/swim_config.hpp"
-#include "core/state/swim_counters.hpp"
 #include "core/state/timer.hpp"
 
 namespace memberlist::core {
 
 // How long we wait before we retry work that ran out of memory.
 constexpr Duration retry_pause = std::chrono::seconds(1);
+
+// The counters of Stats, and some that only the library and the simulator read. The gauges of Stats
+// stay zero here.
+struct SwimCounters : Counters {
+    using Counters::Counters;
+
+    std::uint64_t direct_answers = 0;  ///< Packets that answered an accuser directly.
+    std::uint64_t suspect_looks = 0;   ///< Looks at the own record of a suspect.
+    std::uint64_t leave_repeats = 0;   ///< Packets that repeated our leave and asked for an ack.
+    std::uint64_t gossip_ticks = 0;
+
+    // Messages that changed a member or made us refute. The others were old, refused or repeated.
+    std::uint64_t news() const { return alive_messages + suspect_messages + dead_messages + refutations; }
+};
 
 struct NodeContext {
     NodeContext(const NodeContext&) = delete;
@@ -87,7 +101,7 @@ struct NodeContext {
     PeerLog peer_log{log, drops};
     AddressPolicy addresses{config, peer_log};
     Accusations accusations;
-    SwimCounters counters;
+    SwimCounters counters{metrics};
 
     std::uint32_t next_seq_no() { return ping_numbers_.next(); }
     const Member& self_member() const { return members[self]; }
@@ -128,17 +142,11 @@ struct NodeContext {
                known.port == port_or_default(port) && known.scope_id == 0;
     }
 
-    // Increments one of `counters` and the metric for it.
-    void count(std::uint64_t& counter, std::string_view metric) {
-        ++counter;
-        metrics.count(metric);
-    }
-
     // Go: awareness.go ApplyDelta.
     void adjust_health(int delta) {
         const std::uint32_t before = awareness.score();
         awareness.apply(delta);
-        if (awareness.score() != before) metrics.gauge("memberlist.health.score", awareness.score());
+        if (awareness.score() != before) metrics.gauge(metric_of<&Stats::health_score>, awareness.score());
     }
 
 private:

@@ -44,7 +44,7 @@ void PartitionHealing::try_one(TimePoint now, Effects& out) {
         if (lost == nullptr) return;
         lost->next_try = now + pause_after(now - lost->lost);
         if (has_replacement(*lost)) continue;
-        ++context_.counters.heal_attempts;
+        context_.counters.count<&Stats::heal_attempts>();
         context_.log.debug("Trying to find a lost member again",
                            {{"node", lost->name}, {"address", lost->address}});
         out.push(StartLook{.to = lost->address, .name = lost->name});

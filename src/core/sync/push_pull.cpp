@@ -120,7 +120,7 @@ void PushPull::measure_local_state(std::size_t bytes) const {
     const Metrics& metrics = context_.metrics;
     if (!metrics.is_enabled()) return;
     for (const auto state : {NodeState::alive, NodeState::suspect, NodeState::dead, NodeState::left}) {
-        metrics.gauge("memberlist.node.instances", static_cast<double>(context_.members.count(state)),
+        metrics.gauge(metric_of<&Stats::alive>, static_cast<double>(context_.members.count(state)),
                       {"node_state", node_state_name(state)});
     }
     metrics.gauge("memberlist.size.local", static_cast<double>(bytes));

@@ -39,7 +39,7 @@ Result<bool> TableMerger::advance(TimePoint now, const wire::PushPull& remote, T
     if (!apply_repeated(now, remote, merge, out)) return false;
     if (!remote.user_state.empty() && context_.questions.delegate != nullptr)
         context_.questions.delegate->merge_remote_state(remote.user_state, merge.join_);
-    ++context_.counters.pushes_merged;
+    context_.counters.count<&Stats::states_merged>();
     return true;
 }
 

@@ -14,7 +14,7 @@ Result<void> SendReliable::start(OperationContext& context, OpId id) {
                                                   " bytes of user message, not " +
                                                   std::to_string(payload.size())};
     }
-    context.swim.count_user_message();
+    context.swim.counters().count<&Stats::user_messages_sent>();
     context.streams.open(context.now, to.address, to.name, std::make_unique<Delivery>(id, std::move(payload)),
                          context.out);
     return {};

@@ -16,7 +16,6 @@ StreamDriver::StreamDriver(const EndpointConfig& config, core::Swim& swim, secur
 // --- how a session begins ------------------------------------------------------------------------
 
 std::optional<StreamId> StreamDriver::accept(TimePoint now, const SocketAddress& from, Actions& out) {
-    swim_.state().metrics.count("memberlist.tcp.accept");
     swim_.state().log.debug("Stream connection", {{"from", from}});
     const StreamLimits& limits = config_.streams;
     const StreamPlaces& places = table_.accepted();
@@ -25,7 +24,11 @@ std::optional<StreamId> StreamDriver::accept(TimePoint now, const SocketAddress&
                                       "Too many pending streams from one source", out)) &&
                            (places.total() < limits.accepted_max ||
                             make_room(now, places.oldest(), from, "Too many pending streams", out));
-    if (!has_place) return std::nullopt;
+    if (!has_place) {
+        swim_.state().metrics.count(metric_of<&Stats::streams_accepted>);  // Go counts it, too
+        return std::nullopt;
+    }
+    swim_.counters().count<&Stats::streams_accepted>();
     Session session(config_.frame, cipher_, frame::StreamRole::accepted, from, {},
                     std::make_unique<Answering>(config_.local.name, swim_, effects_));
     return table_.add(now, now + limits.timeout, std::move(session));
@@ -41,6 +44,7 @@ void StreamDriver::open(TimePoint now, const SocketAddress& to, std::string name
     }
     const TimePoint due = session.conversation->deadline().value_or(now + config_.streams.timeout);
     out.push(Connect{table_.add(now, due, std::move(session)), to});
+    swim_.counters().count<&Stats::streams_dialed>();
 }
 
 // --- what the shell reports ----------------------------------------------------------------------

@@ -17,6 +17,7 @@
 #include "serf/core/member_table.hpp"
 #include "serf/core/outputs.hpp"
 #include "serf/core/rate_limit.hpp"
+#include "serf/stats.hpp"
 
 namespace memberlist::serf {
 
@@ -38,13 +39,6 @@ struct SaveCollectedKeys {};
 using Task = std::variant<Reap, TryReconnect, NoteClocks, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
                           ContinueMerge, MeasureQueues, SaveCollectedKeys>;
 
-// Messages that were dropped, by reason.
-struct Drops {
-    std::uint64_t malformed = 0;    ///< Not a message that Serf knows.
-    std::uint64_t implausible = 0;  ///< A time that would bring a clock to its end.
-    std::uint64_t over_limit = 0;   ///< Too large, or too many.
-};
-
 struct Context {
     Context(CoreConfig config_, Rng rng_)
         : config(std::move(config_)), rng(rng_), broadcasts(config, outputs, limits) {}
@@ -59,7 +53,7 @@ struct Context {
     LimitWarnings limits{config, outputs};
     Broadcasts broadcasts;
     std::multimap<TimePoint, Task> schedule;
-    Drops drops;
+    Stats counters;                                   // Core::stats() adds the rest
     RateLimit relays{CoreLimits::relays_per_second};  // answers relayed by us or on our behalf
     std::set<std::string> counted_names;              // metrics of single events and queries
     bool has_uncounted_names = false;
@@ -75,7 +69,7 @@ struct Context {
     }
     // Counts and reports a message that is dropped because of a limit.
     void drop(Limit limit, std::string_view name = {}) {
-        ++drops.over_limit;
+        ++counters.excess_messages;
         limits.note(limit, name);
     }
     // Whether to handle the event or query `name`. Reports it if a limit of the history is why not.

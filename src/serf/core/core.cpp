@@ -86,7 +86,7 @@ bool Core::handle(TimePoint now, BytesView message, const SocketAddress& from) {
         case MessageType::relay: relay(now, message); return false;
         default: break;
     }
-    ++context_.drops.malformed;
+    ++context_.counters.malformed_messages;
     context_.log(LogLevel::debug, "received a message of unknown type " + std::to_string(message.front()));
     return false;
 }
@@ -95,7 +95,7 @@ template <class Message, class Handle>
 bool Core::decode(BytesView message, const Handle& handle) {
     const auto decoded = decode_body<Message>(message.subspan(1));
     if (decoded) return handle(*decoded);
-    ++context_.drops.malformed;
+    ++context_.counters.malformed_messages;
     context_.log(LogLevel::debug, "received a malformed message of type " + std::to_string(message.front()));
     return false;
 }
@@ -110,7 +110,7 @@ void Core::relay(TimePoint now, BytesView message) {
         static_cast<MessageType>(answer.front()) != MessageType::query_response ||
         IpAddress::from_bytes(header->to.ip.bytes) != to->member.address.ip ||
         header->to.port != to->member.address.port) {
-        ++context_.drops.malformed;
+        ++context_.counters.malformed_messages;
         return;
     }
     if (!context_.relays.take(now)) return context_.drop(Limit::relays);
@@ -231,6 +231,21 @@ void Core::perform(TimePoint now, const Task& task) {
                    [&](const auto& flush) { delivery_.flush(now, flush); },
                },
                task);
+}
+
+Stats Core::stats() const {
+    Stats stats = context_.counters;
+    stats.members = context_.members.size();
+    stats.failed = context_.members.count(MemberStatus::failed);
+    stats.left = context_.members.count(MemberStatus::left);
+    stats.member_time = context_.clock.now();
+    stats.event_time = context_.event_clock.now();
+    stats.query_time = context_.query_clock.now();
+    stats.queued_intents = context_.broadcasts.intents();
+    stats.queued_events = context_.broadcasts.events();
+    stats.queued_queries = context_.broadcasts.queries();
+    stats.coordinate_resets = coordinates_.resets();
+    return stats;
 }
 
 void Core::measure_queues() {

@@ -92,6 +92,7 @@ public:
     const RecentIntents& recent_intents() const { return membership_.recent_intents(); }
     const Coordinates& coordinates() const { return coordinates_; }
     const Tags& tags() const { return tags_; }
+    Stats stats() const;
     // The whole content of a new snapshot.
     std::string snapshot() const;
     // The same in parts, because a large cluster takes long: returns the lines about the next

@@ -98,7 +98,7 @@ bool Membership::accepts(LamportTime time, std::string_view node) {
         return false;
     }
     const bool is_plausible = context_.clock.witness(time);
-    if (!is_plausible) ++context_.drops.implausible;
+    if (!is_plausible) ++context_.counters.implausible_messages;
     return is_plausible;
 }
 

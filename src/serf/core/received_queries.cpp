@@ -15,7 +15,7 @@ bool ReceivedQueries::on_query(TimePoint now, const QueryMessage& message) {
         return false;
     }
     if (!context_.query_clock.witness(message.time)) {
-        ++context_.drops.implausible;
+        ++context_.counters.implausible_messages;
         return false;
     }
     if (message.time < first_time_) return false;
@@ -57,7 +57,7 @@ bool ReceivedQueries::has_wanted_tags(TimePoint now, const QueryMessage& message
 void ReceivedQueries::answer(TimePoint now, const QueryMessage& message) {
     const auto ip = IpAddress::from_bytes(message.address.bytes);
     if (!ip) {
-        ++context_.drops.malformed;
+        ++context_.counters.malformed_messages;
         return;
     }
     // Nobody waits longer than a day.

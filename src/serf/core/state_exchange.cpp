@@ -137,7 +137,7 @@ void StateExchange::read_fields(Merge& merge, std::size_t& work) {
         return begin_stage(merge, Stage::left_members);
     }
     merge.stage = Stage::end;
-    ++context_.drops.malformed;
+    ++context_.counters.malformed_messages;
     context_.log(LogLevel::warn, "a push/pull carried a state that is not Serf's");
 }
 
@@ -146,7 +146,7 @@ void StateExchange::read_fields(Merge& merge, std::size_t& work) {
 void StateExchange::take_over_clocks(const Merge& merge) {
     const auto witness = [this](LamportClock& ours, LamportTime time) {
         if (time == 0 || ours.witness(time - 1)) return true;
-        ++context_.drops.implausible;
+        ++context_.counters.implausible_messages;
         context_.log(LogLevel::warn, "a push/pull carried a time that is too far ahead");
         return false;
     };
@@ -255,7 +255,7 @@ void StateExchange::apply_status_time(TimePoint now, Merge& merge) {
     merge.list.reader.read(time);
     if (merge.list.reader.has_failed()) return;
     if (time >= LamportClock::highest) {
-        ++context_.drops.implausible;
+        ++context_.counters.implausible_messages;
         return;
     }
     if (take_left(name, merge)) {

@@ -35,7 +35,7 @@ Result<void> UserEvents::send(TimePoint now, std::string_view name, BytesView pa
 
 bool UserEvents::on_event(TimePoint now, const UserEventMessage& message) {
     if (!context_.event_clock.witness(message.time)) {
-        ++context_.drops.implausible;
+        ++context_.counters.implausible_messages;
         return false;
     }
     const std::size_t bytes = message.name.size() + message.payload.bytes.size();

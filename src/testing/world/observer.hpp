@@ -15,10 +15,6 @@ struct Observer {
     // A process ended. Its object is destroyed already.
     virtual void on_crash(HostId) {}
 
-    // A packet is about to be handed to a process.
-    virtual void on_datagram(HostId) {}
-    // A process has accepted a stream.
-    virtual void on_stream_accepted(HostId) {}
     // A process requested an action. Called in order; `datagram` holds the bytes of a SendDatagram.
     virtual void on_action(HostId, const endpoint::Action&, BytesView /*datagram*/) {}
     // A process took a step, and all its actions have been performed.

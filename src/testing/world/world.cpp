@@ -211,6 +211,7 @@ void World::perform(HostId id, Host& host) {
     for (endpoint::Action& action : actions_.list()) {
         const auto* datagram = std::get_if<endpoint::SendDatagram>(&action);
         const BytesView payload = datagram != nullptr ? actions_.payload(*datagram) : BytesView{};
+        if (datagram != nullptr) host.process->counters().count<&Stats::datagrams_sent>();
         hash(id, action, payload);
         for (Observer* observer : observers_) observer->on_action(id, action, payload);
         std::visit(
@@ -309,7 +310,6 @@ void World::deliver(const SimEvent& event) {
         return packets_.remove(event.subject);
     }
     ++network_.counters().delivered;
-    for (Observer* observer : observers_) observer->on_datagram(event.host);
     step(event.host, [&](Endpoint& process, TimePoint now, Actions& out) {
         process.on_datagram(now, packet.from, packet.data, out);
     });

@@ -64,7 +64,7 @@ TEST_CASE("a failed probe counts as one accusation by us, and the suspicion's ti
     SwimScript s;
     s.alive("n2");
     s.run_for(60s);
-    CHECK(s.swim.state().counters.dead == 1);
+    CHECK(s.swim.state().counters.dead_messages == 1);
     CHECK(counts(s.swim.state().accusations) == Counts{{"self", 1}});
 }
 

@@ -79,7 +79,7 @@ TEST_CASE("an alive message of higher incarnation clears a suspicion without a j
     CHECK(s.queued() == 2);  // our own and one about n1
     s.run_for(60s);
     CHECK(s.events_of<NodeLeft>().empty() == false);  // n1 answers no probe and fails again
-    CHECK(s.swim.state().counters.suspect == 2);
+    CHECK(s.swim.state().counters.suspect_messages == 2);
 }
 
 TEST_CASE("a newer alive message about an alive node keeps the time of its last change") {

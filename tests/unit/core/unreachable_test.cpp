@@ -63,7 +63,7 @@ TEST_CASE("an unreachable member is dead when the application says so, and other
     CHECK_FALSE(s.member("n1").is_unreachable);
     REQUIRE(s.events_of<NodeLeft>().size() == 1);
     CHECK_FALSE(s.events_of<NodeLeft>()[0].graceful);
-    CHECK(s.swim.state().counters.dead == 1);
+    CHECK(s.swim.state().counters.dead_messages == 1);
     s.confirm_dead("n1");
     CHECK(s.events_of<NodeLeft>().size() == 1);
 }

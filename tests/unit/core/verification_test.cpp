@@ -87,7 +87,7 @@ TEST_CASE("a node that joins us is pinged at once, and only a timely ack from it
 TEST_CASE("only the ack to the first ping of our seed, right after the join, carries no gossip") {
     Verifier s;
     const auto messages_in_answer = [&](std::string_view from) {
-        s.alive("n9", static_cast<std::uint32_t>(s.swim.state().counters.alive + 1));
+        s.alive("n9", static_cast<std::uint32_t>(s.swim.state().counters.alive_messages + 1));
         s.sent.clear();
         s.message(wire::Ping{.seq_no = 7, .node = {}, .source = {}}, from);
         return s.sent.size();

@@ -77,7 +77,7 @@ TEST_CASE("a push/pull request is answered with our state") {
     cluster.start("n0");
     const Bytes reply = cluster.talk_to("n0", push_pull());
     CHECK(reply.size() > 20);
-    CHECK(cluster.state("n0").counters.pushes_merged == 1);
+    CHECK(cluster.state("n0").counters.states_merged == 1);
 }
 
 TEST_CASE("a stream ping is answered for us, and for nobody else") {

@@ -30,7 +30,7 @@ Cluster::Customize with(Policy& policy) {
 }
 
 std::uint64_t merged(const Cluster& cluster, const std::string& name) {
-    return cluster.state(name).counters.pushes_merged;
+    return cluster.state(name).counters.states_merged;
 }
 
 }  // namespace

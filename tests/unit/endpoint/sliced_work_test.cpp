@@ -204,7 +204,7 @@ namespace {
 std::uint64_t merged_before_answer(std::string_view busy, std::string_view asking) {
     EndpointBench bench(plain());
     bench.receive(*bench.accept(peer), table_of(large));
-    const std::uint64_t& merged = bench.endpoint.state().counters.pushes_merged;
+    const std::uint64_t& merged = bench.endpoint.state().counters.states_merged;
     const std::uint64_t before = merged;
     for (int i = 0; i < 10; ++i)
         bench.endpoint.on_stream_data(bench.now, *bench.accept(busy), table_of(large), bench.out);

@@ -150,10 +150,10 @@ TEST_CASE("one source has at most a quarter of the push/pulls") {
     bench.receive(*third, push_pull());
     CHECK(bench.aborted_streams() == std::vector{*third});
     CHECK(bench.drops(Errc::limit_exceeded) == 1);
-    CHECK(bench.endpoint.state().counters.pushes_merged == 0);
+    CHECK(bench.endpoint.state().counters.states_merged == 0);
 
     bench.receive(*bench.accept("10.9.9.8:1000"), push_pull());
-    CHECK(bench.endpoint.state().counters.pushes_merged == 1);
+    CHECK(bench.endpoint.state().counters.states_merged == 1);
 }
 
 TEST_CASE("unfinished push/pulls of one host do not block those of its neighbors in a /64 network") {
@@ -165,7 +165,7 @@ TEST_CASE("unfinished push/pulls of one host do not block those of its neighbors
     CHECK(bench.aborted() == 0);
     bench.receive(*bench.accept("[2001:db8:0:1::1]:7946"), push_pull());
     CHECK(bench.aborted_streams() == std::vector{*first});
-    CHECK(bench.endpoint.state().counters.pushes_merged == 1);
+    CHECK(bench.endpoint.state().counters.states_merged == 1);
 }
 
 TEST_CASE("concurrent push/pulls are limited, from the first byte until the answer is sent") {
@@ -175,17 +175,17 @@ TEST_CASE("concurrent push/pulls are limited, from the first byte until the answ
     const auto refused = bench.accept("10.9.9.3:1000");
     bench.receive(*half, beginning_of_push_pull());
     bench.receive(*answered, push_pull());
-    CHECK(bench.endpoint.state().counters.pushes_merged == 1);
+    CHECK(bench.endpoint.state().counters.states_merged == 1);
     CHECK(bench.drops(Errc::limit_exceeded) == 0);
 
     bench.receive(*refused, push_pull());
-    CHECK(bench.endpoint.state().counters.pushes_merged == 1);
+    CHECK(bench.endpoint.state().counters.states_merged == 1);
     CHECK(bench.drops(Errc::limit_exceeded) == 1);
     CHECK(bench.aborted_streams() == std::vector{*refused});
 
     bench.endpoint.on_stream_closed(bench.now, *answered, {}, bench.out);
     bench.receive(*bench.accept("10.9.9.4:1000"), push_pull());
-    CHECK(bench.endpoint.state().counters.pushes_merged == 2);
+    CHECK(bench.endpoint.state().counters.states_merged == 2);
 }
 
 TEST_CASE("a stalled push/pull makes room for a new one, and other streams do not count") {
@@ -198,7 +198,7 @@ TEST_CASE("a stalled push/pull makes room for a new one, and other streams do no
     bench.receive(*bench.accept("10.9.9.3:1000"), push_pull());
     CHECK(bench.aborted_streams() == std::vector{*half});
     CHECK(bench.drops(Errc::limit_exceeded) == 1);
-    CHECK(bench.endpoint.state().counters.pushes_merged == 1);
+    CHECK(bench.endpoint.state().counters.states_merged == 1);
 }
 
 TEST_CASE("the source that holds the most memory in total loses a stream, not the one with the largest") {

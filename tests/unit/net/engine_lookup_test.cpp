@@ -83,8 +83,8 @@ public:
     std::uint64_t states_merged() const { return states_merged_; }
 
 private:
-    void on_step(const core::NodeContext& state, const net::NetCounters&) override {
-        states_merged_ = state.counters.pushes_merged;
+    void on_step(const core::NodeContext& state, std::uint64_t) override {
+        states_merged_ = state.counters.states_merged;
     }
     void on_event(Event event, const core::MemberTable&) override { events_.add(event); }
     void on_finish(endpoint::Finish finish) override {

@@ -95,12 +95,13 @@ TEST_CASE("a datagram that the system cannot send is counted as dropped", "[net]
     MetricsRecorder recorder;
     asio::io_context context;
     asio::ip::udp::socket bound(context, asio::ip::udp::endpoint(asio::ip::address_v4::loopback(), 0));
-    const auto socket = std::make_shared<net::UdpSocket>(std::move(bound), nobody, recorder.telemetry());
+    const auto socket = std::make_shared<net::UdpSocket>(std::move(bound), nobody, Logger());
     const Bytes too_large(65'508);
     const net::OutboundDatagram datagram{*SocketAddress::parse("127.0.0.1:9"), too_large};
     std::vector<SocketAddress> refused;
-    socket->send({&datagram, 1}, refused);
+    Counters counters(recorder.telemetry().metrics);
+    socket->send({&datagram, 1}, refused, counters);
     socket->close();
     CHECK(recorder.counted("memberlist.udp.dropped") == 1);
-    CHECK(socket->counters().dropped == 1);
+    CHECK(counters.datagrams_dropped == 1);
 }

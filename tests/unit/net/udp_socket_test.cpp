@@ -39,7 +39,8 @@ TEST_CASE("a node that cannot reach IPv6 addresses warns once") {
     const Bytes payload(10);
     const std::vector<OutboundDatagram> datagrams(2, {*SocketAddress::parse("[::1]:7946"), payload});
     std::vector<SocketAddress> refused;
-    socket->send(datagrams, refused);
+    Counters counters;
+    socket->send(datagrams, refused, counters);
     socket->close();
     CHECK(refused.size() == 2);
     CHECK(log.count("[WARN] memberlist: cannot send packets to [::1]:7946: this node is bound to an IPv4 "

@@ -151,7 +151,7 @@ TEST_CASE("times near the end of a clock are refused") {
         QueryMessage{
             .time = last_time - 5, .address = {}, .source = {}, .filters = {}, .name = "x", .payload = {}});
     CHECK(f.status("a") == MemberStatus::alive);
-    CHECK(f.core->context().drops.implausible == 3);
+    CHECK(f.core->context().counters.implausible_messages == 3);
     CHECK(f.core->context().clock.now() < 10);
     CHECK(f.core->context().event_clock.now() < 10);
 }

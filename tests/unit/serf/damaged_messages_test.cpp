@@ -62,7 +62,7 @@ TEST_CASE("messages that are cut off or changed never do harm") {
     for (const Bytes& message : messages)
         damage(message, [&](BytesView damaged) { f.core->on_message(f.now, damaged); });
     f.core->on_message(f.now, Bytes(70'000, 3));
-    CHECK(f.core->context().drops.over_limit == 1);
+    CHECK(f.core->context().counters.excess_messages == 1);
     CHECK(f.status("us") == MemberStatus::alive);
 }
 
@@ -103,8 +103,8 @@ TEST_CASE("a state with one forged time still says who left, and the time is cou
         f.core->merge_state(f.now, state, true);
         f.pass(0s);
         CHECK(f.status("gone") == MemberStatus::left);
-        CHECK(f.core->context().drops.implausible == 1);
-        CHECK(f.core->context().drops.malformed == 0);
+        CHECK(f.core->context().counters.implausible_messages == 1);
+        CHECK(f.core->context().counters.malformed_messages == 0);
     }
 }
 

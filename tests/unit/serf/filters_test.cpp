@@ -79,7 +79,7 @@ TEST_CASE("cheap regular expressions are tried about a hundred times per second"
     for (int i = 0; i < 300; ++i) asked += is_asked(f, {by_tag(i)}) ? 1U : 0U;
     CHECK(asked > 100);
     CHECK(asked < 200);
-    CHECK(f.core->context().drops.over_limit == 300 - asked);
+    CHECK(f.core->context().counters.excess_messages == 300 - asked);
     f.pass(1s);
     CHECK(is_asked(f, {by_role("")}));
 }
@@ -108,7 +108,7 @@ TEST_CASE("ordinary regular expressions are tried, even long ones and for long t
         us.meta = encode_tags({{"role", role}});
         f.core->on_updated(f.now, us);
         is_asked(f, {by_role(expression)});
-        CHECK(f.core->context().drops.over_limit == 0);
+        CHECK(f.core->context().counters.excess_messages == 0);
     }
 }
 
@@ -116,7 +116,7 @@ TEST_CASE("queries whose regular expressions would take RE2 long are refused") {
     const auto refuses = [](std::string_view expression, std::size_t times) {
         Fixture f;
         is_asked(f, std::vector<Bytes>(times, by_role(expression)));
-        return f.core->context().drops.over_limit == 1;
+        return f.core->context().counters.excess_messages == 1;
     };
     CHECK(refuses("(?i)" + repeated("\\PL*", 255), 1));  // 110 ms
     CHECK(refuses("(?i)" + repeated("[^\\pL]", 170), 1));

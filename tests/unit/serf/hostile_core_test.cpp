@@ -53,7 +53,7 @@ TEST_CASE("one packet of queries causes a limited number of answers, however man
     CHECK(f.sent().size() == 1 + CoreLimits::relays_per_answer);
     for (std::uint32_t id = 1; id < 255; ++id) ask(f, id, "x", QueryMessage::wants_ack, 255);
     CHECK(f.sent().size() < CoreLimits::answers_per_second + CoreLimits::relays_per_second);
-    CHECK(f.core->context().drops.over_limit > 0);
+    CHECK(f.core->context().counters.excess_messages > 0);
     f.pass(1s);
     ask(f, 255, "x", QueryMessage::wants_ack, 3);
     CHECK(f.sent().size() == 4);
@@ -158,7 +158,7 @@ TEST_CASE("a query with a long name, source or payload is dropped") {
                                                .payload = BytesView(payload)});
     CHECK(f.told().empty());
     CHECK(f.gossip() == 0);
-    CHECK(f.core->context().drops.over_limit == 2);
+    CHECK(f.core->context().counters.excess_messages == 2);
 }
 
 TEST_CASE("replies to our queries come from members only, and take bounded memory") {

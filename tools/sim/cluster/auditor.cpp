@@ -16,8 +16,7 @@ namespace {
 std::uint64_t changes_of(const core::NodeContext& state) {
     const core::SwimCounters& counters = state.counters;
     // Each accepted message increments a counter. A forgotten member changes the size.
-    return (counters.alive + counters.suspect + counters.dead + counters.refutations) * 1'000'003 +
-           state.members.size() * 2 + (state.is_leaving ? 1 : 0);
+    return counters.news() * 1'000'003 + state.members.size() * 2 + (state.is_leaving ? 1 : 0);
 }
 
 std::uint64_t hash_of(BytesView bytes) {

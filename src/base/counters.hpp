@@ -1,0 +1,64 @@
+// Counts in a field of Stats, and tells the sink under the name in the field's row. The row is
+// found at compile time.
+#pragma once
+
+#include <array>
+#include <atomic>
+
+#include "base/counter_rows.hpp"
+#include "base/metrics.hpp"
+
+namespace memberlist {
+
+// For what happens within a step. MemberView publishes a copy after each step. Not thread-safe.
+class Counters : public Stats {
+public:
+    explicit Counters(Metrics metrics = {}) : metrics_(std::move(metrics)) {}
+
+    template <auto field>
+    void count(std::uint64_t times = 1) {
+        this->*field += times;
+        if (times > 0) metrics_.count(metric_of<field>, times);
+    }
+
+private:
+    Metrics metrics_;
+};
+
+// For what happens between steps. The engine's thread counts, and any thread may call add_to().
+class SharedCounters {
+public:
+    explicit SharedCounters(Metrics metrics) : metrics_(std::move(metrics)) {}
+
+    template <auto field>
+    void count(std::uint64_t times = 1) {
+        set<field>(values_[row_of<field>].load(std::memory_order_relaxed) + times);
+    }
+    // For a gauge, or a total that is kept elsewhere. Reports only changes.
+    template <auto field>
+    void set(std::uint64_t value) {
+        const std::uint64_t before = values_[row_of<field>].load(std::memory_order_relaxed);
+        if (value == before) return;
+        values_[row_of<field>].store(value, std::memory_order_relaxed);
+        if constexpr (counter_rows[row_of<field>].kind == CounterRow::counter) {
+            metrics_.count(metric_of<field>, value - before);
+        } else {
+            metrics_.gauge(metric_of<field>, static_cast<double>(value));
+        }
+    }
+
+    void add_to(Stats& stats) const {
+        for (std::size_t i = 0; i < values_.size(); ++i) {
+            const auto add = [&]<class Number>(Number Stats::*field) {
+                stats.*field += static_cast<Number>(values_[i].load(std::memory_order_relaxed));
+            };
+            std::visit(add, counter_rows[i].field);
+        }
+    }
+
+private:
+    const Metrics metrics_;
+    std::array<std::atomic<std::uint64_t>, std::size(counter_rows)> values_{};
+};
+
+}  // namespace memberlist
