@@ -12,10 +12,10 @@ namespace memberlist::agent {
 
 namespace {
 
-using Field = std::string serf::ConsulClient::*;
+using ClientField = std::string serf::ConsulClient::*;
 
 // Checks a single field, so that the error can name its option.
-template <Field field>
+template <ClientField field>
 Result<std::string> parse_field(const std::string& text) {
     serf::ConsulClient client{.node_id = "00000000-0000-0000-0000-000000000000", .build = "1.0.0"};
     client.*field = text;
@@ -71,7 +71,7 @@ void add_consul(Settings& settings) {
         "Join a Consul datacenter as a client: --serf with the tags that Consul expects. Also accepts the "
         "options for --serf. Addresses without a port get Consul's LAN port, 8301");
     using serf::ConsulClient;
-    const auto into = [](Field field) {
+    const auto into = [](ClientField field) {
         return [field](Options& to, const std::string& text) { to.serf.consul.client.*field = text; };
     };
     add_setting(settings, "--datacenter", "NAME", parse_field<&ConsulClient::datacenter>,
