@@ -1,6 +1,8 @@
 #include "serf/running_serf.hpp"
 
+#include <algorithm>
 #include <random>
+#include <utility>
 
 #include "base/overloaded.hpp"
 #include "serf/consul_admission.hpp"
@@ -35,8 +37,8 @@ Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Se
     if (config.node.keyring == nullptr && !config.node.secret_key.empty())
         config.node.keyring = std::make_shared<Keyring>();
     const std::shared_ptr<RunningSerf> serf(new RunningSerf(config, *snapshot));
-    serf->callbacks_ =
-        std::make_shared<Callbacks>(Callbacks{config.on_event, config.save_keys, make_handle(serf)});
+    serf->callbacks_ = std::make_shared<Callbacks>(
+        Callbacks{config.on_event, config.save_keys, Serf(std::make_shared<SharedSerf>(serf, false))});
     auto node = creator(node_config(std::move(config), serf));
     if (!node) {
         serf->callbacks_.reset();  // whose handle keeps the object in memory
@@ -47,22 +49,20 @@ Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Se
 }
 
 RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
-    : name_(config.node.name),
-      has_seeds_(!config.node.seeds.empty()),
-      replays_events_(config.replays_events || resumes_events(snapshot.content, name_)),
-      rejoins_after_leave_(config.rejoins_after_leave),
+    : has_seeds_(!config.node.seeds.empty()),
       requires_node_names_(config.node.require_node_names),
       probe_interval_(config.node.probe_interval),
-      broadcast_timeout_(config.broadcast_timeout),
       leave_propagate_delay_(config.leave_propagate_delay),
       log_(config.node.log, config.node.log_level, config.node.name, config.node.clock),
-      keyring_(config.node.keyring),
       core_(core_config(config, Rng(random_seed(config.node))), Rng(random_seed(config.node)), matcher_,
             snapshot.content.clocks),
-      awaits_seeds_(has_seeds_),
+      replay_(has_seeds_, config.replays_events || resumes_events(snapshot.content, config.node.name)),
       metrics_(config.node.metrics.get(), config.node.metric_labels),
-      snapshot_(snapshot, log_, metrics_, [this] { return node_->now(); }),
-      previous_(snapshot.content, name_, config.reconnect_timeout, Rng(random_seed(config.node))) {}
+      snapshot_(
+          snapshot,
+          {snapshot.content, config.node.name, config.reconnect_timeout, Rng(random_seed(config.node))},
+          config.rejoins_after_leave, {log_, metrics_}, [this] { return node_->now(); },
+          [this](Duration pause) { start_snapshot_timer(pause); }) {}
 
 ::memberlist::Config RunningSerf::node_config(Config config, const std::shared_ptr<RunningSerf>& serf) {
     if (config.is_consul_client)
@@ -88,7 +88,7 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
 
 // Memberlist may have reported our own join already, or will.
 void RunningSerf::attach(const Memberlist& node) {
-    const bool had_members = !previous_.empty();  // from here on, the node's thread uses them
+    const bool had_members = !snapshot_.previous().empty();  // from here on, the node's thread uses them
     {
         const std::lock_guard lock(mutex_);
         node_.emplace(node);
@@ -132,8 +132,9 @@ Bytes RunningSerf::local_state(bool) {
 }
 
 void RunningSerf::merge_remote_state(BytesView state, bool join) {
-    with_core(
-        [&](Core& core, TimePoint now) { core.merge_state(now, state, join && ignores_old_events(now)); });
+    with_core([&](Core& core, TimePoint now) {
+        core.merge_state(now, state, join && replay_.ignores_old_events(now));
+    });
 }
 
 Bytes RunningSerf::ack_payload() {
@@ -174,8 +175,8 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
         std::visit(
             Overloaded{
                 [&](const NodeJoined& joined) {
-                    if (joined.node.name == name_ && std::exchange(skips_own_join_, false)) return;
-                    if (joined.node.name != name_) note_company(now, joined.node.address);
+                    if (joined.node.name == config().name && std::exchange(skips_own_join_, false)) return;
+                    if (joined.node.name != config().name) replay_.on_joined(now, joined.node.address);
                     core.on_joined(now, joined.node);
                 },
                 [&](const NodeUpdated& updated) { core.on_updated(now, updated.node); },
@@ -183,17 +184,13 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
                 [&](const NodeSuspected& suspected) { core.on_suspected(suspected.node, true); },
                 [&](const NodeRefuted& refuted) { core.on_suspected(refuted.node, false); },
                 [&](const NameConflict& conflict) {
-                    if (conflict.claimant.name == name_) own_name_.on_conflict();
+                    if (conflict.claimant.name == config().name) own_name_.on_conflict();
                     core.on_name_conflict(now, conflict.claimant);
                 },
                 [&](const UserMessage& message) { core.on_message(now, message.payload, message.from); },
                 [&](const SeedsTried& tried) {
-                    if (tried.summary.joined > 0) {
-                        awaits_seeds_ = false;
-                        core.announce_ourselves(now);
-                    } else {
-                        note_missing_seeds(tried.summary);
-                    }
+                    replay_.on_seeds_tried(tried.summary, core.context().members);
+                    if (tried.summary.joined > 0) core.announce_ourselves(now);
                     core.deliver(tried);
                 },
                 [](const auto&) {},
@@ -214,7 +211,7 @@ void RunningSerf::schedule() {
     Duration delay{};
     {
         const std::lock_guard lock(mutex_);
-        if (!node_ || is_over_) return;
+        if (!node_ || pending_.is_closed()) return;
         const auto due = core_.has_outputs() ? now() : core_.next_deadline();
         if (!due || (due_ && *due_ <= *due)) return;
         due_ = due;
@@ -278,7 +275,7 @@ void RunningSerf::perform(Output& output) {
                    [&](const DeliverReply& reply) { deliver(reply); },
                    [&](const IntentSent& intent) { on_intent_sent(intent); },
                    [&](const SaveKeys& change) { save_keys(change); },
-                   [&](const AppendSnapshot& lines) { add_to_snapshot(lines.lines); },
+                   [&](const AppendSnapshot& lines) { snapshot_.append(lines.lines); },
                    [&](const WriteLog& line) { peer_log_.write(line.level, line.text); },
                    [&](const CountMetric& metric) { metrics_.count(metric.name); },
                    [&](const SampleMetric& metric) { metrics_.sample(metric.name, metric.value); },
@@ -297,7 +294,7 @@ void RunningSerf::report_counters() {
 
 void RunningSerf::deliver(const Event& event) {
     const auto callbacks = look([this](const Core&) { return callbacks_; });
-    if (callbacks != nullptr && callbacks->on_event) callbacks->on_event(*callbacks->handle, event);
+    if (callbacks != nullptr && callbacks->on_event) callbacks->on_event(callbacks->handle, event);
     if (std::holds_alternative<NameLost>(event)) {
         log_.error("most members know another node by our name; stopping");
         node_->shutdown();
@@ -305,21 +302,16 @@ void RunningSerf::deliver(const Event& event) {
 }
 
 void RunningSerf::deliver(const DeliverReply& reply) {
-    std::shared_ptr<ReplyHandler> handler;
-    {
-        const std::lock_guard lock(mutex_);
-        const auto found = replies_.find(reply.query);
-        if (found == replies_.end()) return;
-        handler = found->second;
-        if (reply.reply.kind == QueryReply::Kind::end) replies_.erase(found);
-    }
-    (*handler)(reply.query, reply.reply);
+    std::unique_lock lock(mutex_);
+    const auto handler = pending_.handler_of(reply);
+    lock.unlock();
+    if (handler != nullptr) (*handler)(reply.query, reply.reply);
 }
 
 void RunningSerf::save_keys(const SaveKeys& change) {
     const auto callbacks = look([this](const Core&) { return callbacks_; });
     if (callbacks == nullptr) return;
-    const auto saved = callbacks->save_keys(keyring_->keys());
+    const auto saved = callbacks->save_keys(config().keyring->keys());
     with_core([&](Core& core, TimePoint now) { core.on_keys_saved(now, change, saved); });
 }
 
@@ -344,17 +336,17 @@ void RunningSerf::reconnect(const Reconnect& member, std::function<void()> done)
 // Most members know another node by our name. But anybody can make them believe in a node that does
 // not exist, so we give up our name only if that node answers to it.
 void RunningSerf::ask_claimant(const Member& claimant) {
-    Node node{.name = name_, .address = claimant.address, .meta = {}, .versions = {}};
-    node_->start_ping(std::move(node), no_timeout, {.over_stream = true},
-                      [self = shared_from_this(), claimant](std::error_code error, Duration) {
-                          if (error) return;
-                          const std::string seed = self->seed_of(self->name_, claimant.address.to_string());
-                          self->node_->start_join(
-                              {seed}, no_timeout,
-                              [self, claimant](std::error_code, const JoinSummary& answer) {
-                                  self->end_dispute(claimant, answer);
-                              });
-                      });
+    Node node{.name = config().name, .address = claimant.address, .meta = {}, .versions = {}};
+    node_->start_ping(
+        std::move(node), no_timeout, {.over_stream = true},
+        [self = shared_from_this(), claimant](std::error_code error, Duration) {
+            if (error) return;
+            const std::string seed = self->seed_of(self->config().name, claimant.address.to_string());
+            self->node_->start_join({seed}, no_timeout,
+                                    [self, claimant](std::error_code, const JoinSummary& answer) {
+                                        self->end_dispute(claimant, answer);
+                                    });
+        });
 }
 
 // A join can tell another node from ourselves at another of our addresses.
@@ -367,6 +359,180 @@ void RunningSerf::end_dispute(const Member& claimant, const JoinSummary& answer)
 
 std::string RunningSerf::seed_of(const std::string& name, const std::string& address) const {
     return requires_node_names_ ? name + '/' + address : address;
+}
+
+// --- the snapshot, and the members that it names -------------------------------------------------
+
+void RunningSerf::start_snapshot_timer(Duration pause) {
+    node_->start_timer(pause, [this, self = shared_from_this()](std::error_code error) {
+        if (error == Errc::shutting_down) return;
+        snapshot_.on_timer(error, [this](std::string& last) {
+            return look([&](const Core& core) { return snapshot_.next_part(core, last); });
+        });
+    });
+}
+
+void RunningSerf::join_previous_after(Duration pause) {
+    node_->start_timer(pause, [self = shared_from_this()](std::error_code error) {
+        if (!error) self->join_previous();
+    });
+}
+
+// Returns to the cluster of our last run. The others remember us, so nothing is announced.
+//
+// As in Go, a node that has nothing else joins whoever is at the address of a living member. In all
+// other cases the member has to answer to its name first. Unlike joins, these pings do not hold up
+// the attempts to join the seeds.
+void RunningSerf::join_previous() {
+    if (snapshot_.previous().empty() || look([](const Core& core) { return core.is_leaving(); })) return;
+    const auto step = look([this](const Core& core) {
+        return snapshot_.previous().next(now(), core.context().members, core.recent_intents());
+    });
+    if (!step.snapshot_lines.empty()) snapshot_.append(step.snapshot_lines);
+    const bool has_nothing_else = !has_seeds_ && node_->member_count() <= 1;
+    const auto open = std::make_shared<std::size_t>(1);
+    const auto done = [self = shared_from_this(), open, pause = step.pause] {
+        if (--*open == 0) self->join_previous_after(pause);
+    };
+    std::vector<std::string> unchecked;
+    for (const SnapshotMember& member : step.to_dial) {
+        const auto address = SocketAddress::parse(member.address);
+        if (address && (member.has_failed || !has_nothing_else)) {
+            ++*open;
+            reconnect({member.name, *address}, done);
+        } else {
+            unchecked.push_back(seed_of(member.name, member.address));
+        }
+    }
+    if (unchecked.empty()) return done();
+    node_->start_join(std::move(unchecked), no_timeout,
+                      [done](std::error_code, const JoinSummary&) { done(); });
+}
+
+// --- joining -------------------------------------------------------------------------------------
+
+void RunningSerf::begin_join(bool replays) {
+    const std::lock_guard lock(mutex_);
+    core_.begin_join();
+    replay_.begin_join(replays);
+}
+
+void RunningSerf::end_join(bool has_joined, bool replays) {
+    with_core([&](Core& core, TimePoint now) {
+        replay_.end_join(replays);
+        if (has_joined) core.announce_ourselves(now);
+    });
+}
+
+OpId RunningSerf::start_join(std::vector<std::string> seeds, Duration timeout, bool replays,
+                             Completion<JoinSummary> done) {
+    begin_join(replays);
+    return node_->start_join(std::move(seeds), timeout,
+                             [self = shared_from_this(), replays, done = std::move(done)](
+                                 std::error_code error, JoinSummary summary) mutable {
+                                 self->end_join(summary.joined > 0, replays);
+                                 done(error, std::move(summary));
+                             });
+}
+
+// --- leaving -------------------------------------------------------------------------------------
+
+// First Serf's leave, then memberlist's: whoever hears only of the latter believes that we failed.
+// If another node has our name, both are silent.
+void RunningSerf::start_leave(Completion<> done) {
+    auto leave = [self = shared_from_this(), done = std::move(done)](std::error_code error) mutable {
+        if (error == Errc::shutting_down) return done(error);
+        // Until the last packets have arrived, and members have passed the leave on.
+        constexpr Duration arrival = std::chrono::milliseconds(500);
+        self->node_->start_timer(arrival, [self, done = std::move(done)](std::error_code stopped) mutable {
+            if (stopped == Errc::shutting_down) return done(stopped);
+            self->leave_memberlist(std::move(done));
+        });
+    };
+    await_intent(
+        [this](Core& core, TimePoint now) {
+            return core.leave(now, own_name_.belongs_to_another(now, probe_interval_));
+        },
+        std::move(leave));
+}
+
+void RunningSerf::leave_memberlist(Completion<> done) {
+    node_->start_leave(config().broadcast_timeout,
+                       [self = shared_from_this(), done = std::move(done)](std::error_code error) mutable {
+                           if (error == Errc::shutting_down) return done(error);
+                           // Others may still ask whether we are there, until everybody has heard
+                           // that we left.
+                           self->node_->start_timer(self->leave_propagate_delay_, std::move(done));
+                       });
+}
+
+void RunningSerf::start_force_leave(const std::string& name, bool prune, Completion<> done) {
+    await_intent([&](Core& core, TimePoint now) { return core.force_leave(now, name, prune); },
+                 std::move(done));
+}
+
+// Calls `done` when the intent that `send` returns has been gossiped.
+template <class Send>
+void RunningSerf::await_intent(const Send& send, Completion<> done) {
+    const bool is_sent = with_core([&](Core& core, TimePoint now) {
+        if (!pending_.is_closed()) pending_.add(send(core, now), std::move(done));
+        return !pending_.is_closed();
+    });
+    if (!is_sent) done(Errc::shutting_down);
+}
+
+void RunningSerf::on_intent_sent(const IntentSent& intent) {
+    std::unique_lock lock(mutex_);
+    Completion<> done = pending_.take(intent.intent);
+    lock.unlock();
+    done(intent.is_complete ? Errc::ok : Errc::timed_out);
+}
+
+// --- tags and queries ----------------------------------------------------------------------------
+
+void RunningSerf::start_set_tags(Tags tags, Completion<> done) {
+    const auto set = with_core([&](Core& core, TimePoint) { return core.set_tags(std::move(tags)); });
+    if (set) {
+        node_->start_update_metadata(config().broadcast_timeout, std::move(done));
+        return;
+    }
+    node_->start_timer(Duration::zero(),
+                       [refused = set.error().code, done = std::move(done)](std::error_code error) mutable {
+                           done(error ? error : refused);
+                       });
+}
+
+Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView payload,
+                                              const QueryOptions& options, ReplyHandler on_reply) {
+    return with_core([&](Core& core, TimePoint now) {
+        if (pending_.is_closed()) return Result<StartedQuery>(Errc::shutting_down);
+        auto query = core.ask(now, name, payload, options);
+        if (query) pending_.add(query->id, std::move(on_reply));
+        return query;
+    });
+}
+
+// --- the end -------------------------------------------------------------------------------------
+
+// A timer that is canceled ends on the node's thread, and before the shutdown.
+void RunningSerf::shutdown() {
+    node_->cancel(
+        node_->start_timer(std::chrono::hours(1), [self = shared_from_this()](std::error_code error) {
+            if (error != Errc::operation_canceled) return;
+            self->with_core([](Core& core, TimePoint) { core.flush_events(); });
+            self->perform_outputs();
+        }));
+    node_->shutdown();
+}
+
+// The node has stopped. Ends what is open, and releases the application's functions, which may hold
+// a Serf.
+void RunningSerf::release() {
+    std::unique_lock lock(mutex_);
+    PendingCalls open = pending_.close();
+    const auto callbacks = std::exchange(callbacks_, nullptr);
+    lock.unlock();
+    open.abort();
 }
 
 }  // namespace memberlist::serf

@@ -5,22 +5,20 @@
 // the core wants done is done without the lock, on the node's thread, in order.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 
 #include "base/log_limit.hpp"
 #include "base/metrics.hpp"
 #include "base/own_name.hpp"
 #include "memberlist/delegate.hpp"
 #include "serf/core/core.hpp"
-#include "serf/previous_members.hpp"
+#include "serf/core/replay_window.hpp"
+#include "serf/pending_calls.hpp"
 #include "serf/re2_matcher.hpp"
 #include "serf/serf.hpp"
-#include "serf/snapshot_writer.hpp"
+#include "serf/snapshot_keeper.hpp"
 
 namespace memberlist::serf {
 
@@ -28,7 +26,7 @@ class RunningSerf final : public Delegate,
                           public PingDelegate,
                           public std::enable_shared_from_this<RunningSerf> {
 public:
-    using ReplyHandler = std::function<void(QueryId, const QueryReply&)>;
+    using ReplyHandler = PendingCalls::ReplyHandler;
 
     // `config` is valid.
     static Result<std::shared_ptr<RunningSerf>> create(Config config, const Serf::Creator& creator);
@@ -50,7 +48,7 @@ public:
     // The node has stopped: nothing will call a completion any more.
     bool is_over() const {
         const std::lock_guard lock(mutex_);
-        return is_over_;
+        return pending_.is_closed();
     }
     // Calls `use` with the core and the time, and sees to what follows from that.
     template <class Use>
@@ -90,6 +88,7 @@ private:
     void handle_events();
     void handle(const ::memberlist::Event& event);
 
+    const CoreConfig& config() const { return core_.context().config; }   // needs no lock
     TimePoint now() const { return node_ ? node_->now() : TimePoint(); }  // with the lock
     void attach(const Memberlist& node);
     void schedule();
@@ -101,25 +100,10 @@ private:
     void save_keys(const SaveKeys& change);
     void deliver(const DeliverReply& reply);
     void on_intent_sent(const IntentSent& intent);
-    void add_to_snapshot(const std::string& lines);
-    void schedule_snapshot();
-    std::string next_snapshot_part(std::string& last);
+    void start_snapshot_timer(Duration pause);
     void reconnect(const Reconnect& member, std::function<void()> done);
     void ask_claimant(const Member& claimant);
     void end_dispute(const Member& claimant, const JoinSummary& answer);
-    // If the seeds find us before we find them, we never join them. So once somebody is here, this
-    // ends soon, unless the seeds are missing.
-    bool is_joining_seeds(TimePoint now) const {
-        constexpr Duration first_joins = std::chrono::seconds(10);
-        return awaits_seeds_ &&
-               (!company_since_ || now - *company_since_ < first_joins || !missing_seeds_.empty());
-    }
-    void note_company(TimePoint now, const SocketAddress& member);
-    void note_missing_seeds(const JoinSummary& summary);
-    // Whether a join in progress skips old events. Joins of the application say so themselves.
-    bool ignores_old_events(TimePoint now) const {
-        return joins_ > 0 || (replaying_joins_ == 0 && !replays_events_ && is_joining_seeds(now));
-    }
     // How to join a member of which we know name and address.
     std::string seed_of(const std::string& name, const std::string& address) const;
     void join_previous_after(Duration pause);
@@ -128,18 +112,12 @@ private:
     void await_intent(const Send& send, Completion<> done);
     void leave_memberlist(Completion<> done);
     void release();
-    static std::unique_ptr<Serf> make_handle(const std::shared_ptr<RunningSerf>& serf);
 
-    const std::string name_;
     const bool has_seeds_;
-    const bool replays_events_;  // when the seeds are joined
-    const bool rejoins_after_leave_;
     const bool requires_node_names_;
     const Duration probe_interval_;
-    const Duration broadcast_timeout_;
     const Duration leave_propagate_delay_;
     const Logger log_;
-    const std::shared_ptr<Keyring> keyring_;
 
     Re2Matcher matcher_;        // used by the core
     mutable std::mutex mutex_;  // guards the members below
@@ -148,24 +126,18 @@ private:
     std::optional<Memberlist> node_;  // absent only within create()
     OpId timer_{};                    // not set if `due_` is absent
     std::optional<TimePoint> due_;
-    std::map<LamportTime, Completion<>> intents_;
-    std::map<QueryId, std::shared_ptr<ReplyHandler>> replies_;
+    PendingCalls pending_;
+    ReplayWindow replay_;
     std::vector<::memberlist::Event> events_;  // received before `node_` was known
-    unsigned joins_ = 0;                       // joins by the application, without replay
-    unsigned replaying_joins_ = 0;             // joins by the application, with replay
-    bool awaits_seeds_;                        // none of the seeds has been joined yet
-    std::optional<TimePoint> company_since_;   // or since one of the missing seeds came
-    std::set<SocketAddress> missing_seeds_;    // where the last attempt to join them found nobody
     bool skips_own_join_ = false;
 
     // The application's functions, with the handle for them. Null when the node has stopped.
     struct Callbacks {
         NodeCallback<Event, Serf> on_event;
         std::function<Result<void>(const std::vector<Bytes>& keys)> save_keys;
-        std::unique_ptr<Serf> handle;
+        Serf handle;
     };
     std::shared_ptr<Callbacks> callbacks_;
-    bool is_over_ = false;
 
     // On the node's thread only.
     const Metrics metrics_;  // the node keeps the sink until it stops
@@ -173,9 +145,25 @@ private:
     Bytes state_;            // the last large one that we sent, and when we encoded it
     TimePoint state_time_{};
     LimitedLog peer_log_{log_};  // for what peers can cause
-    SnapshotWriter snapshot_;
-    bool has_snapshot_timer_ = false;
-    PreviousMembers previous_;
+    SnapshotKeeper snapshot_;
+};
+
+// Shared by all copies of a Serf; destroying the last copy shuts the node down.
+class SharedSerf {
+public:
+    // `is_owner`: not the handle for callbacks, which must not keep the node running.
+    SharedSerf(std::shared_ptr<RunningSerf> serf, bool is_owner)
+        : running(std::move(serf)), is_owner_(is_owner) {}
+    ~SharedSerf() {
+        if (is_owner_) running->node().shutdown();
+    }
+    SharedSerf(const SharedSerf&) = delete;
+    SharedSerf& operator=(const SharedSerf&) = delete;
+
+    const std::shared_ptr<RunningSerf> running;
+
+private:
+    const bool is_owner_;
 };
 
 }  // namespace memberlist::serf

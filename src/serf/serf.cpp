@@ -52,29 +52,7 @@ Result<void> await_query(RunningSerf& serf, const Start& start) {
 
 }  // namespace
 
-// Shared by all copies of a Serf; destroying the last copy shuts the node down.
-class SharedSerf {
-public:
-    // `is_owner`: not the handle for callbacks, which must not keep the node running.
-    SharedSerf(std::shared_ptr<RunningSerf> serf, bool is_owner)
-        : running(std::move(serf)), is_owner_(is_owner) {}
-    ~SharedSerf() {
-        if (is_owner_) running->node().shutdown();
-    }
-    SharedSerf(const SharedSerf&) = delete;
-    SharedSerf& operator=(const SharedSerf&) = delete;
-
-    const std::shared_ptr<RunningSerf> running;
-
-private:
-    const bool is_owner_;
-};
-
 Serf::Serf(std::shared_ptr<SharedSerf> impl) : impl_(std::move(impl)) {}
-
-std::unique_ptr<Serf> RunningSerf::make_handle(const std::shared_ptr<RunningSerf>& serf) {
-    return std::unique_ptr<Serf>(new Serf(std::make_shared<SharedSerf>(serf, false)));
-}
 
 Result<Serf> Serf::create(Config config, const Creator& creator) {
     if (auto valid = config.validate(); !valid) return valid.error();

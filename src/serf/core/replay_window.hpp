@@ -1,0 +1,67 @@
+// ReplayWindow: decides whether a join delivers the earlier events that the peer reports, or skips
+// them. The application says so for each of its joins; for the seeds, the configuration does. Not
+// thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "memberlist/operation.hpp"
+#include "serf/core/member_table.hpp"
+
+namespace memberlist::serf {
+
+class ReplayWindow {
+public:
+    // `replays`: whether joining the seeds delivers earlier events.
+    ReplayWindow(bool has_seeds, bool replays) : guards_seeds_(has_seeds && !replays) {}
+
+    // Around each join by the application.
+    void begin_join(bool replays) { ++(replays ? replaying_joins_ : joins_); }
+    void end_join(bool replays) { --(replays ? replaying_joins_ : joins_); }
+
+    // Another node has become a member.
+    void on_joined(TimePoint now, const SocketAddress& member) {
+        const bool is_seed = missing_seeds_.contains(member);
+        if (is_seed) missing_seeds_.clear();
+        if (is_seed || !company_since_) company_since_ = now;
+    }
+
+    // No seed is missing if one has joined us during the attempt, or if all lead to ourselves.
+    void on_seeds_tried(const JoinSummary& summary, const MemberTable& members) {
+        if (summary.joined > 0) guards_seeds_ = false;
+        if (!guards_seeds_) return;
+        missing_seeds_.clear();
+        for (const SeedFailure& failure : summary.failures()) {
+            if (failure.address && failure.error.code != Errc::own_address)
+                missing_seeds_.insert(*failure.address);
+        }
+        const auto& records = members.records();
+        const bool is_one_here = std::any_of(records.begin(), records.end(), [this](const auto& entry) {
+            return missing_seeds_.contains(entry.second.member.address);
+        });
+        if (is_one_here) missing_seeds_.clear();
+    }
+
+    // Whether a join in progress skips earlier events.
+    bool ignores_old_events(TimePoint now) const {
+        return joins_ > 0 || (replaying_joins_ == 0 && guards_seeds_ && is_joining_seeds(now));
+    }
+
+private:
+    // If the seeds find us before we find them, we never join them. So once somebody is here, this
+    // ends soon, unless the seeds are missing.
+    bool is_joining_seeds(TimePoint now) const {
+        constexpr Duration first_joins = std::chrono::seconds(10);
+        return !company_since_ || now - *company_since_ < first_joins || !missing_seeds_.empty();
+    }
+
+    unsigned joins_ = 0;  // by the application, without replay
+    unsigned replaying_joins_ = 0;
+    bool guards_seeds_;                       // their events are to be skipped, and none has been joined yet
+    std::optional<TimePoint> company_since_;  // or since one of the missing seeds came
+    std::set<SocketAddress> missing_seeds_;   // where the last attempt to join them found nobody
+};
+
+}  // namespace memberlist::serf

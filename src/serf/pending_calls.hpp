@@ -1,0 +1,60 @@
+// PendingCalls: the application's leaves and queries that wait for Serf's core.
+//
+// Not thread-safe. Only abort() calls or destroys a handler. The other functions hand handlers out,
+// so the owner can call them after releasing its lock.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "memberlist/completion.hpp"
+#include "serf/core/outputs.hpp"
+
+namespace memberlist::serf {
+
+class PendingCalls {
+public:
+    using ReplyHandler = std::function<void(QueryId, const QueryReply&)>;
+
+    // Not after close().
+    void add(LamportTime intent, Completion<>&& done) { intents_[intent] = std::move(done); }
+    void add(QueryId query, ReplyHandler&& on_reply) {
+        replies_[query] = std::make_shared<ReplyHandler>(std::move(on_reply));
+    }
+
+    // Empty if it has been taken: the intent was sent in time, and now its time is over.
+    Completion<> take(LamportTime intent) {
+        const auto waiting = intents_.extract(intent);
+        return waiting.empty() ? Completion<>() : std::move(waiting.mapped());
+    }
+    // Null if the query is over. Its last reply ends it.
+    std::shared_ptr<ReplyHandler> handler_of(const DeliverReply& reply) {
+        const auto found = replies_.find(reply.query);
+        if (found == replies_.end()) return nullptr;
+        auto handler = found->second;
+        if (reply.reply.kind == QueryReply::Kind::end) replies_.erase(found);
+        return handler;
+    }
+
+    // The node has stopped. Returns the calls that are still open.
+    PendingCalls close() {
+        PendingCalls open = std::exchange(*this, {});
+        is_closed_ = true;
+        return open;
+    }
+    bool is_closed() const { return is_closed_; }
+    // Ends each leave with `shutting_down`, and each query with its last reply.
+    void abort() {
+        for (auto& [time, done] : std::exchange(intents_, {})) done(Errc::shutting_down);
+        for (auto& [query, on_reply] : std::exchange(replies_, {})) (*on_reply)(query, {});
+    }
+
+private:
+    std::map<LamportTime, Completion<>> intents_;
+    std::map<QueryId, std::shared_ptr<ReplyHandler>> replies_;
+    bool is_closed_ = false;
+};
+
+}  // namespace memberlist::serf

@@ -1,0 +1,68 @@
+#include "serf/core/replay_window.hpp"
+
+#include "support/catch.hpp"
+#include "unit/serf/core_fixture.hpp"
+
+namespace memberlist::serf::replay_window_test {
+
+constexpr TimePoint start{1h};
+
+SocketAddress address_of(const std::string& name) { return Fixture::node(name).address; }
+
+JoinSummary failed_at(const std::string& name, Errc reason = Errc::timed_out) {
+    return {.joined = 0,
+            .seeds = {{.seed = name, .tried = {}, .joined = {}, .failures = {{address_of(name), reason}}}}};
+}
+
+TEST_CASE("earlier events are skipped while any join without replay is open") {
+    ReplayWindow window(false, false);
+    CHECK_FALSE(window.ignores_old_events(start));
+    window.begin_join(true);
+    CHECK_FALSE(window.ignores_old_events(start));
+    window.begin_join(false);
+    window.begin_join(false);
+    window.end_join(false);
+    CHECK(window.ignores_old_events(start));
+    window.end_join(false);
+    CHECK_FALSE(window.ignores_old_events(start));
+}
+
+TEST_CASE("the seeds' earlier events are skipped until one is joined, unless a replay is wanted") {
+    CHECK_FALSE(ReplayWindow(true, true).ignores_old_events(start));
+    const Fixture f;
+    ReplayWindow window(true, false);
+    CHECK(window.ignores_old_events(start + 1h));
+    window.begin_join(true);
+    CHECK_FALSE(window.ignores_old_events(start));
+    window.end_join(true);
+    CHECK(window.ignores_old_events(start));
+    window.on_seeds_tried({.joined = 1, .seeds = {}}, f.core->context().members);
+    CHECK_FALSE(window.ignores_old_events(start));
+}
+
+TEST_CASE("a node stops skipping events ten seconds after its first member, or after a missing seed") {
+    const Fixture f;
+    ReplayWindow window(true, false);
+    window.on_joined(start, address_of("a"));
+    window.on_joined(start + 5s, address_of("another"));
+    CHECK(window.ignores_old_events(start + 9s));
+    CHECK_FALSE(window.ignores_old_events(start + 10s));
+    window.on_seeds_tried(failed_at("seed"), f.core->context().members);
+    CHECK(window.ignores_old_events(start + 1h));
+    window.on_joined(start + 1h, address_of("seed"));
+    CHECK(window.ignores_old_events(start + 1h + 9s));
+    CHECK_FALSE(window.ignores_old_events(start + 1h + 10s));
+}
+
+TEST_CASE("a seed is not missing if it is a member already, or if it is this node") {
+    Fixture f;
+    f.join("seed");
+    ReplayWindow window(true, false);
+    window.on_joined(start, address_of("seed"));
+    for (const JoinSummary& summary : {failed_at("seed"), failed_at("our alias", Errc::own_address)}) {
+        window.on_seeds_tried(summary, f.core->context().members);
+        CHECK_FALSE(window.ignores_old_events(start + 10s));
+    }
+}
+
+}  // namespace memberlist::serf::replay_window_test
