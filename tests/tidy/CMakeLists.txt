@@ -15,7 +15,8 @@ memberlist_test(unit "tidy: the count at the end of a run names failed and skipp
 memberlist_test(unit "tidy: scripts/ci runs every lane, even after one has failed" ${CMAKE_CURRENT_SOURCE_DIR}/lanes.sh)
 
 # These need ctags, Doxygen, MkDocs or the linters, which scripts/test does not install.
-memberlist_test(slow "tidy: no file and no function is too long" ${checks}/file-sizes)
+memberlist_test(slow "tidy: no file, class or function is too large" ${checks}/file-sizes)
+memberlist_test(slow "tidy: the size check catches each kind of violation" ${checks}/file-sizes --self-test)
 memberlist_test(slow "tidy: all that is public is documented, without a warning of Doxygen"
     ${PROJECT_SOURCE_DIR}/scripts/docs --check)
 memberlist_test(slow "tidy: the documentation builds as a site whose links all lead somewhere"

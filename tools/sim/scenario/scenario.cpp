@@ -1,10 +1,42 @@
 #include "sim/scenario/scenario.hpp"
 
-#include "sim/scenario/scenario_runner.hpp"
+#include <sstream>
+
+#include "sim/scenario/scenario_parser.hpp"
 
 namespace memberlist::sim {
 
 namespace {
+
+constexpr std::string_view dashes = "----";
+
+// "chaos seed 17 nodes 9 ticks 6000", followed by "hostile" if a hostile member takes part
+RunPlan chaos_plan(Words& words) {
+    RunPlan plan;
+    const auto field = [&](std::string_view name, std::uint64_t min, std::uint64_t max) {
+        if (!words.take_if(name)) words.fail("expected '" + std::string(name) + "'");
+        return words.number("its value", min, max);
+    };
+    plan.seed = field("seed", 0, UINT64_MAX);
+    plan.nodes = field("nodes", 2, 10'000);
+    plan.ticks = field("ticks", 1, 10'000'000);
+    plan.is_hostile = words.take_if("hostile");
+    words.end();
+    return plan;
+}
+
+// Parses one line above the dashes.
+void parse_line(Scenario& scenario, ScenarioParser& parser, std::size_t line, const std::string& text) {
+    Words words(scenario.file, line, text);
+    if (words.take_if("chaos")) {
+        if (scenario.chaos || scenario.setup.nodes > 0) words.fail("'chaos' must come first and only once");
+        scenario.chaos = chaos_plan(words);
+    } else if (scenario.chaos && !words.is_over()) {
+        scenario.chaos->faults.push_back(parse_fault(words, scenario.chaos->nodes));
+    } else {
+        parser.statement(line, text);
+    }
+}
 
 ScenarioResult run_chaos_scenario(const Scenario& scenario) {
     const RunResult run = run_seed(*scenario.chaos);
@@ -63,6 +95,32 @@ ScenarioResult run_until_lucky(const Scenario& scenario) {
 
 }  // namespace
 
+Scenario parse_scenario(const std::string& file, std::string_view text) {
+    Scenario scenario;
+    scenario.file = file;
+    ScenarioParser parser(scenario);
+    std::istringstream stream{std::string(text)};
+    std::size_t number = 0;
+    bool is_head = true;
+    for (std::string line; std::getline(stream, line);) {
+        ++number;
+        const std::string_view content(line.data(), line.find_last_not_of(" \t\r") + 1);
+        if (is_head && content == dashes) {
+            is_head = false;
+            scenario.trace_line = number + 1;
+        } else if (is_head) {
+            scenario.head += line + "\n";
+            parse_line(scenario, parser, number, line);
+        } else {
+            scenario.trace.emplace_back(content);
+        }
+    }
+    while (!scenario.trace.empty() && scenario.trace.back().empty()) scenario.trace.pop_back();
+    if (!scenario.chaos && scenario.statements.empty())
+        throw ScenarioError(file + ": contains no statements");
+    return scenario;
+}
+
 ScenarioResult run_scenario(const Scenario& scenario) {
     ScenarioResult result = scenario.chaos ? run_chaos_scenario(scenario) : run_until_lucky(scenario);
     result.is_broken = !result.failure.empty();
@@ -87,7 +145,7 @@ std::string trace_difference(const Scenario& scenario, const std::vector<std::st
 }
 
 std::string with_trace(const Scenario& scenario, const std::vector<std::string>& trace) {
-    std::string text = scenario.head + "----\n";
+    std::string text = scenario.head + std::string(dashes) + "\n";
     for (const std::string& line : trace) text += line + "\n";
     return text;
 }
