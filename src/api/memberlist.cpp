@@ -3,7 +3,6 @@
 #include <future>
 
 #include "api/running_node.hpp"
-#include "api/stopped_node.hpp"
 
 namespace memberlist {
 
@@ -60,6 +59,44 @@ api::RunningNode::Done with_join(Completion<JoinSummary> done) {
     };
 }
 
+class StoppedEngine final : public net::Engine {
+public:
+    explicit StoppedEngine(net::EngineListener& listener) : listener_(listener) {}
+
+    const SocketAddress& bound_address() const override { return address_; }
+    TimePoint now() const override { return {}; }
+    Result<void> start(const std::shared_ptr<void>&) override {
+        listener_.on_stopped();
+        return {};
+    }
+    void post(Completion<> command) override { command(Errc::shutting_down); }
+    void shutdown() override {}
+    bool must_not_wait() const override { return false; }
+    bool runs_by_itself() const override { return true; }
+    void run_until(FunctionRef<bool()>) override {}
+    void step(Input) override {}
+
+private:
+    net::EngineListener& listener_;
+    const SocketAddress address_;
+};
+
+// What a moved-from Memberlist refers to, so that its functions answer instead of crashing. It has
+// no members, and refuses every operation with `shutting_down`. Thread-safe.
+api::RunningNode& stopped_node() {
+    static const std::shared_ptr<api::RunningNode> stopped = [] {
+        Config config;
+        config.log = nullptr;
+        const api::EngineFactory factory{[](const net::EngineConfig&, net::EngineListener& listener) {
+            return Result<std::unique_ptr<net::Engine>>(std::make_unique<StoppedEngine>(listener));
+        }};
+        auto node = api::RunningNode::create(std::move(config), factory).value();
+        node->shutdown();
+        return node;
+    }();
+    return *stopped;
+}
+
 }  // namespace
 
 // Shared by all copies of a Memberlist; destroying the last copy shuts the node down. Not nested in
@@ -87,7 +124,7 @@ Memberlist api::RunningNode::handle() {
 
 Memberlist::Memberlist(std::shared_ptr<api::SharedNode> impl) : impl_(std::move(impl)) {}
 
-api::RunningNode& Memberlist::node() const { return impl_ ? *impl_->node : api::stopped_node(); }
+api::RunningNode& Memberlist::node() const { return impl_ ? *impl_->node : stopped_node(); }
 
 Result<Memberlist> Memberlist::create(Config config) {
     return create_with(std::move(config), api::EngineFactory{net::Engine::create});

@@ -8,16 +8,29 @@
 // A call may throw std::bad_alloc. Whatever it has applied stays; the shell then calls recover().
 #pragma once
 
+#include "core/state/gossip_budget.hpp"
 #include "endpoint/actions.hpp"
 #include "endpoint/endpoint_config.hpp"
-#include "endpoint/frame_gossip_budget.hpp"
 #include "endpoint/operation.hpp"
-#include "endpoint/operations/context.hpp"
 #include "endpoint/seed_joining.hpp"
+#include "frame/packet_budget.hpp"
 #include "frame/packet_reader.hpp"
 #include "frame/packet_writer.hpp"
 
 namespace memberlist::endpoint {
+
+// Answers the core's questions about packet sizes from the frame's budget.
+class FrameGossipBudget final : public core::GossipBudget {
+public:
+    // `budget` outlives this object.
+    explicit FrameGossipBudget(const frame::PacketBudget& budget) : budget_(budget) {}
+
+    std::size_t packet_bytes() const override { return budget_.gossip_bytes(); }
+    std::size_t message_bytes_max() const override { return budget_.gossip_message_bytes_max(); }
+
+private:
+    const frame::PacketBudget& budget_;
+};
 
 class Endpoint {
 public:

@@ -1,6 +1,5 @@
-// Operation: what an application asks of its node, as a value. One struct per kind, each in a file
-// of its own under operations/, with what starts it. Endpoint::begin() takes one; it ends with
-// exactly one Finish.
+// Operation: what an application asks of its node, as a value. One struct per kind, with what
+// starts it. Endpoint::begin() takes one; it ends with exactly one Finish.
 //
 // Every operation has a timeout, counted from begin(). When it expires, the endpoint ends the
 // operation with `timed_out`. Zero, or a timeout too long for the clock, sets no limit. A negative
@@ -8,16 +7,103 @@
 // far it has come, and a Timer ends with success.
 #pragma once
 
+#include <string>
 #include <variant>
+#include <vector>
 
-#include "endpoint/operations/join.hpp"
-#include "endpoint/operations/leave.hpp"
-#include "endpoint/operations/ping.hpp"
-#include "endpoint/operations/send_reliable.hpp"
-#include "endpoint/operations/timer.hpp"
-#include "endpoint/operations/update_metadata.hpp"
+#include "core/swim.hpp"
+#include "endpoint/endpoint_config.hpp"
+#include "endpoint/join_operations.hpp"
+#include "endpoint/operation_deadlines.hpp"
+#include "endpoint/streams/driver.hpp"
+#include "memberlist/operation.hpp"
 
 namespace memberlist::endpoint {
+
+// What an operation may use to start, for the length of one call.
+struct OperationContext {
+    TimePoint now;
+    const EndpointConfig& config;
+    core::Swim& swim;
+    core::Effects& effects;
+    StreamDriver& streams;
+    JoinOperations& joins;
+    SeedMemory& seeds;
+    OperationDeadlines& timers;  // see Timer
+    Actions& out;
+};
+
+// Joins every address of every seed and remembers the seeds (Go: memberlist.go Join). After a leave
+// it first makes us a member again.
+struct Join {
+    static constexpr const char* starter = "start_join()";
+    std::vector<std::string> seeds;
+    Duration timeout{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
+
+// Joins the remembered seeds, looking up their names anew.
+struct Rejoin {
+    static constexpr const char* starter = "start_rejoin()";
+    Duration timeout{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
+
+// Joins `seeds` for SeedJoining, without an operation. `turn`: see JoinPlan.
+void join_in_background(OperationContext& context, JoinKind kind, const std::vector<std::string>& seeds,
+                        std::uint64_t turn);
+
+// Tells the cluster that we leave (Go: memberlist.go Leave). Done when it has been gossiped
+// and a member has confirmed it (core/gossip/broadcast_waits.hpp).
+struct Leave {
+    static constexpr const char* starter = "start_leave()";
+    Duration timeout{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
+
+// Announces fresh metadata (Delegate::node_meta; Go: memberlist.go UpdateNode).
+// Done when it has been gossiped.
+struct UpdateMetadata {
+    static constexpr const char* starter = "start_update_metadata()";
+    Duration timeout{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
+
+// Measures the round trip to a node (Go: memberlist.go Ping). Ends with `no_response` after
+// the probe timeout, or twice that through a member.
+struct Ping {
+    static constexpr const char* starter = "start_ping()";
+    Node to;
+    Duration timeout{};
+    PingPath path{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
+
+// Sends a user message over a stream of its own (Go: memberlist.go SendReliable).
+// Done when it is written, not when it is read (streams/delivery.hpp).
+struct SendReliable {
+    static constexpr const char* starter = "start_send_reliable()";
+    Node to;
+    Bytes payload;
+    Duration timeout{};
+
+    // Takes the payload.
+    Result<void> start(OperationContext& context, OpId id);
+};
+
+// Ends after a time, so that the application can do something then, on the node's thread. Go
+// has no counterpart.
+struct Timer {
+    static constexpr const char* starter = "start_timer()";
+    Duration timeout{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
 
 using Operation = std::variant<Join, Rejoin, Leave, UpdateMetadata, Ping, SendReliable, Timer>;
 

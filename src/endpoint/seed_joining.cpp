@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "endpoint/operations/context.hpp"
-#include "endpoint/operations/join.hpp"
+#include "endpoint/operation.hpp"
 
 namespace memberlist::endpoint {
 

@@ -1,15 +1,18 @@
-#include "net/asio_engine.hpp"
-
+// AsioEngine: the production engine. Runs on real sockets, or on the application's Transport and
+// Clock.
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <asio/strand.hpp>
 #include <future>
+#include <mutex>
 #include <new>
+#include <thread>
 
 #include "base/start_thread.hpp"
 #include "net/advertise_address.hpp"
 #include "net/descriptor_limit.hpp"
+#include "net/engine.hpp"
 #include "net/engine_thread.hpp"
 #include "net/executor.hpp"
 #include "net/socket_carrier.hpp"
@@ -17,6 +20,34 @@
 #include "net/transport_carrier.hpp"
 
 namespace memberlist::net {
+
+class AsioEngine final : public Engine {
+public:
+    static Result<std::unique_ptr<Engine>> create(EngineConfig config, EngineListener& listener);
+    // Joins the thread, or detaches it when called on that thread.
+    ~AsioEngine() override;
+
+    const SocketAddress& bound_address() const override;
+    TimePoint now() const override;
+    Result<void> start(const std::shared_ptr<void>& owner) override;
+    void post(Completion<> command) override;
+    void shutdown() override;
+    bool must_not_wait() const override;
+    bool runs_by_itself() const override { return true; }
+    void run_until(FunctionRef<bool()>) override {}
+    void step(Input input) override;
+
+private:
+    struct Parts;
+    explicit AsioEngine(std::unique_ptr<Parts> parts);
+    Result<void> start_thread(std::shared_ptr<void> owner);
+    bool is_current_thread() const;
+
+    std::unique_ptr<Parts> parts_;
+    std::weak_ptr<void> owner_;  // application's executor only
+    std::mutex thread_mutex_;
+    std::thread thread_;
+};
 
 namespace {
 

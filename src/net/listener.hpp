@@ -4,16 +4,40 @@
 // need not wait for a timeout. Lives on one strand. Reports nothing after close().
 #pragma once
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
+#include <utility>
 
 #include "base/logger.hpp"
-#include "net/spare_descriptor.hpp"
 #include "net/standing_operation.hpp"
 
 namespace memberlist::net {
+
+// A file descriptor kept open so that one can be freed when the process has no more. Not
+// thread-safe.
+class SpareDescriptor {
+public:
+    SpareDescriptor() { take(); }
+    ~SpareDescriptor() { release(); }
+    SpareDescriptor(const SpareDescriptor&) = delete;
+    SpareDescriptor& operator=(const SpareDescriptor&) = delete;
+
+    void release() {
+        if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
+    }
+    // No effect if the process has none left.
+    void take() {
+        if (descriptor_ < 0) descriptor_ = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+    }
+
+private:
+    int descriptor_ = -1;
+};
 
 // The pauses after failed accepts (Go: net_transport.go tcpListen). Without them, running out of
 // file descriptors would turn the accept loop into a busy loop.

@@ -8,7 +8,7 @@
 
 #include "core/state/versions.hpp"
 #include "core/swim.hpp"
-#include "endpoint/frame_gossip_budget.hpp"
+#include "endpoint/endpoint.hpp"
 #include "wire/decode.hpp"
 
 namespace memberlist::test {

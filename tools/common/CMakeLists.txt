@@ -14,7 +14,7 @@ target_link_libraries(memberlist_tools_text
     PUBLIC memberlist CLI11::CLI11 nlohmann_json::nlohmann_json PRIVATE Asio::Asio OpenSSL::Crypto memberlist_warnings)
 
 add_library(memberlist_tools_common STATIC
-    arrival_printer.cpp command_line.cpp coordinate.cpp field_trace.cpp field_values.cpp layer.cpp
+    arrival_printer.cpp command_line.cpp coordinate.cpp field_trace.cpp layer.cpp
     message_kinds.cpp message_tree.cpp nonces.cpp packet_tree.cpp stream_extent.cpp tree_json.cpp tree_text.cpp)
 target_include_directories(memberlist_tools_common PUBLIC ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_common

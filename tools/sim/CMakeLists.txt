@@ -7,7 +7,7 @@ target_sources(memberlist_sim INTERFACE $<TARGET_OBJECTS:memberlist_sim_world>)
 set_property(TARGET memberlist_sim PROPERTY COMPILE_OPTIONS ${library_options})
 
 # sim-run: runs seeds, scenarios and large clusters through the simulator. scripts/sim calls it.
-add_executable(sim-run band.cpp main.cpp measure.cpp progress.cpp scenarios.cpp seed_runner.cpp sizing.cpp)
+add_executable(sim-run band.cpp main.cpp measure.cpp progress.cpp)
 # papers-run: repeats the experiments of the papers. scripts/papers calls it.
 add_executable(papers-run papers.cpp)
 # sim-false-deaths: prints the tables of docs/packet-loss.md.

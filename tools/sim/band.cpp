@@ -3,17 +3,99 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <condition_variable>
 #include <fstream>
 #include <iostream>
 #include <map>
+#include <mutex>
+#include <thread>
+#include <vector>
 
+#include "base/start_thread.hpp"
 #include "progress.hpp"
-#include "seed_runner.hpp"
+#include "sim/chaos/seed_run.hpp"
 #include "sim/scenario/scenario.hpp"
 
 namespace memberlist::sim {
 
 namespace {
+
+struct SeedOutcome {
+    RunPlan plan;
+    RunResult result;
+    bool is_repeatable = true;  ///< False if a second run had other effects.
+};
+
+// Runs the seeds of a band side by side, each on one thread, and returns the results in the order
+// of the seeds. How many threads there are changes nothing but the time.
+class SeedRunner {
+public:
+    // Starts at once. `options` must outlive this object.
+    explicit SeedRunner(const BandOptions& options);
+    ~SeedRunner() { stop(); }
+    SeedRunner(const SeedRunner&) = delete;
+    SeedRunner& operator=(const SeedRunner&) = delete;
+
+    // Waits for the outcome of a seed of the band. To be called once per seed, and not after
+    // stop().
+    SeedOutcome outcome_of(std::uint64_t seed);
+    // Waits for the seeds that are running, and begins no others.
+    void stop();
+
+private:
+    void work();
+
+    const BandOptions& options_;
+    std::atomic<std::uint64_t> next_;
+    std::atomic<bool> is_stopped_ = false;
+    std::mutex mutex_;  // guards `outcomes_`
+    std::condition_variable has_more_;
+    std::map<std::uint64_t, SeedOutcome> outcomes_;  // by seed
+    std::vector<std::thread> threads_;
+};
+
+std::size_t nodes_of(const Range& nodes, std::uint64_t seed) {
+    return static_cast<std::size_t>(nodes.first + seed * 7 % (nodes.last - nodes.first + 1));
+}
+
+SeedOutcome run(std::uint64_t seed, const BandOptions& options) {
+    SeedOutcome outcome;
+    outcome.plan = RunPlan::of(seed, nodes_of(options.nodes, seed), options.ticks);
+    outcome.plan.is_hostile |= options.is_hostile;
+    outcome.result = run_seed(outcome.plan);
+    if (options.runs_twice) outcome.is_repeatable = run_seed(outcome.plan).hash == outcome.result.hash;
+    return outcome;
+}
+
+SeedRunner::SeedRunner(const BandOptions& options) : options_(options), next_(options.seeds.first) {
+    const std::uint64_t seeds = options.seeds.last - options.seeds.first + 1;
+    for (std::uint64_t i = 0; i < std::min(options.jobs, seeds); ++i)
+        threads_.push_back(start_thread("seeds", [this] { work(); }));
+}
+
+void SeedRunner::work() {
+    while (!is_stopped_) {
+        const std::uint64_t seed = next_++;
+        if (seed > options_.seeds.last) return;
+        SeedOutcome outcome = run(seed, options_);
+        const std::lock_guard lock(mutex_);
+        outcomes_.emplace(seed, std::move(outcome));
+        has_more_.notify_one();
+    }
+}
+
+SeedOutcome SeedRunner::outcome_of(std::uint64_t seed) {
+    std::unique_lock lock(mutex_);
+    has_more_.wait(lock, [&] { return outcomes_.contains(seed); });
+    return std::move(outcomes_.extract(seed).mapped());
+}
+
+void SeedRunner::stop() {
+    is_stopped_ = true;
+    for (std::thread& thread : threads_) thread.join();
+    threads_.clear();
+}
 
 // How many of the expected outcomes of the smoke phase were seen, over all seeds of a band.
 struct Share {

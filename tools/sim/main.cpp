@@ -7,14 +7,21 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iomanip>
+#include <iostream>
+#include <map>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <thread>
 
 #include "band.hpp"
 #include "common/command_line.hpp"
+#include "common/small_file.hpp"
+#include "common/write_back.hpp"
 #include "measure.hpp"
-#include "scenarios.hpp"
-#include "sizing.hpp"
+#include "progress.hpp"
+#include "sim/experiments/sizing.hpp"
+#include "sim/scenario/scenario.hpp"
 
 namespace {
 
@@ -43,6 +50,112 @@ struct Options {
     bool rewrites = false;
     BandOptions band;
 };
+
+// --- sizing --------------------------------------------------------------------------------------
+
+const std::map<std::string, scale::Profile> profiles{
+    {"lan", scale::Profile::lan}, {"wan", scale::Profile::wan}, {"local", scale::Profile::local}};
+
+// The names of the timing profiles, as on the command line.
+std::vector<std::string> sizing_profiles() {
+    std::vector<std::string> names;
+    names.reserve(std::size(profiles));
+    for (const auto& entry : profiles) names.push_back(entry.first);
+    return names;
+}
+
+// With `prints_json`, prints a JSON object instead of a table. Returns the exit code, which is 0.
+int print_sizing(std::size_t nodes, const std::string& profile, bool prints_json) {
+    const scale::Sizing sizing = scale::expected_sizing(nodes, profiles.at(profile));
+    const double bytes = sizing.probe_bytes + sizing.exchange_bytes;
+    if (prints_json) {
+        std::cout << nlohmann::json{{"nodes", nodes},
+                                    {"profile", profile},
+                                    {"probe_bytes", sizing.probe_bytes},
+                                    {"exchange_bytes", sizing.exchange_bytes},
+                                    {"exchange_interval", to_seconds(sizing.exchange_interval)},
+                                    {"detection", to_seconds(sizing.detection)},
+                                    {"spread", to_seconds(sizing.spread)},
+                                    {"table_bytes", sizing.table_bytes}}
+                  << "\n";
+        return 0;
+    }
+    std::cout << std::fixed << std::setprecision(0) << "A cluster of " << nodes << " nodes with " << profile
+              << " timing, when it is quiet:\n"
+              << "  each node sends     " << bytes << " bytes per second (probes " << sizing.probe_bytes
+              << ", push/pulls " << sizing.exchange_bytes << "), and receives as many\n"
+              << "  it begins a push/pull every " << to_seconds(sizing.exchange_interval) << " s\n"
+              << "  its member table    " << static_cast<double>(sizing.table_bytes) / 1000 << " kB\n"
+              << std::setprecision(1) << "If a node crashes:\n"
+              << "  declared dead after " << to_seconds(sizing.detection) << " s, on average\n"
+              << "  known to all after  " << to_seconds(sizing.spread) << " s more\n";
+    return 0;
+}
+
+// --- scenarios -----------------------------------------------------------------------------------
+
+namespace fs = std::filesystem;
+
+std::vector<std::string> files_of(const std::vector<std::string>& paths) {
+    std::vector<std::string> files;
+    for (const std::string& path : paths) {
+        std::error_code ignored;
+        if (!fs::is_directory(path, ignored)) {
+            files.push_back(path);
+            continue;
+        }
+        const auto first = files.size();
+        for (const auto& entry : fs::directory_iterator(path, ignored)) {
+            if (entry.path().extension() == ".txt") files.push_back(entry.path().string());
+        }
+        std::sort(files.begin() + static_cast<std::ptrdiff_t>(first), files.end());
+    }
+    return files;
+}
+
+std::string read(const std::string& file) {
+    auto text = tools::read_text_file(file);
+    if (!text) throw ScenarioError(file + ": " + text.error().message());
+    return std::move(*text);
+}
+
+// Returns the failure, or an empty string. If a rule was broken or an expectation was not met,
+// prints the trace and never records it.
+std::string run_file(const std::string& file, bool rewrites) {
+    const Scenario scenario = parse_scenario(file, read(file));
+    const ScenarioResult result = run_scenario(scenario);
+    if (result.is_broken) {
+        for (const std::string& line : result.trace) std::cout << line << "\n";
+    }
+    const bool differs = !trace_difference(scenario, result.trace).empty();
+    if (!rewrites || result.is_broken || !differs) return result.failure;
+    if (const auto written = tools::write_back(file, with_trace(scenario, result.trace)); !written)
+        throw ScenarioError(written.error().message());
+    std::cout << "rewritten  " << file << "\n";
+    return {};
+}
+
+// Runs each file, or each .txt file of a folder, and compares the trace if the file has one.
+// With `rewrites`, records the new trace instead. Returns the exit code: 0 if all are as expected,
+// 1 if a rule was broken or a trace differs, 2 if a file cannot be read or parsed.
+int run_scenarios(const std::vector<std::string>& paths, bool rewrites) {
+    const auto files = files_of(paths);
+    int worst = files.empty() ? 2 : 0;
+    if (files.empty()) std::cerr << "sim-run: no scenario found\n";
+    for (const std::string& file : files) {
+        try {
+            const std::string failure = run_file(file, rewrites);
+            std::cout << (failure.empty() ? "as expected  " + file : failure) << "\n";
+            if (!failure.empty()) worst = std::max(worst, 1);
+        } catch (const ScenarioError& error) {
+            std::cerr << error.what() << "\n";
+            worst = 2;
+        }
+    }
+    return worst;
+}
+
+// --- the command line ----------------------------------------------------------------------------
 
 // Parses "A" or "A..B", without any other characters.
 Result<Range> parse_range(const std::string& text, NumberRange allowed) {

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,12 +27,46 @@
 #include "core/state/member_table.hpp"
 #include "core/state/peer_log.hpp"
 #include "core/state/ping_numbers.hpp"
-#include "core/state/questions.hpp"
 #include "core/state/recent_answers.hpp"
 #include "core/state/swim_config.hpp"
-#include "core/state/timer.hpp"
+#include "memberlist/delegate.hpp"
+#include "memberlist/time.hpp"
 
 namespace memberlist::core {
+
+// The application's callbacks that the protocol calls within a step. Each may be null. All must
+// outlive the node.
+struct Questions {
+    Delegate* delegate = nullptr;
+    AdmissionPolicy* admission = nullptr;
+    PingDelegate* ping = nullptr;
+    /// Whether a member gets no stream pings (Go: DisableTcpPingsForNode).
+    const std::function<bool(std::string_view name)>* disables_stream_pings = nullptr;
+    /// Sees each user message that arrives in a packet, and so may be gossip.
+    const std::function<void(TimePoint now, BytesView message)>* on_user_packet = nullptr;
+};
+
+enum class TimerKind : std::uint8_t {
+    probe_tick,
+    gossip_tick,
+    push_pull_tick,
+    heal_tick,
+    probe_repeat,   // the ack of the last ping is overdue
+    probe_direct,   // the time for a direct answer is over
+    probe_verdict,  // the probe's interval is over
+    suspicion,      // key: MemberId
+    suspect_look,   // key: MemberId
+    relay,          // key: sequence number of our ping on behalf of another node
+    user_ping,      // key: sequence number
+    queue_check,
+    forget,  // more members that have been gone for long
+};
+
+// An entry of the core's deadline index.
+struct Timer {
+    TimerKind kind{};
+    std::uint64_t key = 0;
+};
 
 // How long we wait before we retry work that ran out of memory.
 constexpr Duration retry_pause = std::chrono::seconds(1);

@@ -1,6 +1,7 @@
 // Context: what the parts of Serf's core share.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <set>
 #include <string>
@@ -8,6 +9,7 @@
 #include <variant>
 
 #include "base/rng.hpp"
+#include "memberlist/time.hpp"
 #include "serf/core/broadcasts.hpp"
 #include "serf/core/config.hpp"
 #include "serf/core/history.hpp"
@@ -16,7 +18,6 @@
 #include "serf/core/matcher.hpp"
 #include "serf/core/member_table.hpp"
 #include "serf/core/outputs.hpp"
-#include "serf/core/rate_limit.hpp"
 #include "serf/stats.hpp"
 
 namespace memberlist::serf {
@@ -38,6 +39,28 @@ struct MeasureQueues {};
 struct SaveCollectedKeys {};
 using Task = std::variant<Reap, TryReconnect, NoteClocks, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
                           ContinueMerge, MeasureQueues, SaveCollectedKeys>;
+
+// How often something may happen per second. Not thread-safe.
+class RateLimit {
+public:
+    explicit RateLimit(std::size_t per_second) : per_second_(per_second), left_(per_second) {}
+
+    // Returns whether it may happen `times` more times in this second. If so, counts them.
+    bool take(TimePoint now, std::size_t times = 1) {
+        if (now - second_ >= std::chrono::seconds(1)) {
+            second_ = now;
+            left_ = per_second_;
+        }
+        if (times > left_) return false;
+        left_ -= times;
+        return true;
+    }
+
+private:
+    const std::size_t per_second_;
+    std::size_t left_;
+    TimePoint second_{};  // when the current second began
+};
 
 struct Context {
     Context(CoreConfig config_, Rng rng_)

@@ -23,12 +23,29 @@
 #include "testing/world/event_queue.hpp"
 #include "testing/world/host.hpp"
 #include "testing/world/network.hpp"
-#include "testing/world/observer.hpp"
 #include "testing/world/sim_entropy.hpp"
 #include "testing/world/slot_table.hpp"
 #include "testing/world/virtual_streams.hpp"
 
 namespace memberlist::sim {
+
+// Callbacks for everything that happens in a world. Event logs, traces and the auditor
+// implement it; the world knows nothing about them.
+struct Observer {
+    virtual ~Observer() = default;
+
+    // A process was created, and takes its first step next.
+    virtual void on_boot(HostId, const endpoint::EndpointConfig&) {}
+    // A process ended. Its object is destroyed already.
+    virtual void on_crash(HostId) {}
+
+    // A process requested an action. Called in order; `datagram` holds the bytes of a SendDatagram.
+    virtual void on_action(HostId, const endpoint::Action&, BytesView /*datagram*/) {}
+    // A process took a step, and all its actions have been performed.
+    virtual void on_step(HostId) {}
+    // An operation is about to start. Exactly one Finish must follow.
+    virtual void on_operation(HostId, OpId) {}
+};
 
 class World {
 public:

@@ -3,7 +3,7 @@
 
 #include "bench/speed/rows.hpp"
 #include "core/swim.hpp"
-#include "endpoint/frame_gossip_budget.hpp"
+#include "endpoint/endpoint.hpp"
 #include "frame/stream_reader.hpp"
 #include "frame/stream_writer.hpp"
 #include "security/system_entropy.hpp"

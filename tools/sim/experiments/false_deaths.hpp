@@ -5,11 +5,24 @@
 // crash of a few nodes while the disturbance goes on. Equal seeds give equal runs.
 #pragma once
 
+#include <span>
 #include <vector>
 
-#include "sim/experiments/disturbances.hpp"
+#include "sim/cluster/cluster.hpp"
 
 namespace memberlist::sim {
+
+// What can be wrong with a cluster in which no node has crashed.
+struct Disturbance {
+    const char* name = "";
+    const char* description = "";
+    // Begins it in a cluster of `nodes` nodes that are named "n0" and so on. It does not end.
+    void (*begin)(Cluster& cluster, std::size_t nodes) = nullptr;
+    // How many nodes it makes ill, beginning with "n0".
+    std::size_t (*ill)(std::size_t nodes) = nullptr;
+};
+
+std::span<const Disturbance> disturbances();
 
 struct ClusterKind {
     const char* name = "";

@@ -1,0 +1,97 @@
+#include "endpoint/operation.hpp"
+
+#include "base/deadline.hpp"
+#include "endpoint/node_names.hpp"
+#include "endpoint/seed_joining.hpp"
+#include "endpoint/streams/delivery.hpp"
+
+namespace memberlist::endpoint {
+
+namespace {
+
+// Literals need no name server, and do not wait for one.
+void begin_seed(OperationContext& context, JoinId join, std::size_t index, const std::string& text) {
+    auto seed = Seed::parse(text, context.config.swim.default_port);
+    if (!seed) return context.joins.on_unresolved(join, index, seed.error());
+    if (auto named = check_node_name(context.config.require_node_names, seed->name); !named)
+        return context.joins.on_unresolved(join, index, named.error());
+    context.seeds.remember(text);
+    const auto literal = seed->literal_address();
+    if (!literal) return context.joins.on_unresolved(join, index, literal.error());
+    if (*literal) return context.joins.on_resolved(join, index, seed->name, {**literal});
+    context.out.push(ResolveSeed{join, index, std::move(*seed)});
+}
+
+void begin_join(OperationContext& context, JoinPlan plan, const std::vector<std::string>& seeds) {
+    const JoinId join = context.joins.start(plan, seeds);
+    for (std::size_t i = 0; i < seeds.size(); ++i) begin_seed(context, join, i, seeds[i]);
+}
+
+}  // namespace
+
+Result<void> Join::start(OperationContext& context, OpId id) const {
+    const core::NodeContext& node = context.swim.state();
+    const bool had_company = node.has_company() && !node.is_leaving;
+    context.swim.return_from_leave(context.now, context.effects);
+    begin_join(
+        context,
+        {.operation = id, .had_company = had_company, .deadline = deadline_after(context.now, timeout)},
+        seeds);
+    return {};
+}
+
+Result<void> Rejoin::start(OperationContext& context, OpId id) const {
+    return Join{.seeds = context.seeds.texts(), .timeout = timeout}.start(context, id);
+}
+
+void join_in_background(OperationContext& context, JoinKind kind, const std::vector<std::string>& seeds,
+                        std::uint64_t turn) {
+    if (seeds.empty()) return;
+    begin_join(context, {.kind = kind, .deadline = context.now + SeedJoining::timeout, .turn = turn}, seeds);
+}
+
+Result<void> Leave::start(OperationContext& context, OpId id) const {
+    // Or a node that missed our leave could take us in again.
+    for (const JoinId join : context.joins.in_background()) {
+        context.streams.cancel(context.now, join, Errc::shutting_down, context.out);
+        context.joins.cancel(join, Errc::shutting_down, context.out);
+    }
+    context.swim.leave(context.now, id, context.effects);
+    return {};
+}
+
+Result<void> UpdateMetadata::start(OperationContext& context, OpId id) const {
+    context.swim.update(context.now, id, context.effects);
+    return {};
+}
+
+Result<void> Ping::start(OperationContext& context, OpId id) const {
+    if (auto named = check_node_name(context.config.require_node_names, to.name); !named) return named;
+    if (path.over_stream && path.through)
+        return Error{Errc::invalid_argument, "a ping goes over TCP or through a member, not both"};
+    context.swim.ping(context.now, id, to, path, context.effects);
+    return {};
+}
+
+Result<void> SendReliable::start(OperationContext& context, OpId id) {
+    if (auto named = check_node_name(context.config.require_node_names, to.name); !named) return named;
+    const std::size_t limit = context.config.frame.limits.user_message_bytes;
+    if (payload.size() > limit) {
+        return Error{Errc::message_too_large, "a stream carries at most " + std::to_string(limit) +
+                                                  " bytes of user message, not " +
+                                                  std::to_string(payload.size())};
+    }
+    context.swim.counters().count<&Stats::user_messages_sent>();
+    context.streams.open(context.now, to.address, to.name, std::make_unique<Delivery>(id, std::move(payload)),
+                         context.out);
+    return {};
+}
+
+Result<void> Timer::start(OperationContext& context, OpId id) const {
+    constexpr Duration year = std::chrono::hours(24 * 365);
+    if (timeout > year) return Error{Errc::invalid_argument, "a timer runs for at most a year"};
+    context.timers.set(id, context.now + timeout);
+    return {};
+}
+
+}  // namespace memberlist::endpoint
