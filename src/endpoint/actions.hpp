@@ -3,9 +3,9 @@
 // The shell performs the actions in order. Datagrams lie in one arena: a steady-state step
 // allocates nothing, and a shell may send them in one batch.
 //
-// Effects become actions one by one, so their bounds (core/state/effects.hpp) apply here, too; a stream
-// adds a few actions of its own. A step may handle several datagrams: the 16 that a socket reads at
-// once hold up to 4,800 messages.
+// Effects become actions one by one, so their bounds (core/state/effects.hpp) apply here, too; a
+// stream adds a few actions of its own. A step may handle several datagrams: the 16 that a socket
+// reads at once hold up to 4,800 messages.
 #pragma once
 
 #include <algorithm>

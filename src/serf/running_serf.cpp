@@ -88,7 +88,7 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
 
 // Memberlist may have reported our own join already, or will.
 void RunningSerf::attach(const Memberlist& node) {
-    const bool had_members = !snapshot_.previous().empty();  // from here on, the node's thread uses them
+    const bool had_members = !snapshot_.previous().empty();  // later, the node's thread uses them
     {
         const std::lock_guard lock(mutex_);
         node_.emplace(node);

@@ -59,7 +59,7 @@ private:
 
     unsigned joins_ = 0;  // by the application, without replay
     unsigned replaying_joins_ = 0;
-    bool guards_seeds_;                       // their events are to be skipped, and none has been joined yet
+    bool guards_seeds_;                       // none has been joined yet, and no replay is wanted
     std::optional<TimePoint> company_since_;  // or since one of the missing seeds came
     std::set<SocketAddress> missing_seeds_;   // where the last attempt to join them found nobody
 };

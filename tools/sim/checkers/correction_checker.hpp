@@ -1,5 +1,5 @@
-// CorrectionChecker: a node sends corrections (core/rules/corrections.hpp) about a member once per probe
-// interval at most, and about a limited number of members in an interval.
+// CorrectionChecker: a node sends corrections (core/rules/corrections.hpp) about a member once per
+// probe interval at most, and about a limited number of members in an interval.
 #pragma once
 
 #include <deque>
