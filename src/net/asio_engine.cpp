@@ -1,15 +1,18 @@
-#include "net/asio_engine.hpp"
-
+// AsioEngine: the production engine. Runs on real sockets, or on the application's Transport and
+// Clock.
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <asio/strand.hpp>
 #include <future>
+#include <mutex>
 #include <new>
+#include <thread>
 
 #include "base/start_thread.hpp"
 #include "net/advertise_address.hpp"
 #include "net/descriptor_limit.hpp"
+#include "net/engine.hpp"
 #include "net/engine_thread.hpp"
 #include "net/executor.hpp"
 #include "net/socket_carrier.hpp"
@@ -17,6 +20,34 @@
 #include "net/transport_carrier.hpp"
 
 namespace memberlist::net {
+
+class AsioEngine final : public Engine {
+public:
+    static Result<std::unique_ptr<Engine>> create(EngineConfig config, EngineListener& listener);
+    // Joins the thread, or detaches it when called on that thread.
+    ~AsioEngine() override;
+
+    const SocketAddress& bound_address() const override;
+    TimePoint now() const override;
+    Result<void> start(const std::shared_ptr<void>& owner) override;
+    void post(Completion<> command) override;
+    void shutdown() override;
+    bool must_not_wait() const override;
+    bool runs_by_itself() const override { return true; }
+    void run_until(FunctionRef<bool()>) override {}
+    void step(Input input) override;
+
+private:
+    struct Parts;
+    explicit AsioEngine(std::unique_ptr<Parts> parts);
+    Result<void> start_thread(std::shared_ptr<void> owner);
+    bool is_current_thread() const;
+
+    std::unique_ptr<Parts> parts_;
+    std::weak_ptr<void> owner_;  // application's executor only
+    std::mutex thread_mutex_;
+    std::thread thread_;
+};
 
 namespace {
 
@@ -66,10 +97,10 @@ struct BoundCarrier {
 
 Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
                                   const std::shared_ptr<Mailbox>& mailbox, EngineConfig& config) {
-    const Telemetry telemetry{config.log, config.metrics};
     if (config.transport != nullptr) {
-        auto carrier = std::make_unique<TransportCarrier>(std::move(config.transport),
-                                                          config.endpoint.streams, mailbox, telemetry);
+        auto carrier =
+            std::make_unique<TransportCarrier>(std::move(config.transport), config.endpoint.streams, mailbox,
+                                               Telemetry(config.log, config.metrics));
         const auto bound = carrier->bind(config.bind);
         if (!bound) return bound.error();
         return BoundCarrier{std::move(carrier), *bound};
@@ -78,7 +109,7 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
     if (!sockets) return sockets.error();
     fit_streams(config);
     const SocketAddress bound = sockets->address;
-    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), telemetry), bound};
+    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), config.log), bound};
 }
 
 }  // namespace

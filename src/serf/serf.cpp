@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "memberlist/text.hpp"
-#include "serf/key_queries.hpp"
+#include "serf/core/codec.hpp"
 #include "serf/running_serf.hpp"
 
 namespace memberlist::serf {
@@ -50,31 +51,54 @@ Result<void> await_query(RunningSerf& serf, const Start& start) {
     return ended;
 }
 
+void add_key_reply(const QueryReply& reply, KeyReport& report) {
+    ++report.answers;
+    report.answered.push_back(reply.from);
+    const BytesView payload = reply.payload;
+    const bool is_response =
+        !payload.empty() && static_cast<MessageType>(payload.front()) == MessageType::key_response;
+    const auto response = is_response ? decode_body<KeyResponse>(payload.subspan(1)) : std::nullopt;
+    if (!response) {
+        ++report.failures;
+        report.messages[reply.from] = "its answer is malformed";
+        return;
+    }
+    if (!response->is_ok) ++report.failures;
+    if (!response->message.empty()) report.messages[reply.from] = response->message;
+    for (const NilableBytes& key : response->keys.items) ++report.keys[std::string(as_text(key.bytes))];
+    if (!response->primary_key.empty()) ++report.primary[std::string(response->primary_key)];
+}
+
+// Asks all members to change or list the cluster's keys (Go: keymanager.go). `query`: one of the
+// names in core/internal_queries.hpp. `key`: empty for a list. `on_report` is called once, when all
+// members have answered or the time is over. Errors are those of a query.
+Result<void> start_key_query(const std::shared_ptr<RunningSerf>& serf, std::string_view query, BytesView key,
+                             std::function<void(KeyReport)> on_report) {
+    const auto report = std::make_shared<KeyReport>();
+    report->members = serf->node().member_count();
+    // A list has a request as well, with an empty key.
+    const Bytes request = encode_message(MessageType::key_request, KeyRequest{.key = key});
+    // All members have to answer, and in a large cluster, some packets are lost.
+    const QueryOptions options{.nodes = {}, .tags = {}, .relay_factor = 2};
+    const auto started =
+        serf->start_query(query, request, options,
+                          [report, on_report = std::move(on_report), weak = std::weak_ptr(serf)](
+                              QueryId id, const QueryReply& reply) {
+                              if (reply.kind == QueryReply::Kind::end) return on_report(std::move(*report));
+                              if (reply.kind == QueryReply::Kind::ack) return;
+                              add_key_reply(reply, *report);
+                              if (report->answers < report->members) return;
+                              // Everybody has answered.
+                              if (const auto running = weak.lock())
+                                  running->with_core([&](Core& core, TimePoint) { core.cancel(id); });
+                          });
+    if (!started) return started.error();
+    return {};
+}
+
 }  // namespace
 
-// Shared by all copies of a Serf; destroying the last copy shuts the node down.
-class SharedSerf {
-public:
-    // `is_owner`: not the handle for callbacks, which must not keep the node running.
-    SharedSerf(std::shared_ptr<RunningSerf> serf, bool is_owner)
-        : running(std::move(serf)), is_owner_(is_owner) {}
-    ~SharedSerf() {
-        if (is_owner_) running->node().shutdown();
-    }
-    SharedSerf(const SharedSerf&) = delete;
-    SharedSerf& operator=(const SharedSerf&) = delete;
-
-    const std::shared_ptr<RunningSerf> running;
-
-private:
-    const bool is_owner_;
-};
-
 Serf::Serf(std::shared_ptr<SharedSerf> impl) : impl_(std::move(impl)) {}
-
-std::unique_ptr<Serf> RunningSerf::make_handle(const std::shared_ptr<RunningSerf>& serf) {
-    return std::unique_ptr<Serf>(new Serf(std::make_shared<SharedSerf>(serf, false)));
-}
 
 Result<Serf> Serf::create(Config config, const Creator& creator) {
     if (auto valid = config.validate(); !valid) return valid.error();
@@ -253,22 +277,7 @@ std::optional<Duration> Serf::rtt(std::string_view a, std::string_view b) const 
 }
 
 Stats Serf::stats() const {
-    return impl_->running->look([](const Core& core) {
-        const Context& context = core.context();
-        return Stats{.members = context.members.size(),
-                     .failed = context.members.count(MemberStatus::failed),
-                     .left = context.members.count(MemberStatus::left),
-                     .member_time = context.clock.now(),
-                     .event_time = context.event_clock.now(),
-                     .query_time = context.query_clock.now(),
-                     .queued_intents = context.broadcasts.intents(),
-                     .queued_events = context.broadcasts.events(),
-                     .queued_queries = context.broadcasts.queries(),
-                     .coordinate_resets = core.coordinates().resets(),
-                     .malformed_messages = context.drops.malformed,
-                     .implausible_messages = context.drops.implausible,
-                     .excess_messages = context.drops.over_limit};
-    });
+    return impl_->running->look([](const Core& core) { return core.stats(); });
 }
 
 const Memberlist& Serf::memberlist() const { return impl_->running->node(); }

@@ -1,6 +1,7 @@
 // Context: what the parts of Serf's core share.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <set>
 #include <string>
@@ -8,6 +9,7 @@
 #include <variant>
 
 #include "base/rng.hpp"
+#include "memberlist/time.hpp"
 #include "serf/core/broadcasts.hpp"
 #include "serf/core/config.hpp"
 #include "serf/core/history.hpp"
@@ -16,7 +18,7 @@
 #include "serf/core/matcher.hpp"
 #include "serf/core/member_table.hpp"
 #include "serf/core/outputs.hpp"
-#include "serf/core/rate_limit.hpp"
+#include "serf/stats.hpp"
 
 namespace memberlist::serf {
 
@@ -38,11 +40,26 @@ struct SaveCollectedKeys {};
 using Task = std::variant<Reap, TryReconnect, NoteClocks, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
                           ContinueMerge, MeasureQueues, SaveCollectedKeys>;
 
-// Messages that were dropped, by reason.
-struct Drops {
-    std::uint64_t malformed = 0;    ///< Not a message that Serf knows.
-    std::uint64_t implausible = 0;  ///< A time that would bring a clock to its end.
-    std::uint64_t over_limit = 0;   ///< Too large, or too many.
+// How often something may happen per second. Not thread-safe.
+class RateLimit {
+public:
+    explicit RateLimit(std::size_t per_second) : per_second_(per_second), left_(per_second) {}
+
+    // Returns whether it may happen `times` more times in this second. If so, counts them.
+    bool take(TimePoint now, std::size_t times = 1) {
+        if (now - second_ >= std::chrono::seconds(1)) {
+            second_ = now;
+            left_ = per_second_;
+        }
+        if (times > left_) return false;
+        left_ -= times;
+        return true;
+    }
+
+private:
+    const std::size_t per_second_;
+    std::size_t left_;
+    TimePoint second_{};  // when the current second began
 };
 
 struct Context {
@@ -59,7 +76,7 @@ struct Context {
     LimitWarnings limits{config, outputs};
     Broadcasts broadcasts;
     std::multimap<TimePoint, Task> schedule;
-    Drops drops;
+    Stats counters;                                   // Core::stats() adds the rest
     RateLimit relays{CoreLimits::relays_per_second};  // answers relayed by us or on our behalf
     std::set<std::string> counted_names;              // metrics of single events and queries
     bool has_uncounted_names = false;
@@ -75,7 +92,7 @@ struct Context {
     }
     // Counts and reports a message that is dropped because of a limit.
     void drop(Limit limit, std::string_view name = {}) {
-        ++drops.over_limit;
+        ++counters.excess_messages;
         limits.note(limit, name);
     }
     // Whether to handle the event or query `name`. Reports it if a limit of the history is why not.
