@@ -1,10 +1,8 @@
 #include "serf/config.hpp"
 
-#include <algorithm>
-#include <tuple>
-
 #include "serf/core/codec.hpp"
 #include "serf/core_config.hpp"
+#include "serf/settings.hpp"
 
 namespace memberlist::serf {
 
@@ -56,33 +54,7 @@ Config Config::local() { return with(::memberlist::Config::local()); }
 Result<void> Config::validate() const {
     if (auto untouched = check_untouched(node); !untouched) return untouched;
     if (auto checked = check_tags(*this); !checked) return checked;
-    if (protocol != 4 && protocol != 5)
-        return wrong("protocol", "is " + std::to_string(protocol) + ", must be 4 or 5");
-    const std::tuple<std::string_view, std::size_t, std::size_t> sizes[] = {
-        {"user_event_bytes_max", user_event_bytes_max, CoreLimits::event_bytes},
-        {"query_bytes_max", query_bytes_max, CoreLimits::event_bytes},
-        {"query_response_bytes_max", query_response_bytes_max, CoreLimits::answer_bytes}};
-    for (const auto& [field, bytes, limit] : sizes) {
-        if (bytes > limit)
-            return wrong(field, "is " + std::to_string(bytes) + ", must be at most " + std::to_string(limit));
-    }
-    const std::pair<std::string_view, Duration> durations[] = {{"reap_interval", reap_interval},
-                                                               {"reconnect_interval", reconnect_interval},
-                                                               {"broadcast_timeout", broadcast_timeout}};
-    for (const auto& [field, duration] : durations) {
-        if (duration < std::chrono::milliseconds(1) || duration > std::chrono::hours(1))
-            return wrong(field, "must be 1 ms to 1 h");
-    }
-    const std::pair<std::string_view, Duration> others[] = {{"reconnect_timeout", reconnect_timeout},
-                                                            {"tombstone_timeout", tombstone_timeout},
-                                                            {"leave_propagate_delay", leave_propagate_delay},
-                                                            {"coalesce_period", coalesce_period},
-                                                            {"quiescent_period", quiescent_period}};
-    for (const auto& [field, duration] : others) {
-        if (duration < Duration::zero() || duration > std::chrono::hours(24 * 365))
-            return wrong(field, "must be zero to a year");
-    }
-    return {};
+    return check_settings(settings::of_serf, *this);
 }
 
 CoreConfig core_config(const Config& config, Rng secret) {

@@ -101,7 +101,7 @@ check_bad_input_of_agent() {
     refuses "an unknown limit" "limit" "one of members.*held_bytes" "${with_name[@]}" --limit streams=1
     refuses "a limit above its range, and above 32 bits" "limits.held_bytes" "1048576 to 68719476736" \
         "${with_name[@]}" --limit held_bytes=68719476737
-    refuses "a limit that its field cannot hold" "limit" "0 to 4294967295" "${with_name[@]}" --limit incarnation_jump=4294968320
+    refuses "a limit that its field cannot hold" "limit" "0 or 1024 to 1073741824" "${with_name[@]}" --limit incarnation_jump=4294968320
     refuses "a limit below its range" "limits.push_pulls" "1 to 65535" "${with_name[@]}" --limit push_pulls=0
     refuses "a payload limit below the default" "payload-bytes" "256 to 1048576" "${with_name[@]}" --payload-bytes 255
     refuses "a payload limit too high" "payload-bytes" "256 to 1048576" "${with_name[@]}" --payload-bytes 1048577

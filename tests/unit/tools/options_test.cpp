@@ -115,8 +115,8 @@ TEST_CASE("options of a Serf member", "[tools]") {
             .serf;
     CHECK(serf.is_on);
     CHECK(serf.tags == serf::Tags{{"role", "web"}, {"empty", ""}});
-    CHECK(serf.replays);
-    CHECK(serf.rejoins);
+    CHECK(serf.replays_events);
+    CHECK(serf.rejoins_after_leave);
     CHECK(serf.protocol == 4);
     REQUIRE(serf.handlers.size() == 1);
     CHECK(serf.handlers.front().command == "echo x=y");
@@ -248,7 +248,10 @@ TEST_CASE("the option --node-id-file creates an id once and then reads it", "[to
     const TextFile file("node-id", "");
     std::filesystem::remove(file.path());
     std::vector<const char*> consul{"--consul", "--build", "1.20.1", "--node-id-file", file.path()};
-    const std::string id = parsed(consul).serf.tags.at("id");
+    const SerfOptions first = parsed(consul).serf;
+    CHECK_FALSE(std::filesystem::exists(file.path()));
+    REQUIRE(save_node_id(first.consul));
+    const std::string id = first.tags.at("id");
     CHECK(id.size() == 36);
     CHECK(parsed(consul).serf.tags.at("id") == id);
     consul.insert(consul.end(), {"--node-id", id.c_str()});

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <random>
 
-#include "agent/options/setting.hpp"
+#include "agent/options/option_row.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
 #include "common/write_back.hpp"
@@ -48,13 +48,19 @@ Result<std::string> read_uuid(const std::string& path) {
                                              "hexadecimal digits"};
 }
 
-// The first start writes the file; the id must outlive a restart.
-Result<std::string> read_or_create_uuid(const std::string& path) {
+Result<void> use_node_id_file(Options& to, const std::string& path) {
     std::error_code error;  // reading says what is wrong
-    if (std::filesystem::exists(path, error) || error) return read_uuid(path);
-    const std::string uuid = new_uuid();
-    if (auto written = tools::write_back(path, uuid + "\n", 0666); !written) return written.error();
-    return uuid;
+    const bool is_new = !std::filesystem::exists(path, error) && !error;
+    const auto uuid = is_new ? Result<std::string>(new_uuid()) : read_uuid(path);
+    if (!uuid) return uuid.error();
+    to.serf.consul.client.node_id = *uuid;
+    if (is_new) to.serf.consul.new_id_file = path;
+    return {};
+}
+
+Result<void> use_consul(Options& to, const std::string&) {
+    to.serf.is_on = to.serf.consul.is_on = to.serf.is_consul_client = true;
+    return {};
 }
 
 Error refused(const std::string& text) { return {Errc::invalid_argument, "--consul: " + text}; }
@@ -64,29 +70,32 @@ constexpr std::uint16_t wan_port = 8302;
 
 }  // namespace
 
-void add_consul(Settings& settings) {
-    CLI::Option* const consul = settings.app.add_flag_callback(
-        "--consul",
-        [&settings] { settings.changes.emplace_back([](Options& to) { to.serf.consul.is_on = true; }); },
-        "Join a Consul datacenter as a client: --serf with the tags that Consul expects. Also accepts the "
-        "options for --serf. Addresses without a port get Consul's LAN port, 8301");
-    using serf::ConsulClient;
-    const auto into = [](Field field) {
-        return [field](Options& to, const std::string& text) { to.serf.consul.client.*field = text; };
+OptionRows consul_options() {
+    using Client = serf::ConsulClient;
+    // clang-format off
+    return {
+        {"Consul", "--consul", {"", use_consul},
+         "Join a Consul datacenter as a client. This is --serf with the tags that Consul expects, and "
+         "accepts the options for --serf. Addresses without a port get Consul's LAN port, 8301"},
+        {"Consul", "--datacenter", takes("NAME", parse_field<&Client::datacenter>, &Client::datacenter),
+         "Name of the datacenter", {.needs = "--consul"}},
+        {"Consul", "--build", takes("X.Y.Z", parse_field<&Client::build>, &Client::build),
+         "Consul version to report. It is required; use the servers' version", {.needs = "--consul"}},
+        {"Consul", "--node-id", takes("UUID", parse_uuid, &Client::node_id),
+         "Id of this node, which no other member may have. Either this or --node-id-file is required",
+         {.needs = "--consul"}},
+        {"Consul", "--node-id-file", {"FILE", use_node_id_file},
+         "Read the id from this file, or create the file with a new id",
+         {.needs = "--consul", .excludes = {"--node-id"}}},
     };
-    add_setting(settings, "--datacenter", "NAME", parse_field<&ConsulClient::datacenter>,
-                into(&ConsulClient::datacenter), "With --consul: name of the datacenter (default dc1)");
-    add_setting(settings, "--build", "X.Y.Z", parse_field<&ConsulClient::build>, into(&ConsulClient::build),
-                "With --consul, required: Consul version to report; use the servers' version");
-    add_setting(
-        settings, "--node-id", "UUID", parse_uuid, into(&ConsulClient::node_id),
-        "With --consul: id of this node, which no other member may have. Either this or --node-id-file is "
-        "required");
-    add_setting(settings, "--node-id-file", "FILE", read_or_create_uuid, into(&ConsulClient::node_id),
-                "With --consul: read the id from this file, or create the file with a new id")
-        ->excludes("--node-id");
-    for (const char* const name : {"--datacenter", "--build", "--node-id", "--node-id-file"})
-        settings.app.get_option(name)->needs(consul);
+    // clang-format on
+}
+
+Result<void> save_node_id(const ConsulOptions& consul) {
+    if (consul.new_id_file.empty()) return {};
+    const auto written = tools::write_back(consul.new_id_file, consul.client.node_id + "\n", 0666);
+    if (written) return {};
+    return Error{Errc::invalid_argument, "--node-id-file: " + written.error().message()};
 }
 
 Result<void> apply_consul(Options& options) {
@@ -101,9 +110,10 @@ Result<void> apply_consul(Options& options) {
         return refused("--advertise: port 8302 is only for servers");
     const auto preset = serf::consul_config(consul);
     if (!preset) return refused(preset.error().detail);
-    if (options.config.dead_node_reclaim_time == Duration::zero())
+    if (!options.is_given("dead_node_reclaim_time"))
         options.config.dead_node_reclaim_time = preset->node.dead_node_reclaim_time;
-    options.serf.consul.reconnect_timeout = preset->reconnect_timeout;
+    if (!options.is_given("reconnect_timeout")) options.serf.reconnect_timeout = preset->reconnect_timeout;
+    if (!options.is_given("serf-protocol")) options.serf.protocol = preset->protocol;
     for (const auto& [name, value] : preset->tags) {
         // --tags-file holds all tags that we had.
         if (options.serf.tags_file.empty() && options.serf.tags.contains(name))

@@ -10,19 +10,20 @@
 
 namespace memberlist::agent {
 
-struct Settings;
 struct Options;
 
 struct ConsulOptions {
     bool is_on = false;
     serf::ConsulClient client;
-    std::optional<Duration> reconnect_timeout;  ///< Consul's, once apply_consul() has run.
+    std::string new_id_file;  ///< Where save_node_id() writes the new id; empty: it is not new.
 };
 
-void add_consul(Settings& settings);
-
-// Sets the tags that Consul expects. Error: `invalid_argument`.
+// Sets the tags that Consul expects, and Consul's defaults. Error: `invalid_argument`.
 Result<void> apply_consul(Options& options);
+
+// Creates the file of --node-id-file if it is missing; the id must outlive a restart. Call it
+// before the node starts: parsing writes nothing. Error: `invalid_argument`.
+Result<void> save_node_id(const ConsulOptions& consul);
 
 // The default port for gossip: 7946, or Consul's LAN port, 8301.
 std::uint16_t gossip_port(bool is_in_consul);

@@ -1,12 +1,11 @@
 #include "agent/options/flag_values.hpp"
 
-#include <limits>
-#include <type_traits>
+#include <algorithm>
 
 #include "agent/system/wiped.hpp"
+#include "api/settings.hpp"
 #include "base/go_duration.hpp"
 #include "common/text_codec.hpp"
-#include "frame/packet_budget.hpp"
 #include "memberlist/host_address.hpp"
 #include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
@@ -17,27 +16,9 @@ namespace {
 
 using tools::parse_number;
 
-constexpr std::size_t name_bytes_max = 512;
-constexpr std::size_t label_bytes_max = 255;
 constexpr std::size_t meta_bytes_max = 512;
-constexpr std::uint32_t broadcasts_max = 10000;
-constexpr std::size_t payload_bytes_max = 1024 * 1024;
-constexpr std::size_t packet_bytes_min = 512;
-constexpr std::size_t packet_bytes_max = frame::PacketBudget::datagram_bytes_max;
-constexpr std::uint32_t pings_max = 10;
 
-Error must_be(std::string_view allowed, std::string_view text) {
-    return Error{Errc::invalid_argument, "must be " + std::string(allowed) + tools::but_not(text)};
-}
-
-template <class T>
-Result<T> parse_number_from(T least, T most, const std::string& text) {
-    const auto number = parse_number<T>(text);
-    if (number && *number >= least && *number <= most) return *number;
-    return must_be("a number from " + std::to_string(least) + " to " + std::to_string(most), text);
-}
-
-Result<std::string> at_most(const std::string& text, std::size_t limit) {
+Result<std::string> at_most(const std::string& text, std::uint64_t limit) {
     if (text.size() <= limit) return text;
     return Error{Errc::invalid_argument, "must be at most " + std::to_string(limit) + " bytes long, but is " +
                                              std::to_string(text.size())};
@@ -60,14 +41,20 @@ Result<T> one_of(const Choice<T> (&choices)[N], std::string_view text) {
     return must_be("one of " + names, text);
 }
 
-// Describes one limit and the largest value that its field can hold.
-template <auto Member>
-Limit limit_on() {
-    using Field = std::decay_t<decltype(Config::Limits{}.*Member)>;
-    return {.apply = [](Config::Limits& limits,
-                        std::uint64_t value) { limits.*Member = static_cast<Field>(value); },
-            .value_max = std::numeric_limits<Field>::max()};
+template <class T, std::size_t N>
+std::string name_among(const Choice<T> (&choices)[N], T value) {
+    const auto is_it = [value](const Choice<T>& choice) { return choice.value == value; };
+    return std::string(std::find_if(choices, choices + N, is_it)->name);
 }
+
+constexpr Choice<CompressionMethod> compression_names[] = {
+    {"lzw", CompressionMethod::lzw}, {"none", CompressionMethod::none}, {"lz4", CompressionMethod::lz4}};
+constexpr Choice<LogLevel> log_level_names[] = {{"error", LogLevel::error},
+                                                {"warn", LogLevel::warn},
+                                                {"info", LogLevel::info},
+                                                {"debug", LogLevel::debug},
+                                                {"trace", LogLevel::trace}};
+constexpr Choice<OutputFormat> format_names[] = {{"text", OutputFormat::text}, {"json", OutputFormat::json}};
 
 // Multicast, broadcast and reserved addresses: no host can be reached at such an address.
 bool is_of_no_host(const IpAddress& ip) {
@@ -85,9 +72,39 @@ std::string with_port(const std::string& text, std::uint16_t port) {
 
 }  // namespace
 
+std::string flag_of(std::string_view field) {
+    std::string flag = "--" + std::string(field);
+    std::replace(flag.begin(), flag.end(), '_', '-');
+    return flag;
+}
+
+std::string flag_text(Duration time) {
+    using namespace std::chrono_literals;
+    if (time == 0s) return "0";
+    const Choice<Duration> units[] = {{"h", 1h}, {"m", 1min}, {"s", 1s}};
+    for (const auto& [unit, length] : units) {
+        if (time % length == 0s) return std::to_string(time / length).append(unit);
+    }
+    return std::to_string(time / 1ms) + "ms";
+}
+
+std::string flag_text(CompressionMethod method) { return name_among(compression_names, method); }
+std::string flag_text(LogLevel level) { return name_among(log_level_names, level); }
+std::string flag_text(OutputFormat format) { return name_among(format_names, format); }
+
+Error must_be(std::string_view allowed, std::string_view text) {
+    return Error{Errc::invalid_argument, "must be " + std::string(allowed) + tools::but_not(text)};
+}
+
+Result<std::uint64_t> parse_number_in(SettingRange range, const std::string& text) {
+    const auto number = parse_number<std::uint64_t>(text);
+    if (number && range.contains(*number)) return *number;
+    return must_be((range.allows_zero ? "" : "a number from ") + range.to_string(setting_number), text);
+}
+
 Result<std::string> parse_name(const std::string& text) {
-    if (text.empty() || text.size() > name_bytes_max) return must_be("1 to 512 bytes long", text);
-    return text;
+    if (settings::name_bytes.contains(text.size())) return text;
+    return must_be(settings::name_bytes.to_string(setting_number) + " bytes long", text);
 }
 
 Result<BindAddress> parse_bind_address(const std::string& text, std::uint16_t default_port) {
@@ -139,29 +156,14 @@ Result<std::shared_ptr<Keyring>> parse_keyring(const std::string& text) {
     return Keyring::create(*key);
 }
 
-Result<std::string> parse_label(const std::string& text) { return at_most(text, label_bytes_max); }
+Result<std::string> parse_label(const std::string& text) {
+    return at_most(text, settings::label_bytes.highest);
+}
 
 Result<std::string> parse_meta(const std::string& text) { return at_most(text, meta_bytes_max); }
 
-Result<std::string> parse_refusal(const std::string& text) {
-    if (text.empty()) return Error{Errc::invalid_argument, "must not be empty"};
-    return text;
-}
-
-Result<std::uint32_t> parse_broadcasts(const std::string& text) {
-    return parse_number_from(1U, broadcasts_max, text);
-}
-
 Result<CompressionMethod> parse_compression(const std::string& text) {
-    const Choice<CompressionMethod> methods[] = {
-        {"lzw", CompressionMethod::lzw}, {"none", CompressionMethod::none}, {"lz4", CompressionMethod::lz4}};
-    return one_of(methods, text);
-}
-
-Result<std::uint8_t> parse_protocol(const std::string& text) {
-    const auto version = parse_number<std::uint8_t>(text);
-    if (!version || *version < 1 || *version > 5) return must_be("a version from 1 to 5", text);
-    return *version;
+    return one_of(compression_names, text);
 }
 
 Result<DelegateVersions> parse_delegate_versions(const std::string& text) {
@@ -184,34 +186,6 @@ Result<IpNetwork> parse_network(const std::string& text) {
     return must_be("ADDRESS/BITS, such as 10.0.0.0/8 or fd00::/8", text);
 }
 
-Result<Limit> parse_limit(const std::string& text) {
-    using Limits = Config::Limits;
-    const Choice<Limit> limits[] = {
-        {"members", limit_on<&Limits::members>()},
-        {"members_bytes", limit_on<&Limits::members_bytes>()},
-        {"broadcasts", limit_on<&Limits::broadcasts>()},
-        {"relays", limit_on<&Limits::relays>()},
-        {"accepted_streams", limit_on<&Limits::accepted_streams>()},
-        {"accepted_streams_per_source", limit_on<&Limits::accepted_streams_per_source>()},
-        {"push_pulls", limit_on<&Limits::push_pulls>()},
-        {"held_bytes", limit_on<&Limits::held_bytes>()},
-        {"join_parallel", limit_on<&Limits::join_parallel>()},
-        {"incarnation_jump", limit_on<&Limits::incarnation_jump>()},
-    };
-    const auto equals = text.find('=');
-    const auto value = equals == std::string::npos
-                           ? std::nullopt
-                           : parse_number<std::uint64_t>(std::string_view(text).substr(equals + 1));
-    const auto number_up_to = [&text](std::uint64_t max) {
-        return must_be("NAME=NUMBER with a number from 0 to " + std::to_string(max), text);
-    };
-    if (!value) return number_up_to(std::numeric_limits<std::uint64_t>::max());
-    auto limit = one_of(limits, std::string_view(text).substr(0, equals));
-    if (limit && *value > limit->value_max) return number_up_to(limit->value_max);
-    if (limit) limit->value = *value;
-    return limit;
-}
-
 Result<std::uint32_t> parse_incarnation(const std::string& text) {
     if (tools::in_lower_case(text) == "clock")
         return incarnation_from_clock(std::chrono::system_clock::now());
@@ -227,30 +201,18 @@ Result<bool> parse_bool(const std::string& text) {
 }
 
 Result<LogLevel> parse_log_level(const std::string& text) {
-    const Choice<LogLevel> levels[] = {{"error", LogLevel::error},
-                                       {"warn", LogLevel::warn},
-                                       {"info", LogLevel::info},
-                                       {"debug", LogLevel::debug},
-                                       {"trace", LogLevel::trace}};
     // As in the log, and in other programs' options.
     const Choice<LogLevel> spellings[] = {{"err", LogLevel::error}, {"warning", LogLevel::warn}};
     if (auto level = one_of(spellings, text)) return level;
-    return one_of(levels, text);
+    return one_of(log_level_names, text);
 }
 
-Result<OutputFormat> parse_output_format(const std::string& text) {
-    const Choice<OutputFormat> formats[] = {{"text", OutputFormat::text}, {"json", OutputFormat::json}};
-    return one_of(formats, text);
-}
-
-Result<std::size_t> parse_payload_bytes(const std::string& text) {
-    return parse_number_from(payload_bytes_shown, payload_bytes_max, text);
-}
-
-Result<std::uint32_t> parse_pings(const std::string& text) { return parse_number_from(1U, pings_max, text); }
+Result<OutputFormat> parse_output_format(const std::string& text) { return one_of(format_names, text); }
 
 Result<std::size_t> parse_packet_bytes(const std::string& text) {
-    return parse_number_from(packet_bytes_min, packet_bytes_max, text);
+    const auto bytes = parse_number_in(settings::packet_bytes, text);
+    if (!bytes) return bytes.error();
+    return static_cast<std::size_t>(*bytes);
 }
 
 Result<Duration> parse_duration_or_zero(const std::string& text) {

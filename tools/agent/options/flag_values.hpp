@@ -2,11 +2,12 @@
 // a key. Names such as those of levels may be in any case.
 #pragma once
 
-#include <array>
+#include <concepts>
 #include <string>
 #include <string_view>
 
 #include "agent/system/output.hpp"
+#include "base/setting.hpp"
 #include "memberlist/config.hpp"
 
 namespace memberlist::agent {
@@ -22,13 +23,25 @@ struct BindAddress {
     std::uint16_t port = 0;
 };
 
-// One of Config::limits. Config::validate() checks the value.
-struct Limit {
-    void (*apply)(Config::Limits& limits, std::uint64_t value) = nullptr;
-    std::uint64_t value_max = 0;  // largest value that the field can hold
-    std::uint64_t value = 0;
-};
+// "--probe-interval" for "probe_interval".
+std::string flag_of(std::string_view field);
 
+// Values as the command line has them.
+std::string flag_text(Duration time);
+std::string flag_text(CompressionMethod method);
+std::string flag_text(LogLevel level);
+std::string flag_text(OutputFormat format);
+inline std::string flag_text(const std::string& text) { return text; }
+template <std::integral Number>
+std::string flag_text(Number number) {
+    if constexpr (std::same_as<Number, bool>) return number ? "true" : "false";
+    return std::to_string(number);
+}
+
+// The error for a value that is not allowed.
+Error must_be(std::string_view allowed, std::string_view text);
+
+Result<std::uint64_t> parse_number_in(SettingRange range, const std::string& text);
 Result<std::string> parse_name(const std::string& text);
 Result<BindAddress> parse_bind_address(const std::string& text,
                                        std::uint16_t default_port = Config().bind_port);
@@ -41,22 +54,15 @@ Result<Config> parse_profile(const std::string& text);
 Result<std::shared_ptr<Keyring>> parse_keyring(const std::string& text);
 Result<std::string> parse_label(const std::string& text);
 Result<std::string> parse_meta(const std::string& text);
-Result<std::string> parse_refusal(const std::string& text);
-Result<std::uint32_t> parse_broadcasts(const std::string& text);
 Result<CompressionMethod> parse_compression(const std::string& text);
-Result<std::uint8_t> parse_protocol(const std::string& text);
 Result<DelegateVersions> parse_delegate_versions(const std::string& text);
 Result<IpNetwork> parse_network(const std::string& text);
-// Accepts "NAME=NUMBER", such as "held_bytes=1048576", up to what the field can hold.
-Result<Limit> parse_limit(const std::string& text);
 // Accepts a number or "clock", which gives a higher incarnation after each restart.
 Result<std::uint32_t> parse_incarnation(const std::string& text);
 Result<bool> parse_bool(const std::string& text);
 Result<LogLevel> parse_log_level(const std::string& text);
 Result<OutputFormat> parse_output_format(const std::string& text);
-Result<std::size_t> parse_payload_bytes(const std::string& text);
 Result<std::size_t> parse_packet_bytes(const std::string& text);
-Result<std::uint32_t> parse_pings(const std::string& text);
 // Accepts a duration, or zero, such as "0" or "0s".
 Result<Duration> parse_duration_or_zero(const std::string& text);
 // Accepts any text.

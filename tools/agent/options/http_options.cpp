@@ -4,10 +4,9 @@
 #include <cctype>
 
 #include "agent/options/metrics_prefix.hpp"
-#include "agent/options/setting.hpp"
+#include "agent/options/option_row.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
-#include "common/text_codec.hpp"
 
 namespace memberlist::agent {
 
@@ -34,12 +33,6 @@ Result<std::string> parse_host_name(const std::string& text) {
     return Error{Errc::invalid_argument, "'" + text + "' must be a host name without a port"};
 }
 
-Result<int> parse_http_clients(const std::string& text) {
-    const auto count = tools::parse_number<unsigned>(text);
-    if (count && *count >= 8 && *count <= 4'096) return static_cast<int>(*count);
-    return Error{Errc::invalid_argument, "must be a number from 8 to 4096" + tools::but_not(text)};
-}
-
 }  // namespace
 
 // The characters are those of a Bearer token (RFC 6750).
@@ -61,42 +54,28 @@ Result<std::string> read_http_token(const std::string& path) {
                      "keygen' prints a suitable token"};
 }
 
-void add_http(Settings& settings) {
-    add_setting(
-        settings, "--http", "HOST:PORT", parse_http_address,
-        [](Options& to, const std::string& address) { to.http.address = address; },
-        "Serve members, events, metrics and the agent's commands over HTTP on this address. Anyone who can "
-        "connect can read everything except the keys. On a loopback address, every user of this host can "
-        "also run commands, unless you set --http-token-file. On other addresses, commands require that "
-        "option");
-    const auto read = [&settings](const std::string& path) {
-        auto token = read_http_token(path);
-        if (token) settings.changes.emplace_back([path](Options& to) { to.http.token_file = path; });
-        return token;
+OptionRows http_options() {
+    const auto add_host = [](Options& to, const std::string& name) { to.http.hosts.push_back(name); };
+    // clang-format off
+    return {
+        {"HTTP", "--http", takes("HOST:PORT", parse_http_address, &HttpOptions::address),
+         "Serve the status page, metrics and commands here. Anyone who can connect can read everything "
+         "except the keys. On a loopback address, every user of this host can also run commands, unless "
+         "you set --http-token-file. On other addresses, commands require that option", {.is_common = true}},
+        {"HTTP", "--http-token-file",
+         takes_file(read_http_token, &HttpOptions::token, &HttpOptions::token_file),
+         "Run commands only for clients with the token in this file. They send it as 'Authorization: Bearer "
+         "TOKEN'", {.needs = "--http"}},
+        {"HTTP", "--http-host", takes_each("NAME", parse_host_name, add_host),
+         "Also answer requests to this host name. IP addresses and localhost always work; other names are "
+         "refused, because any web site could point its own name at this address", {.needs = "--http"}},
+        {"HTTP", "--http-clients", takes_number(&HttpOptions::clients_max, {8, 4'096}),
+         "Clients to serve at a time. Half of them may follow events or the log", {.needs = "--http"}},
+        {"Output", "--metrics-prefix", takes("PREFIX", parse_metrics_prefix, &HttpOptions::metrics_prefix),
+         "Begin the name of every metric with PREFIX and an underscore. With consul, the names are those in "
+         "Consul's dashboards, such as consul_serf_member_join"},
     };
-    add_setting(
-        settings, "--http-token-file", "FILE", read,
-        [](Options& to, const std::string& token) { to.http.token = token; },
-        "With --http: run commands only for clients that send the token in this file, as 'Authorization: "
-        "Bearer TOKEN'");
-    add_list_setting(
-        settings, "--http-host", "NAME", parse_host_name,
-        [](Options& to, const std::string& name) { to.http.hosts.push_back(name); },
-        "With --http: also answer requests to this host name. IP addresses and localhost always work; "
-        "other names are refused, because any web site could point its own name at this address");
-    add_setting(
-        settings, "--http-clients", "NUMBER", parse_http_clients,
-        [](Options& to, int count) { to.http.clients_max = count; },
-        "With --http: number of clients to serve at a time, 8 to 4096 (default 128). Half of them may follow "
-        "events or the log")
-        ->needs("--http");
-    add_setting(
-        settings, "--metrics-prefix", "PREFIX", parse_metrics_prefix,
-        [](Options& to, const std::string& prefix) { to.http.metrics_prefix = prefix; },
-        "Begin the name of every metric with PREFIX and an underscore. With consul, the names are those in "
-        "Consul's dashboards, such as consul_serf_member_join");
-    settings.app.get_option("--http-token-file")->needs("--http");
-    settings.app.get_option("--http-host")->needs("--http");
+    // clang-format on
 }
 
 }  // namespace memberlist::agent

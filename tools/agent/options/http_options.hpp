@@ -8,8 +8,6 @@
 
 namespace memberlist::agent {
 
-struct Settings;
-
 struct HttpOptions {
     std::string address = {};             ///< HOST:PORT to listen on; empty: none.
     std::vector<std::string> hosts = {};  ///< Its names, besides localhost and addresses.
@@ -18,8 +16,6 @@ struct HttpOptions {
     int clients_max = 128;                ///< How many are served at a time.
     std::string metrics_prefix = {};      ///< Of every metric, also on the control socket.
 };
-
-void add_http(Settings& settings);
 
 // Reads the token from a file, without the white space at its end. Error: `invalid_argument`; does
 // not repeat the token.

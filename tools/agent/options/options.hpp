@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -40,6 +41,16 @@ struct Options {
     bool leaves_on_terminate = true;
     bool leaves_on_interrupt = true;
     SerfOptions serf;
+    /// The options that were given, by the flag_of() of their field: "--metadata" leads to "--meta"
+    /// or "--meta-file PATH".
+    std::map<std::string, std::string> given;
+
+    bool is_given(std::string_view field) const { return given.contains(flag_of(field)); }
+
+    // Returns the option that sets `field` of the library's configurations, for an error about it.
+    std::string option_behind(std::string_view field) const {
+        return is_given(field) ? given.at(flag_of(field)) : flag_of(field);
+    }
 
     bool leaves_after(StopCause cause) const {
         if (cause == StopCause::command) return true;

@@ -1,0 +1,119 @@
+// The plain fields of Config, one row each. See base/setting.hpp.
+#pragma once
+
+#include "base/setting.hpp"
+#include "core/probing/ping_repeats.hpp"
+#include "frame/packet_budget.hpp"
+#include "memberlist/config.hpp"
+
+namespace memberlist::settings {
+
+using namespace std::chrono_literals;
+
+inline constexpr SettingRange name_bytes{1, 512};
+inline constexpr SettingRange label_bytes{0, wire::Limits{}.label_bytes};
+inline constexpr SettingRange packet_bytes{512, frame::PacketBudget::datagram_bytes_max};
+
+// Small enough that products of multipliers and intervals stay far below the range of a Duration.
+inline constexpr SettingRange multiplier{1, 100};
+// The lower bound leaves room for a node that was accused throughout a partition and comes back
+// this far ahead. The upper bound is core::SwimConfig::accusation_jump_max, which always applies.
+inline constexpr SettingRange jump{1'024, 1U << 30, true};
+inline constexpr std::uint64_t kibibyte = 1024;  // a std::size_t of 32 bits cannot hold 64 GiB
+inline constexpr std::uint64_t mebibyte = 1024 * kibibyte;
+inline constexpr Duration year = 24h * 365;
+
+// Serf uses the topics itself, and reconnects by its own rules.
+inline constexpr SettingFlag not_with_serf{.excludes = "--serf"};
+
+// clang-format off
+inline constexpr Setting<Config> of_node[] = {
+    {"Addresses", "require_node_names", &Config::require_node_names, {},
+     "Require every seed to name its node: NAME/HOST", {.is_switch = true}},
+
+    {"Encryption", "gossip_verify_incoming", &Config::gossip_verify_incoming, {},
+     "With a key, reject plaintext. Use false while you introduce encryption", {"verify-incoming"}},
+    {"Encryption", "gossip_verify_outgoing", &Config::gossip_verify_outgoing, {},
+     "With a key, encrypt messages. Use false while you introduce encryption", {"verify-outgoing"}},
+
+    {"Timing", "probe_interval", &Config::probe_interval, {1ms, 1h}, "Time between probes"},
+    {"Timing", "probe_timeout", &Config::probe_timeout, {1ms, 1h},
+     "Time to wait for a direct answer. Keep it above the usual round trip and below --probe-interval"},
+    {"Timing", "gossip_interval", &Config::gossip_interval, {0ms, 1h},
+     "Time between rounds of gossip. With 0, gossip only travels along with probes"},
+    {"Timing", "gossip_to_the_dead_time", &Config::gossip_to_the_dead_time, {0ms, year},
+     "How long to remember members that failed or left"},
+    {"Timing", "push_pull_interval", &Config::push_pull_interval, {0ms, year},
+     "Time between exchanges of the full state. Use that of the other members, such as 60s for "
+     "Alertmanager; 0 means never"},
+    {"Timing", "tcp_timeout", &Config::tcp_timeout, {1ms, 1h},
+     "Time limit for dialing, and for each message on a stream"},
+
+    {"Failure detection", "pings_per_probe", &Config::pings_per_probe, {1, core::PingRepeats::pings_max},
+     "Most pings per probe while no packets are lost. If your network often loses packets, a higher "
+     "number prevents false suspicions"},
+    {"Failure detection", "indirect_checks", &Config::indirect_checks, {0, 255},
+     "Members asked to help when a ping gets no answer"},
+    {"Failure detection", "prefer_responsive_helpers", &Config::prefer_responsive_helpers, {},
+     "Ask members that answered recently, not random ones"},
+    {"Failure detection", "disable_tcp_pings", &Config::disable_tcp_pings, {},
+     "Do not ping over TCP when UDP gets no answer"},
+    {"Failure detection", "suspicion_mult", &Config::suspicion_mult, multiplier,
+     "Shortest suspicion, in probe intervals. Above ten members, it is multiplied by log10(members)"},
+    {"Failure detection", "suspicion_max_timeout_mult", &Config::suspicion_max_timeout_mult, multiplier,
+     "Longest suspicion, as a multiple of the shortest"},
+    {"Failure detection", "extend_suspicions_on_loss", &Config::extend_suspicions_on_loss, {},
+     "Give suspects up to twice as long while packets are lost"},
+    {"Failure detection", "awareness_max_multiplier", &Config::awareness_max_multiplier, multiplier,
+     "Highest factor by which an unhealthy node slows its probes"},
+    {"Failure detection", "unreachable_first", &Config::unreachable_first, {},
+     "Mark a member that stops answering as unreachable instead of dead. This lasts until another node "
+     "declares it dead, or the command force-leave declares that it has left",
+     {.is_switch = true, .excludes = "--serf"}},
+
+    {"Joining and leaving", "seed_rejoin_interval", &Config::seed_rejoin_interval, {0ms, year},
+     "Time between checks for seeds that are not members yet. 0 means never"},
+    {"Joining and leaving", "heal_interval", &Config::heal_interval, {0ms, 1h},
+     "Time between attempts to reach a failed member. 0 means never, as in Go", not_with_serf},
+    {"Joining and leaving", "heal_retention", &Config::heal_retention, {0ms, year},
+     "How long to keep trying to reach a failed member", not_with_serf},
+    {"Joining and leaving", "dead_node_reclaim_time", &Config::dead_node_reclaim_time, {0ms, year},
+     "Time until another address may take a failed member's name. 0 means only once that member is "
+     "forgotten. With --consul, the default is Consul's"},
+    {"Joining and leaving", "leave_streams", &Config::leave_streams, {0, 255},
+     "Members that receive our leave over a stream"},
+
+    {"Messages", "protocol_version", &Config::protocol_version, {1, 5},
+     "Protocol version to speak. Version 1 requires the same port on all nodes", {"protocol"}},
+    {"Messages", "gossip_nodes", &Config::gossip_nodes, {0, 255}, "Members that a round of gossip goes to"},
+    {"Messages", "retransmit_mult", &Config::retransmit_mult, multiplier,
+     "How often news is sent, per digit of the number of members"},
+    {"Messages", "udp_buffer_size", &Config::udp_buffer_size, packet_bytes,
+     "Bytes in the largest gossip packet"},
+    {"Messages", "skip_inbound_label_check", &Config::skip_inbound_label_check, {},
+     "Expect messages without a label, because a proxy strips it"},
+    {"Messages", "topics", &Config::topics, {}, "Send and recognize messages on topics", not_with_serf},
+
+    {"Output", "queue_check_interval", &Config::queue_check_interval, {0ms, 1h},
+     "Time between measurements of the gossip queue. 0 means never"},
+};
+
+inline constexpr Setting<NodeLimits> of_limits[] = {
+    {"Limits", "members", &NodeLimits::members, {1, 1'048'576}, "Members, including dead ones"},
+    {"Limits", "members_bytes", &NodeLimits::members_bytes, {64 * kibibyte, 32 * mebibyte},
+     "Bytes of all members in a push/pull"},
+    {"Limits", "broadcasts", &NodeLimits::broadcasts, {1, 16'777'216}, "Queued gossip messages"},
+    {"Limits", "relays", &NodeLimits::relays, {1, 1'048'576}, "Pings in flight for other members"},
+    {"Limits", "accepted_streams", &NodeLimits::accepted_streams, {1, 65'535}, "Accepted streams"},
+    {"Limits", "accepted_streams_per_source", &NodeLimits::accepted_streams_per_source, {1, 65'535},
+     "Accepted streams from one source"},
+    {"Limits", "push_pulls", &NodeLimits::push_pulls, {1, 65'535}, "Accepted push/pulls in progress"},
+    {"Limits", "held_bytes", &NodeLimits::held_bytes, {mebibyte, 65'536 * mebibyte},
+     "Bytes that all streams hold"},
+    {"Limits", "join_parallel", &NodeLimits::join_parallel, {1, 256}, "Addresses that a join dials at once"},
+    {"Limits", "incarnation_jump", &NodeLimits::incarnation_jump, jump,
+     "Largest accepted jump of an incarnation. Set it on all nodes or on none, and never beside Go nodes"},
+};
+// clang-format on
+
+}  // namespace memberlist::settings

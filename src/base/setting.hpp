@@ -1,0 +1,108 @@
+// Setting: one row in a table of settings, such as api/settings.hpp. It describes a field that
+// holds a truth value, a number or a duration. validate() checks the field with it, and the agent
+// makes an option and its help from it. The default is the field's own.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <variant>
+
+#include "memberlist/result.hpp"
+#include "memberlist/time.hpp"
+
+namespace memberlist {
+
+// All values are numbers here: a truth value is 0 or 1, and a duration is its count of ticks.
+struct SettingRange {
+    constexpr SettingRange() = default;
+    constexpr SettingRange(std::uint64_t from, std::uint64_t to, bool or_zero = false)
+        : lowest(from), highest(to), allows_zero(or_zero) {}
+    constexpr SettingRange(Duration from, Duration to)
+        : SettingRange(static_cast<std::uint64_t>(from.count()), static_cast<std::uint64_t>(to.count())) {}
+
+    bool contains(std::uint64_t value) const {
+        return (value >= lowest && value <= highest) || (allows_zero && value == 0);
+    }
+
+    // "1 to 100", with each bound written by `text`.
+    std::string to_string(std::string (*text)(std::uint64_t)) const {
+        return (allows_zero ? "0 or " : "") + text(lowest) + " to " + text(highest);
+    }
+
+    std::uint64_t lowest = 0;
+    std::uint64_t highest = 1;
+    bool allows_zero = false;  ///< Besides the values from `lowest` to `highest`.
+};
+
+// What is unusual about a setting's option in the agent.
+struct SettingFlag {
+    std::string_view name = {};      ///< A first name, besides that of the field.
+    bool is_switch = false;          ///< Takes no value.
+    std::string_view excludes = {};  ///< Another option.
+};
+
+template <class Owner>
+struct Setting {
+    // Fundamental types, because std::size_t is one of them and differs between platforms.
+    using Field = std::variant<bool Owner::*, unsigned char Owner::*, unsigned Owner::*,
+                               unsigned long Owner::*, Duration Owner::*>;
+
+    std::string_view group;  ///< A heading of the agent's help.
+    std::string_view name;   ///< That of the field.
+    Field field;
+    SettingRange range;
+    std::string_view help;  ///< docs/configuration.md shows the first sentence.
+    SettingFlag flag = {};
+
+    template <class Value>
+    bool holds() const {
+        return std::holds_alternative<Value Owner::*>(field);
+    }
+
+    std::uint64_t get(const Owner& owner) const {
+        return std::visit([&](auto member) { return number_of(owner.*member); }, field);
+    }
+
+    void set(Owner& owner, std::uint64_t value) const {
+        std::visit([&]<class Value>(Value Owner::*member) { owner.*member = static_cast<Value>(value); },
+                   field);
+    }
+
+private:
+    static std::uint64_t number_of(Duration time) { return static_cast<std::uint64_t>(time.count()); }
+    static std::uint64_t number_of(std::integral auto number) { return static_cast<std::uint64_t>(number); }
+};
+
+inline Error wrong_setting(std::string_view field, const std::string& value, const std::string& allowed) {
+    return Error{Errc::invalid_argument,
+                 "config: " + std::string(field) + " is " + value + ", must be " + allowed};
+}
+
+inline std::string setting_number(std::uint64_t number) { return std::to_string(number); }
+
+inline std::string setting_milliseconds(std::uint64_t ticks) {
+    const std::chrono::duration<double, std::milli> milliseconds = Duration(ticks);
+    std::string number = std::to_string(milliseconds.count());
+    number.erase(number.find_last_not_of('0') + 1);
+    if (number.ends_with('.')) number.pop_back();
+    return number + " ms";
+}
+
+// Returns an error for the first field that is out of its range. `prefix` goes before its name.
+template <class Owner>
+Result<void> check_settings(std::span<const Setting<std::type_identity_t<Owner>>> rows, const Owner& owner,
+                            std::string_view prefix = {}) {
+    for (const Setting<Owner>& row : rows) {
+        if (row.range.contains(row.get(owner))) continue;
+        const auto text = row.template holds<Duration>() ? setting_milliseconds : setting_number;
+        return wrong_setting(std::string(prefix).append(row.name), text(row.get(owner)),
+                             row.range.to_string(text));
+    }
+    return {};
+}
+
+}  // namespace memberlist
