@@ -22,26 +22,16 @@ namespace memberlist::agent {
 namespace {
 
 Duration stop_timeout(const SerfOptions& options) {
-    // Serf's leave, memberlist's, and a second in which this node still answers.
-    constexpr std::chrono::seconds leave{5 + 5 + 1 + 2};
+    // Serf's leave, memberlist's, and the time in which this node still answers.
+    const Duration leave =
+        2 * options.broadcast_timeout + options.leave_propagate_delay + std::chrono::seconds(2);
     return leave + output_timeout + (options.handlers.empty() ? Duration::zero() : options.handler_grace);
 }
 
 serf::Config serf_config(const Options& options) {
-    serf::Config config;
+    const serf::Config& settings = options.serf;
+    serf::Config config = settings;
     config.node = options.config;
-    config.tags = options.serf.tags;
-    config.protocol = options.serf.protocol;
-    config.is_consul_client = options.serf.consul.is_on;
-    config.reconnect_timeout = options.serf.consul.reconnect_timeout.value_or(config.reconnect_timeout);
-    config.user_event_bytes_max = options.serf.user_event_bytes.value_or(config.user_event_bytes_max);
-    config.query_bytes_max = options.serf.query_bytes.value_or(config.query_bytes_max);
-    config.query_response_bytes_max =
-        options.serf.query_response_bytes.value_or(config.query_response_bytes_max);
-    config.replays_events = options.serf.replays;
-    config.coalesce_period = std::chrono::seconds(3);
-    config.snapshot = options.serf.snapshot;
-    config.rejoins_after_leave = options.serf.rejoins;
     if (!options.serf.keyring_file.empty())
         config.save_keys = [path = options.serf.keyring_file](const std::vector<Bytes>& keys) {
             return write_keyring_file(path, keys);
@@ -144,6 +134,7 @@ ExitCode refuse_to_serve(const serf::Serf& serf, const Error& error, const Optio
 
 ExitCode run_serf(Options options) {
     AgentProcess process(options, stop_timeout(options.serf));
+    if (const auto saved = save_node_id(options.serf.consul); !saved) return refuse(saved.error(), options);
     LogHistory log;
     keep_log(log, options.config);
     EventHandlers handlers(options.serf.handlers, options.serf.handler_timeout,

@@ -18,31 +18,6 @@ void warn_about_permissions(const std::string& option, const std::string& file, 
                  "; run 'chmod 600' on the file");
 }
 
-// Returns the option that sets the field of the configuration with which `text` begins. Empty if
-// there is none, or if the option's parser has checked the value already.
-std::string option_behind(std::string_view text, const Options& options) {
-    const SerfOptions& serf = options.serf;
-    const std::pair<std::string_view, std::string> fields[] = {
-        {"tags ", serf.tags_file.empty() ? "--tag" : "--tags-file " + serf.tags_file},
-        {"metadata ", options.meta_file.empty() ? "--meta" : "--meta-file " + options.meta_file},
-        {"name ", "--name"},
-        {"seeds", "--join"},
-        {"allowed_networks ", "--allow-network"},
-        {"limits.", "--limit"},
-        {"first_incarnation ", "--incarnation"},
-        {"udp_buffer_size ", "--udp-buffer-size"},
-        {"dead_node_reclaim_time ", "--dead-node-reclaim-time"},
-        {"seed_rejoin_interval ", "--seed-rejoin-interval"},
-        {"push_pull_interval ", "--push-pull-interval"},
-        {"heal_interval ", "--heal-interval"},
-        {"heal_retention ", "--heal-retention"},
-    };
-    for (const auto& [field, option] : fields) {
-        if (text.starts_with(field)) return option;
-    }
-    return {};
-}
-
 // The log comes first, because the thread that waits for signals uses it.
 std::shared_ptr<StopRequest> start_log_and_signals(Options& options, Duration stop_limit) {
     options.config.log = error_log(options.log_format, options.config.name);
@@ -117,11 +92,11 @@ std::string explain_refusal(const Error& error, const Options& options) {
     }
     constexpr std::string_view prefix = "config: ";
     if (!text.starts_with(prefix)) return text;
-    const std::string option = option_behind(std::string_view(text).substr(prefix.size()), options);
-    if (option.empty()) return text;
+    const std::string field =
+        text.substr(prefix.size(), text.find_first_of(" [", prefix.size()) - prefix.size());
     // One such error may quote another.
     if (const std::size_t again = text.find(prefix, 1); again != text.npos) text.erase(again, prefix.size());
-    return option + ": " + text.substr(prefix.size());
+    return options.option_behind(field) + ": " + text.substr(prefix.size());
 }
 
 ExitCode refuse(const Error& error, const Options& options) {
