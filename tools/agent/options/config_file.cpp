@@ -117,9 +117,9 @@ public:
         return std::filesystem::is_regular_file(path, ignored) ? path : "/dev/null";
     }
 
-    std::string path_if_it_sets(const std::string& name) const {
+    std::string path_if_it_sets(const CLI::Option& option) const {
         const auto options = read_items();
-        const auto is_it = [&](const CLI::ConfigItem& item) { return item.name == name; };
+        const auto is_it = [&](const CLI::ConfigItem& item) { return option.check_lname(item.name); };
         return std::any_of(options.begin(), options.end(), is_it) ? path_.value_or("") : "";
     }
 
@@ -179,10 +179,10 @@ private:
 
 void add_config_file(CLI::App& app) {
     const auto reader = std::make_shared<TomlReader>(app);
-    app.set_config(
-           "--config", "",
-           "Read options from this TOML file, such as join = [\"10.0.0.5\", \"10.0.0.6\"]. Options on the "
-           "command line replace those in the file")
+    app.set_config("--config", "",
+                   "Read options from this TOML file. An example: join = [\"10.0.0.5\", \"10.0.0.6\"]. "
+                   "Options on the "
+                   "command line replace those in the file")
         ->type_name("FILE")
         ->transform([reader](const std::string& path) { return reader->load(path); });
     app.config_formatter(reader);
@@ -190,7 +190,7 @@ void add_config_file(CLI::App& app) {
 
 std::string config_file_with(const CLI::App& app, const CLI::Option& option) {
     const auto reader = std::dynamic_pointer_cast<TomlReader>(app.get_config_formatter());
-    return reader ? reader->path_if_it_sets(option.get_single_name()) : "";
+    return reader ? reader->path_if_it_sets(option) : "";
 }
 
 }  // namespace memberlist::agent

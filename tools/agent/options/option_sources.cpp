@@ -24,7 +24,9 @@ bool is_typed(const CommandLine& line, const std::string& name) {
 
 // Like CLI11, looks at the command line first, then at the file, then at the environment.
 std::string as_given(const CommandLine& line, const CLI::Option& option) {
-    if (is_typed(line, option.get_name())) return option.get_name();
+    for (const std::string& name : option.get_lnames()) {
+        if (is_typed(line, "--" + name)) return "--" + name;
+    }
     if (const std::string file = config_file_with(line.app, option); !file.empty())
         return "'" + option.get_single_name() + "' in " + file;
     return "the environment variable " + option.get_envname();
