@@ -55,7 +55,8 @@ std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* con
         print_line(text.str().substr(0, text.str().size() - 1));  // the text ends in a line break
         return ExitCode::success;
     } catch (const CLI::ParseError& error) {
-        complain(app.get_name(), explain_parse_error(app, error, argc, argv) + "; see --help");
+        const std::string text = explain_parse_error(app, error, argc, argv);
+        complain(app.get_name(), text.ends_with('?') ? text : text + "; see --help");
         return ExitCode::usage;
     }
     return std::nullopt;
