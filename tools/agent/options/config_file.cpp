@@ -4,11 +4,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <numeric>
 #include <optional>
-#include <tuple>
 #include <vector>
 
+#include "common/arguments.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
 #include "common/text_codec.hpp"
@@ -16,37 +15,6 @@
 namespace memberlist::agent {
 
 namespace {
-
-// How many letters must change, appear or disappear to turn one word into the other (Levenshtein).
-std::size_t distance(std::string_view a, std::string_view b) {
-    std::vector<std::size_t> row(b.size() + 1);
-    std::iota(row.begin(), row.end(), std::size_t{0});
-    for (std::size_t i = 0; i < a.size(); ++i) {
-        std::size_t diagonal = std::exchange(row[0], i + 1);
-        for (std::size_t j = 0; j < b.size(); ++j) {
-            const std::size_t changed = diagonal + (a[i] != b[j]);
-            diagonal = row[j + 1];
-            row[j + 1] = std::min({changed, row[j] + 1, diagonal + 1});
-        }
-    }
-    return row.back();
-}
-
-// Prefers a near miss, then an option that is a part of the key, as `join` is of Serf's
-// `retry_join`.
-std::string closest_option(const CLI::App& app, std::string_view key) {
-    constexpr std::size_t near_miss = 2;
-    std::string wanted = tools::in_lower_case(key);
-    std::replace(wanted.begin(), wanted.end(), '_', '-');
-    std::vector<std::tuple<int, std::size_t, std::string>> ranking;
-    for (const CLI::Option* option : app.get_options()) {
-        const std::string& name = option->get_single_name();
-        const std::size_t changes = distance(name, wanted);
-        const bool is_part = ("-" + wanted + "-").find("-" + name + "-") != std::string::npos;
-        ranking.emplace_back(changes <= near_miss ? 0 : is_part ? 1 : 2, changes, name);
-    }
-    return std::get<std::string>(*std::min_element(ranking.begin(), ranking.end()));
-}
 
 // Errors repeat only such words from the file. Others may be secrets, or endless.
 bool is_like_a_name(std::string_view word) {
@@ -152,7 +120,7 @@ private:
         const CLI::Option* const option = app_.get_option_no_throw("--" + name);
         if (option == nullptr)
             throw error_at(key.source(), "there is no option '" + name + "'; did you mean '" +
-                                             closest_option(app_, name) + "'?");
+                                             tools::closest_name(tools::option_names(app_), name) + "'?");
         CLI::ConfigItem item{.parents = {}, .name = name, .inputs = {}};
         if (const toml::array* const list = value.as_array()) {
             for (const toml::node& entry : *list) item.inputs.push_back(text_of(entry));
