@@ -40,10 +40,12 @@ expect "members as JSON" 0 '^\{"members":\[\{"name":"a",.*"state":"alive",.*"met
 expect "one member" 0 "^a " "$program" members a
 expect "a member that there is not" 1 "no member is called 'nobody'" "$program" members nobody
 expect "stats" 0 "^alive: 1$" "$program" stats
-expect "an unknown command" 2 "unknown command" "$program" nonsense
+expect "an unknown command" 2 "'nonsense' was not expected" "$program" nonsense
 expect "options may come first" 0 "^a " "$program" --control "$socket" members
 expect "also with an equals sign" 0 "^a " "$program" --control="$socket" members
-expect "a command's help has the options of all commands" 0 "--control PATH.*--json" "$program" members --help
+for option in "--control PATH" --json; do
+    expect "a command's help has $option, as all commands do" 0 "^  $option " "$program" members --help
+done
 expect "a name that is not UTF-8" 1 "no member is called" "$program" members hex:ff80
 expect "an argument that is not UTF-8" 2 "UTF-8" "$program" members $'\xff'
 expect "a command without its argument" 2 "seed is required" "$program" join

@@ -1,12 +1,12 @@
 // memberlist-agent: one cluster member as a program. Flags and exit codes are in options.cpp,
 // events in event_printer.hpp.
+#include <signal.h>
+
 #include <future>
 #include <new>
 
-#include "agent/client/control_client.hpp"
-#include "agent/client/doctor_command.hpp"
 #include "agent/client/manual.hpp"
-#include "agent/client/serf_client.hpp"
+#include "agent/client/subcommands.hpp"
 #include "agent/node/agent_delegate.hpp"
 #include "agent/node/guest.hpp"
 #include "agent/node/message_sender.hpp"
@@ -160,21 +160,37 @@ ExitCode run_with_memory(Options options) {
     }
 }
 
+// Runs the command, if there is one. Otherwise returns the options for an agent, and frees the
+// parser.
+std::variant<Options, ExitCode> follow_command_line(int argc, char** argv) {
+    sigset_t usual_signals;
+    ::pthread_sigmask(SIG_SETMASK, nullptr, &usual_signals);
+    block_user_signals();  // a SIGHUP may come while the files are read
+    CLI::App app("", "memberlist-agent");
+    const auto run_command = add_subcommands(app);
+    tools::set_manual(app, agent_manual());
+    const auto completed = add_agent_options(app);
+    if (const auto code = parse_arguments(app, argc, argv)) return *code;
+    if (!app.get_subcommands().empty()) {
+        ::pthread_sigmask(SIG_SETMASK, &usual_signals, nullptr);
+        return run_command();
+    }
+    auto options = completed();
+    if (options) return std::move(*options);
+    complain(options.error().message());
+    return ExitCode::bad_input;
+}
+
 }  // namespace
 }  // namespace memberlist::agent
 
 int main(int argc, char** argv) {
     using namespace memberlist::agent;
     memberlist::tools::open_missing_streams();
-    if (is_doctor_command(argc, argv)) return run_doctor(argc, argv);
-    if (is_serf_command(argc, argv)) return run_serf_client(argc, argv);
-    if (is_client_command(argc, argv)) return run_client(argc, argv);
     apply_process_settings();
-    block_user_signals();  // a SIGHUP may come while the files are read
-    auto parsed = parse_command_line(argc, argv, agent_manual());
-    const auto* refused = std::get_if<ExitCode>(&parsed);
-    const ExitCode code =
-        refused != nullptr ? *refused : run_with_memory(std::move(std::get<Options>(parsed)));
+    auto parsed = follow_command_line(argc, argv);
+    const auto* done = std::get_if<ExitCode>(&parsed);
+    const ExitCode code = done != nullptr ? *done : run_with_memory(std::move(std::get<Options>(parsed)));
     finish_errors();
     return static_cast<int>(code);
 }

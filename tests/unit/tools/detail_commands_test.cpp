@@ -1,6 +1,5 @@
 // What the status page asks for, from real nodes on loopback.
-#include "agent/commands/detail_commands.hpp"
-
+#include "agent/commands/command_table.hpp"
 #include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
 #include "support/catch.hpp"

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "agent/commands/commands.hpp"
+#include "agent/commands/command_table.hpp"
 #include "agent/node/reachability_answers.hpp"
 #include "agent/system/error_output.hpp"
 #include "serf/testing.hpp"

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <thread>
 
-#include "agent/rpc/join_error.hpp"
+#include "agent/commands/join_error.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"

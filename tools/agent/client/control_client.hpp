@@ -1,14 +1,17 @@
-// The command line of a running agent: memberlist-agent COMMAND, made from the table in
-// commands.hpp.
+// Runs a command of the table for the command line: asks a running agent, and prints the answer.
 #pragma once
+
+#include <string>
+
+#include "agent/commands/command_table.hpp"
 
 namespace memberlist::agent {
 
-// Whether the first argument is a command, and not an option for a new agent.
-bool is_client_command(int argc, const char* const* argv);
+struct AgentAddress {
+    std::string socket;  ///< Empty: that of the only agent that is running.
+};
 
-// Sends the command to a running agent and prints the answer. Returns the exit code: 0, 1 if the
-// agent refused or cannot be reached, or 2 for a bad command line.
-int run_client(int argc, const char* const* argv);
+// Fails if the agent refuses or cannot be reached.
+Result<void> run_from_client(const Command& command, const Json& arguments, AgentAddress agent, bool as_json);
 
 }  // namespace memberlist::agent

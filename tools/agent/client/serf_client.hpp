@@ -1,12 +1,22 @@
 // `memberlist-agent serf COMMAND`: commands for any Serf agent with an RPC, Go's or ours.
 #pragma once
 
+#include <CLI/CLI.hpp>
+#include <string>
+
+#include "agent/commands/command_table.hpp"
+
 namespace memberlist::agent {
 
-// Whether the command line begins with "serf".
-bool is_serf_command(int argc, const char* const* argv);
+struct RpcAddress {
+    std::string address = "127.0.0.1:7373";
+    std::string key;
+};
 
-// Returns the exit code: 0, 1 if the command failed, or 2 for a wrong command line.
-int run_serf_client(int argc, const char* const* argv);
+void add_rpc_address(CLI::App& app, RpcAddress& agent);
+
+// Calls `command.serf_client`, and prints the answer.
+Result<void> run_over_rpc(const Command& command, const Json& arguments, const RpcAddress& agent,
+                          bool as_json);
 
 }  // namespace memberlist::agent

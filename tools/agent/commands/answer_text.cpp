@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <limits>
 
-#include "agent/commands/reachability.hpp"
 #include "common/standard_streams.hpp"
 #include "common/text_table.hpp"
 #include "memberlist/text.hpp"
@@ -66,9 +65,7 @@ std::string json_text(const Json& value) {
 std::vector<std::string> answer_lines(const Json& answer) {
     std::vector<std::string> lines;
     for (const auto& [name, value] : answer.items()) {
-        if (name == "reachability") {
-            lines = reachability_lines(value);
-        } else if (is_table(value)) {
+        if (is_table(value)) {
             add_table(value, lines);
         } else if (value.is_array()) {
             add_list(name, value, lines);
@@ -82,9 +79,9 @@ std::vector<std::string> answer_lines(const Json& answer) {
     return lines;
 }
 
-void print_answer(const Json& answer, bool as_json) {
+void print_answer(const Json& answer, PrintAnswer lines, bool as_json) {
     if (as_json) return tools::print_line(json_text(answer));
-    for (const std::string& line : answer_lines(answer)) tools::print_line(line);
+    for (const std::string& line : lines(answer)) tools::print_line(line);
 }
 
 }  // namespace memberlist::agent

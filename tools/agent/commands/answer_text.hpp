@@ -12,10 +12,13 @@ namespace memberlist::agent {
 // of their fields; every other field becomes "name: value". Text is escaped for a terminal.
 std::vector<std::string> answer_lines(const Json& answer);
 
+// That function, or a command's own.
+using PrintAnswer = std::vector<std::string> (*)(const Json& answer);
+
 // The value as one line of JSON. Bytes that are not UTF-8, for example in tags, are replaced.
 std::string json_text(const Json& value);
 
-// Prints these lines, or the answer itself as one line of JSON.
-void print_answer(const Json& answer, bool as_json);
+// Prints the answer's lines, or the answer itself as one line of JSON.
+void print_answer(const Json& answer, PrintAnswer lines, bool as_json);
 
 }  // namespace memberlist::agent

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 
+#include "agent/commands/key_rotation.hpp"
+#include "agent/commands/serf_commands.hpp"
 #include "agent/options/consul_options.hpp"
 #include "agent/system/wiped.hpp"
+#include "common/standard_streams.hpp"
+#include "common/text_codec.hpp"
 #include "common/text_fields.hpp"
+#include "memberlist/encoding.hpp"
 #include "status/name_text.hpp"
 
 namespace memberlist::agent {
@@ -14,6 +19,7 @@ namespace {
 constexpr std::size_t fingerprint_digits = 16;
 
 using Keys = Wiped<std::vector<Bytes>>;
+using ChangeEverywhere = Result<serf::KeyReport> (serf::Serf::*)(BytesView);
 
 Result<void> check_may_change_keys(const Controlled& node) {
     if (node.is_in_consul) return key_change_refused();
@@ -27,6 +33,21 @@ Json listed(const Keyring& ring) {
     const Keys keys(ring.keys());
     for (const Bytes& key : *keys) fingerprints.push_back(fingerprint(key));
     return {{"keys", std::move(fingerprints)}, {"of", "this node only"}};
+}
+
+// The keys of a Serf cluster, by fingerprint, and how many members have each.
+Json key_list(const serf::KeyReport& report) {
+    Json keys = Json::array();
+    for (const auto& [key, members] : report.keys) {
+        const auto bytes = parse_key(key);
+        keys.push_back({{"key", bytes ? fingerprint(*bytes) : "?"}, {"members", members}});
+    }
+    return {{"members", report.members}, {"answers", report.answers}, {"keys", std::move(keys)}};
+}
+
+std::string successes(const serf::KeyReport& report) {
+    return std::to_string(report.answers - report.failures) + " of " + std::to_string(report.members) +
+           " members reported success";
 }
 
 // The members that have not answered and have not left either. Some may have failed; they come back
@@ -43,8 +64,7 @@ Json missing(const serf::Serf& serf, const serf::KeyReport& report) {
 }
 
 Error incomplete(const serf::Serf& serf, const serf::KeyReport& report) {
-    std::string text = std::to_string(report.answers - report.failures) + " of " +
-                       std::to_string(report.members) + " members reported success";
+    std::string text = successes(report);
     const Json silent = missing(serf, report);
     if (!silent.empty()) text += "; no answer from";
     for (const Json& name : silent) text += ' ' + name.get<std::string>();
@@ -97,31 +117,32 @@ std::optional<Wiped<Bytes>> find_key(const Keyring& ring, const std::string& tex
     return std::nullopt;
 }
 
-// The same for a key that any member has. A rotation that was interrupted may have left one at
-// others only.
-std::optional<Wiped<Bytes>> find_key(const Controlled& node, const std::string& text) {
-    if (auto ours = find_key(*node.keyring, text)) return ours;
-    if (!node.serf) return std::nullopt;
-    serf::Serf serf = *node.serf;
-    const auto report = serf.list_keys();
-    if (!report) return std::nullopt;
-    for (const auto& [encoded, members] : report->keys) {
+std::optional<Wiped<Bytes>> find_key(const serf::KeyReport& report, const std::string& text) {
+    for (const auto& [encoded, members] : report.keys) {
         auto key = parse_key(encoded);
         if (key && fingerprint(*key) == text) return Wiped(std::move(*key));
     }
     return std::nullopt;
 }
 
+// The same for a key that any member has. A rotation that was interrupted may have left one at
+// others only.
+std::optional<Wiped<Bytes>> find_key(Controlled& node, const std::string& text) {
+    if (auto ours = find_key(*node.keyring, text)) return ours;
+    if (!node.serf) return std::nullopt;
+    const auto report = node.serf->list_keys();
+    return report ? find_key(*report, text) : std::nullopt;
+}
+
 // Calls `change` with a key that is installed. `change_everywhere`: the same for all members of a
 // Serf cluster.
-template <class Change, class ChangeEverywhere>
-Result<Json> change_key(Controlled& node, const Json& arguments, Change change,
-                        ChangeEverywhere change_everywhere) {
+template <Result<void> (Keyring::*change)(BytesView), ChangeEverywhere change_everywhere>
+Result<Json> change_key(Controlled& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto key = find_key(node, arguments.at("key").get_ref<const std::string&>());
     if (!key) return Error{Errc::unknown_key, "no key has this fingerprint; 'keys' lists them"};
-    if (node.serf) return reported(*node.serf, change_everywhere(*node.serf, **key), arguments);
-    if (auto changed = change(*node.keyring, **key); !changed) return changed.error();
+    if (node.serf) return reported(*node.serf, (*node.serf.*change_everywhere)(**key), arguments);
+    if (auto changed = (*node.keyring.*change)(**key); !changed) return changed.error();
     return listed(*node.keyring);
 }
 
@@ -154,23 +175,98 @@ Result<Json> install_key(Controlled& node, const Json& arguments) {
     return listed(*node.keyring);
 }
 
-Result<Json> use_key(Controlled& node, const Json& arguments) {
-    return change_key(
-        node, arguments, [](Keyring& ring, const Bytes& key) { return ring.use(key); },
-        [](serf::Serf& serf, const Bytes& key) { return serf.use_key(key); });
+Result<void> print_new_key(const CallAgent&, const Json&) {
+    auto key = generate_key();
+    if (!key) return key.error();
+    const Wiped bytes(std::move(*key));
+    tools::print_line(to_base64(*bytes));
+    return {};
 }
 
-Result<Json> remove_key(Controlled& node, const Json& arguments) {
-    return change_key(
-        node, arguments, [](Keyring& ring, const Bytes& key) { return ring.remove(key); },
-        [](serf::Serf& serf, const Bytes& key) { return serf.remove_key(key); });
+// --- as a client of Serf's RPC -------------------------------------------------------------------
+
+Result<Json> shown_report(const Result<serf::KeyReport>& report) {
+    if (!report) return report.error();
+    Json answer = key_list(*report);
+    if (report->failures != 0) answer["failures"] = report->failures;
+    for (const auto& [member, message] : report->messages)
+        answer["messages"][status::name_text(member)] = message;
+    if (!report->is_complete()) answer["error"] = successes(*report);
+    return answer;
 }
 
-using Kind = Argument::Kind;
+Result<Json> ask_keys(serf::RpcClient& agent, const Json&) { return shown_report(agent.list_keys()); }
 
-constexpr Argument partial{"partial", Kind::flag, false,
+// The argument is the key in base64, or the fingerprint of one that members have installed.
+template <Result<serf::KeyReport> (serf::RpcClient::*change)(BytesView)>
+Result<Json> ask_key_change(serf::RpcClient& agent, const Json& arguments) {
+    const auto& text = arguments.at("key").get_ref<const std::string&>();
+    if (const auto key = parse_key(text)) return shown_report((agent.*change)(*key));
+    if (const auto checked = check_fingerprints(); !checked) return checked.error();
+    const auto report = agent.list_keys();
+    if (!report) return report.error();
+    if (const auto key = find_key(*report, text)) return shown_report((agent.*change)(**key));
+    return Error{
+        Errc::unknown_key,
+        "this is neither a key of 16, 24 or 32 bytes in base64, nor the fingerprint of an installed one"};
+}
+
+// --- as a server of Serf's RPC -------------------------------------------------------------------
+
+RpcAnswer key_answer(const Result<serf::KeyReport>& result) {
+    const serf::KeyReport report = result ? *result : serf::KeyReport();
+    const auto of_all = [&](std::size_t count, const char* what) {
+        return std::to_string(count) + '/' + std::to_string(report.members) + " nodes reported " + what;
+    };
+    std::string error = error_of(result);
+    if (report.failures != 0) {
+        error = of_all(report.failures, "failure");
+    } else if (report.answers != report.members) {
+        error = of_all(report.answers, "success");
+    }
+    return {error, rpc::to_value(report)};
+}
+
+// Returns the position at which Go's decoder stops. `text` is not valid base64.
+std::size_t first_wrong_byte(std::string_view text) {
+    constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    const std::size_t end = std::min(text.find_first_not_of(digits), text.size());
+    const std::size_t in_group = end % 4;
+    if (end == text.size()) return end - in_group;     // the padding is missing
+    if (text[end] != '=' || in_group < 2) return end;  // a wrong character, or padding too early
+    if (in_group == 2 && end + 1 == text.size()) return text.size();  // half of the padding
+    if (in_group == 2 && text[end + 1] != '=') return end;
+    return end + 4 - in_group;  // text follows the padding
+}
+
+template <ChangeEverywhere change>
+RpcAnswer serve_key_change(const RpcRequest& request) {
+    if (request.node.is_in_consul) return key_answer(key_change_refused());
+    const std::string text = rpc::text_of(request.body, "Key");
+    if (const auto key = parse_base64(text)) return key_answer((serf_in(request.node).*change)(*key));
+    return {"illegal base64 data at input byte " + std::to_string(first_wrong_byte(text)),
+            rpc::to_value(serf::KeyReport())};
+}
+
+RpcAnswer serve_keys(const RpcRequest& request) { return key_answer(serf_in(request.node).list_keys()); }
+
+// --- arguments -----------------------------------------------------------------------------------
+
+constexpr Argument partial{"partial", Arg::flag,
                            "With --serf: list the members that have confirmed the change, instead of failing "
                            "if some have not"};
+constexpr Argument cluster_key{"key", Arg::key,
+                               "The key in base64, or its fingerprint; - reads it from standard input"};
+
+std::string check_resumed(const std::string& text) {
+    const bool is_right = text.size() == fingerprint_digits && parse_hex(text).has_value();
+    return is_right ? "" : "must be the 16 digits that the command printed";
+}
+
+std::string check_wait(const std::string& text) {
+    const auto seconds = tools::parse_number<unsigned>(text);
+    return seconds && *seconds <= 86'400 ? "" : "must be a number from 0 to 86400";
+}
 
 }  // namespace
 
@@ -184,39 +280,55 @@ Result<void> check_fingerprints() {
     return {};
 }
 
-Json key_list(const serf::KeyReport& report) {
-    Json keys = Json::array();
-    for (const auto& [key, members] : report.keys) {
-        const auto bytes = parse_key(key);
-        keys.push_back({{"key", bytes ? fingerprint(*bytes) : "?"}, {"members", members}});
-    }
-    return {{"members", report.members}, {"answers", report.answers}, {"keys", std::move(keys)}};
-}
-
 std::vector<Command> key_commands() {
     return {
-        {"keys",
-         false,
-         "List the fingerprints of this node's keys, the first of which encrypts; with --serf, those of all "
-         "members",
-         {},
-         list_keys},
-        {"keys install",
-         true,
-         "Add KEY as a decryption key on this node (with --serf: on all members)",
-         {{"key", Kind::key, true, "Key in base64; - reads it from standard input"}, partial},
-         install_key},
-        {"keys use",
-         true,
-         "Encrypt with the key that has this fingerprint; affects only this node or, with --serf, all "
-         "members",
-         {{"key", Kind::key, true, "Fingerprint of an installed key"}, partial},
-         use_key},
-        {"keys remove",
-         true,
-         "Remove a key from this node or, with --serf, from all members",
-         {{"key", Kind::key, true, "Fingerprint of the key"}, partial},
-         remove_key},
+        {.name = "keygen",
+         .help = "Print a new random key for --encrypt or --keys-file",
+         .needs = Needs::nothing,
+         .run_in_client = print_new_key},
+        {.name = "keys",
+         .help = "List the fingerprints of this node's keys; with --serf, those of all members",
+         .is_private = true,  // with --serf, it asks all members
+         .run = list_keys,
+         .rpc = {{"list-keys", "", serve_keys}},
+         .serf_client = {ask_keys, {}, "List the fingerprints of the cluster's keys"}},
+        {.name = "keys install",
+         .help = "Add KEY as a decryption key on this node (with --serf: on all members)",
+         .arguments = {{"key", Arg::key,
+                        "Key in base64; on the command line, - reads it from standard input"},
+                       partial},
+         .changes = true,
+         .run = install_key,
+         .rpc = {{"install-key", "Key", serve_key_change<&serf::Serf::install_key>}},
+         .serf_client = {ask_key_change<&serf::RpcClient::install_key>, std::vector{cluster_key},
+                         "Add a key to all members, which then also decrypt with it"}},
+        {.name = "keys use",
+         .help = "Encrypt with the key that has this fingerprint; affects only this node or, with --serf, "
+                 "all members",
+         .arguments = {{"key", Arg::key, "Fingerprint of an installed key"}, partial},
+         .changes = true,
+         .run = change_key<&Keyring::use, &serf::Serf::use_key>,
+         .rpc = {{"use-key", "Key", serve_key_change<&serf::Serf::use_key>}},
+         .serf_client = {ask_key_change<&serf::RpcClient::use_key>, std::vector{cluster_key},
+                         "Make all members encrypt with this key from now on"}},
+        {.name = "keys remove",
+         .help = "Remove a key from this node or, with --serf, from all members",
+         .arguments = {{"key", Arg::key, "Fingerprint of the key"}, partial},
+         .changes = true,
+         .run = change_key<&Keyring::remove, &serf::Serf::remove_key>,
+         .rpc = {{"remove-key", "Key", serve_key_change<&serf::Serf::remove_key>}},
+         .serf_client = {ask_key_change<&serf::RpcClient::remove_key>, std::vector{cluster_key},
+                         "Remove a key from all members"}},
+        {.name = "keys rotate",
+         .help = "Give the cluster a new key. Waits for all members that this agent has seen since it "
+                 "started, unless they have left",
+         .arguments = {{"resume", Arg::option,
+                        "Resume an interrupted rotation to the key with this fingerprint", Needs::agent,
+                        "FINGERPRINT", check_resumed},
+                       {"wait", Arg::option, "How long to wait for missing members (default: 60)",
+                        Needs::agent, "SECONDS", check_wait}},
+         .needs = Needs::serf,
+         .run_in_client = rotate_keys},
     };
 }
 

@@ -2,17 +2,12 @@
 // never contain the key.
 #pragma once
 
-#include "agent/commands/commands.hpp"
+#include "agent/commands/command_table.hpp"
 
 namespace memberlist::agent {
 
 // Whose keys the command `keys` lists with --consul, in the field `of`.
 constexpr const char* consul_lan_pool = "this datacenter's LAN pool only";
-
-std::vector<Command> key_commands();
-
-// The keys of a Serf cluster, by fingerprint, and how many members have each.
-Json key_list(const serf::KeyReport& report);
 
 // The first 16 hexadecimal digits of the key's SHA-256.
 std::string fingerprint(BytesView key);

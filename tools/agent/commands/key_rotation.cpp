@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <thread>
 
 #include "agent/commands/key_commands.hpp"
 #include "agent/options/consul_options.hpp"
+#include "common/standard_streams.hpp"
+#include "memberlist/encoding.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {
@@ -21,7 +24,7 @@ std::string fingerprint_of(const std::string& key) {
 
 }  // namespace
 
-KeyRotation::KeyRotation(std::string key, Call call, Report report)
+KeyRotation::KeyRotation(std::string key, CallAgent call, Report report)
     : key_(std::move(key)),
       fingerprint_(fingerprint_of(*key_)),
       call_(std::move(call)),
@@ -131,6 +134,33 @@ bool KeyRotation::remove_others(const Json& keys) {
 
 void KeyRotation::report_once(const std::string& line) {
     if (reported_.insert_or_assign(line, attempt_).second) report_(line);
+}
+
+Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
+    if (auto checked = check_fingerprints(); !checked) return checked;
+    std::string key = text_in(arguments, "resume");
+    if (key.empty()) {
+        auto generated = generate_key();
+        if (!generated) return generated.error();
+        const Wiped bytes(std::move(*generated));
+        key = to_base64(*bytes);
+        tools::print_line("fingerprint of the new key: " + fingerprint(*bytes));
+    }
+    KeyRotation rotation(std::move(key), call, tools::print_line);
+    const auto end =
+        std::chrono::steady_clock::now() + std::chrono::seconds(std::stoi(arguments.value("wait", "60")));
+    for (;;) {
+        const auto is_complete = rotation.advance();
+        if (!is_complete) return is_complete.error();
+        if (*is_complete) return {};
+        if (std::chrono::steady_clock::now() >= end) break;
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+    }
+    return Error{
+        Errc::timed_out,
+        "some members have not confirmed the change. Restart them, or run 'force-leave NAME' for those that "
+        "are gone for good. Then run: keys rotate --resume " +
+            rotation.fingerprint()};
 }
 
 }  // namespace memberlist::agent

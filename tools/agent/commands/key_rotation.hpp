@@ -16,20 +16,18 @@
 #include <map>
 #include <string>
 
-#include "agent/commands/commands.hpp"
+#include "agent/commands/command_table.hpp"
 #include "agent/system/wiped.hpp"
 
 namespace memberlist::agent {
 
 class KeyRotation {
 public:
-    // Runs a command of the agent.
-    using Call = std::function<Result<Json>(const std::string& command, const Json& arguments)>;
     // Receives a line about the progress.
     using Report = std::function<void(const std::string& line)>;
 
     // `key`: the new key in base64, or the fingerprint of one that is installed.
-    KeyRotation(std::string key, Call call, Report report);
+    KeyRotation(std::string key, CallAgent call, Report report);
 
     // Of the new key.
     const std::string& fingerprint() const { return fingerprint_; }
@@ -59,10 +57,13 @@ private:
 
     const Wiped<std::string> key_;
     const std::string fingerprint_;
-    const Call call_;
+    const CallAgent call_;
     const Report report_;
     unsigned attempt_ = 0;
     std::map<std::string, unsigned> reported_;  // by line: the last attempt that had it to report
 };
+
+// The command `keys rotate`. Tries for `wait` seconds, because members may be missing.
+Result<void> rotate_keys(const CallAgent& call, const Json& arguments);
 
 }  // namespace memberlist::agent

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agent/commands/command_table.hpp"
 #include "memberlist/encoding.hpp"
 
 namespace memberlist::agent {
@@ -11,10 +12,6 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::size_t glob_bytes_max = 512;
-
-std::string text_argument(const Json& arguments, std::string_view name) {
-    return arguments.value(std::string(name), std::string());
-}
 
 std::string joined(const std::vector<std::string>& words) {
     std::string text = words.front();
@@ -24,9 +21,9 @@ std::string joined(const std::vector<std::string>& words) {
 
 }  // namespace
 
-std::string member_name(const Json& arguments, std::string_view argument) {
+std::string member_name(const Json& arguments, const char* argument) {
     constexpr std::string_view prefix = "hex:";
-    std::string name = text_argument(arguments, argument);
+    std::string name = text_in(arguments, argument);
     const auto bytes = name.starts_with(prefix) ? parse_hex(std::string_view(name).substr(prefix.size()))
                                                 : Result<Bytes>(Errc::invalid_argument);
     return bytes ? std::string(as_text(*bytes)) : name;
@@ -36,8 +33,8 @@ Result<MemberSelection> MemberSelection::parse(const Json& arguments,
                                                const std::vector<std::string>& states) {
     MemberSelection selection;
     selection.name_ = member_name(arguments, "name");
-    selection.state_ = text_argument(arguments, "state");
-    selection.glob_ = text_argument(arguments, "glob");
+    selection.state_ = text_in(arguments, "state");
+    selection.glob_ = text_in(arguments, "glob");
     if (!selection.state_.empty() &&
         std::find(states.begin(), states.end(), selection.state_) == states.end())
         return Error{Errc::invalid_argument,
@@ -50,13 +47,6 @@ Result<MemberSelection> MemberSelection::parse(const Json& arguments,
 bool MemberSelection::wants(const std::string& name, std::string_view state) const {
     return (name_.empty() || name == name_) && (state_.empty() || state == state_) &&
            (glob_.empty() || ::fnmatch(glob_.c_str(), name.c_str(), 0) == 0);
-}
-
-Result<Json> listed_members(const MemberSelection& selection, const Json& arguments, Json members) {
-    if (!members.empty() || selection.name().empty()) return Json{{"members", std::move(members)}};
-    const bool has_filters = arguments.size() > arguments.count("name");
-    return Error{Errc::unknown_node, "no member " + std::string(has_filters ? "that matches " : "") +
-                                         "is called '" + selection.name() + "'"};
 }
 
 }  // namespace memberlist::agent

@@ -23,10 +23,7 @@ private:
     std::string glob_;
 };
 
-// The answer: `members`, or the error `unknown_node` if one was asked for by name and is not there.
-Result<Json> listed_members(const MemberSelection& selection, const Json& arguments, Json members);
-
 // A member's name. One that is not UTF-8 can be given as "hex:" and its bytes in hexadecimal.
-std::string member_name(const Json& arguments, std::string_view argument);
+std::string member_name(const Json& arguments, const char* argument);
 
 }  // namespace memberlist::agent

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <exception>
 #include <memory>
 #include <new>
@@ -77,39 +76,26 @@ Json parse_arguments(const std::string& text) {
     return arguments;
 }
 
-Json arguments_of(const Command& command, const HttpRequest& request) {
+// `route`: the path as the table has it.
+Json arguments_of(const Command& command, const std::string& route, const HttpRequest& request) {
     if (command.changes) return request.body.empty() ? Json::object() : parse_arguments(request.body);
     Json arguments = Json::object();
     for (const auto& [name, value] : request.parameters) {
         const auto argument =
             std::find_if(command.arguments.begin(), command.arguments.end(),
                          [&name = name](const Argument& known) { return known.name == name; });
-        if (argument != command.arguments.end() && argument->kind == Argument::Kind::texts) {
+        if (argument != command.arguments.end() && argument->is_list()) {
             arguments[name].push_back(value);
         } else {
             arguments[name] = value;
         }
     }
+    if (const std::size_t open = route.find('{'); open != route.npos)
+        arguments[route.substr(open + 1, route.size() - open - 2)] = request.path.substr(open);
+    // Browsers send this header when they follow a stream again.
+    const std::string_view last_seen = request.field("Last-Event-ID");
+    if (command.follow != nullptr && !last_seen.empty()) arguments["after"] = last_seen;
     return arguments;
-}
-
-// Commands whose answer has an entry for each member. None of them waits for other nodes.
-bool lists_members(const Command& command) {
-    return command.name == "members" || command.name == "details" || command.name == "coordinates";
-}
-
-// The id of the last event that the client has seen, if it names one. Browsers send the header when
-// they connect again.
-Result<std::optional<std::uint64_t>> last_event_id(const HttpRequest& request) {
-    const std::string_view header = request.field("Last-Event-ID");
-    const std::string_view text = header.empty() ? request.parameter("after") : header;
-    if (text.empty()) return std::optional<std::uint64_t>();
-    std::uint64_t id = 0;
-    const char* const end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data(), end, id);
-    if (parsed.ec == std::errc() && parsed.ptr == end) return std::optional(id);
-    return Error{Errc::invalid_argument,
-                 "'" + std::string(text) + "' is not the id of an event, which is a number"};
 }
 
 std::string reason_for(int status) {
@@ -122,17 +108,10 @@ std::string reason_for(int status) {
     }
 }
 
-// GET /v1/members/NAME is GET /v1/members?name=NAME. Empty for other paths.
-std::string member_in(const std::string& path) {
-    constexpr std::string_view prefix = "/v1/members/";
-    return path.starts_with(prefix) ? path.substr(prefix.size()) : "";
-}
-
 }  // namespace
 
 Routes::Routes(Controlled node, Options options) : node_(std::move(node)), options_(std::move(options)) {
     add_commands();
-    add_streams();
     add_monitoring();
     add_page();
 }
@@ -172,7 +151,8 @@ HttpResponse Routes::respond(HttpConnection& connection, HttpRequest& request) {
 }
 
 void Routes::respond_to_valid(const HttpRequest& request, HttpResponse& response) {
-    const std::string allowed = methods_for(request.path);
+    const std::string route = route_for(request.path);
+    const std::string allowed = methods_for(route);
     if (allowed.empty()) return reply_error(response, 404, reason_for(404));
     if (request.method == "OPTIONS") {
         response.allowed = allowed;
@@ -180,25 +160,28 @@ void Routes::respond_to_valid(const HttpRequest& request, HttpResponse& response
         if (request.path != "/readyz") return reply(response, 200, Json::object());
     }
     const Handlers& handlers = request.only_looks() ? getters_ : posters_;
-    const auto found = handlers.find(request.path);
+    const auto found = handlers.find(route);
     if (found != handlers.end() && (request.only_looks() || request.method == "POST"))
         return found->second(request, response);
-    if (const std::string name = member_in(request.path); request.only_looks() && !name.empty()) {
-        const Command& members = *find_command("members");
-        Json arguments = arguments_of(members, request);
-        arguments["name"] = name;
-        return run_command(members, arguments, response);
-    }
     response.allowed = allowed;
     reply_error(response, 405, "the method must be one of " + allowed);
 }
 
-// Empty if the path is unknown. The path * stands for the whole server.
-std::string Routes::methods_for(const std::string& path) const {
+// Returns "/v1/members/{name}" for "/v1/members/a", and most paths as they are.
+std::string Routes::route_for(const std::string& path) const {
+    for (const auto& [route, handler] : getters_) {
+        const std::size_t open = route.find('{');
+        if (open < path.size() && path.compare(0, open, route, 0, open) == 0) return route;
+    }
+    return path;
+}
+
+// Empty if the route is unknown. The path * stands for the whole server.
+std::string Routes::methods_for(const std::string& route) const {
     std::string methods;
-    if (getters_.contains(path) || !member_in(path).empty()) methods += "GET, HEAD, ";
-    if (posters_.contains(path)) methods += "POST, ";
-    return methods.empty() && path != "*" ? "" : methods + "OPTIONS";
+    if (getters_.contains(route)) methods += "GET, HEAD, ";
+    if (posters_.contains(route)) methods += "POST, ";
+    return methods.empty() && route != "*" ? "" : methods + "OPTIONS";
 }
 
 void Routes::reply_busy(HttpResponse& response, const char* what, int limit) const {
@@ -209,10 +192,10 @@ void Routes::reply_busy(HttpResponse& response, const char* what, int limit) con
 }
 
 void Routes::run_command(const Command& command, const Json& arguments, HttpResponse& response) {
-    if (!lists_members(command)) {
+    if (command.follow != nullptr) return follow(command.follow(node_, arguments), response);
+    if (command.cost == Command::Cost::constant) {
         const auto result = run(command, node_, arguments);
-        // For an answer, that error means that the id is not that of an open query.
-        if (!result && command.name == "respond" && result.error().code == Errc::timed_out)
+        if (!result && result.error().code == command.not_found)
             return reply_error(response, 404, result.error().message());
         return reply(response, result);
     }
@@ -225,28 +208,14 @@ void Routes::run_command(const Command& command, const Json& arguments, HttpResp
 }
 
 void Routes::add_commands() {
-    const auto add = [&](const Command& command, const std::string& path) {
-        (command.changes ? posters_ : getters_)[path] = [this, &command](const HttpRequest& request,
-                                                                         HttpResponse& response) {
-            run_command(command, arguments_of(command, request), response);
-        };
-    };
-    for (const Command& command : commands()) add(command, command.path());
-    // The same under the names of what they create.
-    add(*find_command("event"), "/v1/events");
-    add(*find_command("query"), "/v1/queries");
-}
-
-void Routes::add_streams() {
-    getters_["/v1/events"] = [this](const HttpRequest& request, HttpResponse& response) {
-        const auto after = last_event_id(request);
-        if (!after) return reply(response, after.error());
-        follow(follow_events(node_, std::string(request.parameter("kinds")), *after), response);
-    };
-    getters_["/v1/monitor"] = [this](const HttpRequest& request, HttpResponse& response) {
-        const std::string_view level = request.parameter("level");
-        follow(follow_log(node_, level.empty() ? "info" : std::string(level)), response);
-    };
+    for (const Command& command : commands()) {
+        for (const std::string& route : command.paths()) {
+            (command.changes ? posters_ : getters_)[route] =
+                [this, &command, route](const HttpRequest& request, HttpResponse& response) {
+                    run_command(command, arguments_of(command, route, request), response);
+                };
+        }
+    }
 }
 
 void Routes::add_monitoring() {

@@ -1,9 +1,9 @@
 // Routes: the paths of the agent's HTTP interface, which the control socket and --http share.
 //
-// Each command of commands.hpp has a path: GET with its arguments in the query string if it only
-// looks, otherwise POST with a JSON object. /v1/events and /v1/monitor are streams of server-sent
-// events. GET / is the status page. OPTIONS lists the methods of a path. An error is a JSON object
-// with the field `error`. docs/openapi.json describes all paths.
+// Each command of command_table.hpp has a path: GET with its arguments in the query string if it
+// only looks, otherwise POST with a JSON object. Streams are server-sent events. GET / is the
+// status page. OPTIONS lists the methods of a path. An error is a JSON object with the field
+// `error`. docs/openapi.json describes all paths.
 #pragma once
 
 #include <atomic>
@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/commands/commands.hpp"
+#include "agent/commands/command_table.hpp"
 #include "agent/commands/streams.hpp"
 #include "agent/http/http_message.hpp"
 #include "agent/http/request_guard.hpp"
@@ -57,13 +57,13 @@ private:
     using Handlers = std::map<std::string, Handler, std::less<>>;  // by path
 
     void add_commands();
-    void add_streams();
     void add_monitoring();
     void add_page();
     std::optional<Refusal> refuse(const HttpRequest& request) const;
     HttpResponse respond(HttpConnection& connection, HttpRequest& request);
     void respond_to_valid(const HttpRequest& request, HttpResponse& response);
-    std::string methods_for(const std::string& path) const;
+    std::string route_for(const std::string& path) const;
+    std::string methods_for(const std::string& route) const;
     void reply_busy(HttpResponse& response, const char* what, int limit) const;
     void run_command(const Command& command, const Json& arguments, HttpResponse& response);
     void follow(const Result<NextMessages>& followed, HttpResponse& response);

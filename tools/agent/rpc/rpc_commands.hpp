@@ -1,18 +1,14 @@
-// The RPC commands that need no state of the connection (Go: cmd/serf/command/agent/ipc.go). The
+// The RPC commands that need no state of the connection come from the table of commands. The
 // others are in rpc_session.hpp.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "agent/commands/commands.hpp"
-#include "serf/rpc/records.hpp"
+#include "agent/commands/command_table.hpp"
 
 namespace memberlist::agent {
-
-namespace rpc = serf::rpc;
 
 // The state that all clients' commands share.
 struct RpcAgent {
@@ -26,19 +22,6 @@ struct RpcAgent {
 // some clients read no other length. Our nodes announce 4 bytes, so we convert all addresses in
 // that case. Go: net_transport.go FinalAdvertiseAddr.
 rpc::AddressForm address_form_for(const Config& config);
-
-struct RpcAnswer {
-    std::string error;  ///< Empty: none.
-    rpc::Value body;    ///< Null: the command has none.
-};
-
-struct RpcCommand {
-    std::string_view name;
-    /// The fields of the request's body, in Go's order. Empty: no body follows the header.
-    std::string_view fields;
-    // Runs on any thread, and may block.
-    RpcAnswer (*run)(RpcAgent& agent, const rpc::Value& request) = nullptr;
-};
 
 // Null if there is none of that name.
 const RpcCommand* find_rpc_command(std::string_view name);

@@ -127,7 +127,7 @@ bool RpcSession::handle(const Request& request) {
     } else if (own != nullptr) {
         (this->*own->run)(request);
     } else {
-        answer(request, other->run(agent_, request.body));
+        answer(request, other->serve({agent_.node, request.body, agent_.addresses}));
     }
     return true;
 }

@@ -1,4 +1,4 @@
-#include "agent/rpc/join_error.hpp"
+#include "agent/commands/join_error.hpp"
 
 #include <cctype>
 

@@ -1,0 +1,163 @@
+#include "agent/client/subcommands.hpp"
+
+#include <iostream>
+#include <map>
+#include <memory>
+
+#include "agent/client/control_client.hpp"
+#include "agent/client/doctor_command.hpp"
+#include "agent/client/serf_client.hpp"
+#include "agent/system/error_output.hpp"
+#include "common/standard_streams.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+constexpr const char* shared_options = "Options of all commands";
+
+// The parsed command line.
+struct Typed {
+    Json arguments = Json::object();
+    bool as_json = false;
+    AgentAddress agent;
+    RpcAddress rpc;
+    std::map<const CLI::App*, std::function<ExitCode()>> runs;
+};
+
+// `needs`: what the help says. `is_for_json`: whether the value has to be UTF-8.
+void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool is_for_json, Json& given) {
+    const std::string name(argument.name);
+    const std::string help = help_with(needs, argument.help);
+    if (argument.form == Arg::flag) {
+        command.add_flag("--" + name, help)->each([&given, name](const std::string& text) {
+            bool is_set = false;
+            if (!CLI::detail::lexical_cast(text, is_set)) throw CLI::ValidationError("must be true or false");
+            given[name] = is_set;
+        });
+        return;
+    }
+    const bool is_option = argument.form == Arg::option || argument.form == Arg::options;
+    CLI::Option* const option = command.add_option(is_option ? "--" + name : name, help);
+    option->type_name(is_option ? std::string(argument.value) : "")->required(argument.is_required());
+    if (argument.form == Arg::several) option->expected(-1);
+    if (argument.is_list()) option->take_all();
+    if (argument.check != nullptr) option->check(argument.check);
+    option->each([&given, name, is_for_json, is_list = argument.is_list()](const std::string& text) {
+        if (is_for_json && render_text(text, text.size(), TextForm::utf8) != text)
+            throw CLI::ValidationError("must be UTF-8; a member's name may be given as hex:ff80");
+        (is_list ? given[name].emplace_back() : given[name]) = text;
+    });
+}
+
+// "keys use" is a subcommand of "keys".
+CLI::App& add_subcommand(CLI::App& root, const Command& command, const std::string& help) {
+    const std::string name(command.name);
+    const std::size_t space = name.find(' ');
+    if (space != name.npos)
+        return *root.get_subcommand(name.substr(0, space))->add_subcommand(name.substr(space + 1), help);
+    return *root.add_subcommand(name, help)->group(std::string(command.topic));
+}
+
+ExitCode run_typed(const std::vector<Argument>& arguments, Json& given, FunctionRef<Result<void>()> run) {
+    for (const Argument& argument : arguments) {
+        if (argument.form == Arg::key && given[argument.name] == "-")
+            std::getline(std::cin, (given[argument.name] = "").get_ref<std::string&>());
+    }
+    Result<void> done;
+    try {
+        done = run();
+    } catch (const Json::exception&) {
+        done = Error{Errc::malformed_message, "the agent's answer has an unexpected form"};
+    }
+    if (const auto error = tools::output_error())
+        done = Error{Errc::stream_closed, "cannot write to standard output: " + error.message()};
+    if (!done) complain(done.error().message());
+    return done ? ExitCode::success : ExitCode::failure;
+}
+
+void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
+    for (const Argument& argument : command.arguments)
+        add_argument(app, argument, argument.needs, true, typed.arguments);
+    const char* const group = command.needs == Needs::nothing ? "" : shared_options;  // "" hides
+    app.add_option("--control", typed.agent.socket,
+                   "Control socket of the agent (default: that of the only agent running)")
+        ->type_name("PATH")
+        ->group(group);
+    app.add_flag("--json", typed.as_json, "Print the answer as JSON")->group(group);
+    typed.runs[&app] = [&command, &typed] {
+        return run_typed(command.arguments, typed.arguments, [&] {
+            return run_from_client(command, typed.arguments, typed.agent, typed.as_json);
+        });
+    };
+}
+
+void add_serf_commands(CLI::App& serf, Typed& typed) {
+    add_rpc_address(serf, typed.rpc);
+    serf.add_flag("--json", typed.as_json, "Print the answer as JSON");
+    typed.runs[&serf] = [] {
+        complain("serf needs a command; see memberlist-agent serf --help");
+        return ExitCode::bad_input;
+    };
+    for (const Command& command : commands()) {
+        const SerfClientCommand& client = command.serf_client;
+        if (client.ask == nullptr) continue;
+        CLI::App& app =
+            add_subcommand(serf, command, std::string(client.help.empty() ? command.help : client.help));
+        const std::vector<Argument> arguments = client.arguments.value_or(command.arguments);
+        for (const Argument& argument : arguments)
+            add_argument(app, argument, Needs::agent, false, typed.arguments);
+        typed.runs[app.fallthrough()] = [&command, &typed, arguments] {
+            return run_typed(arguments, typed.arguments, [&] {
+                return run_over_rpc(command, typed.arguments, typed.rpc, typed.as_json);
+            });
+        };
+    }
+}
+
+// Called when the parser reaches a command. Keeps the options of a new agent out of it.
+void take_over(CLI::App& root, CLI::App& command) {
+    for (CLI::Option* const option : root.get_options()) {
+        option->envname("");
+        if (option == root.get_version_ptr()) continue;
+        if (option->count() > 0) {
+            CLI::Option* const own = command.get_option_no_throw(option->get_name());
+            if (own == nullptr)
+                throw CLI::ValidationError("the command " + command.get_name() + " has no option " +
+                                           option->get_name());
+            own->add_result(option->results());
+            option->clear();
+        }
+        // After "--", CLI11 may pass the rest of the line back to `root`.
+        option->each([](const std::string&) { throw CLI::ValidationError("must come before --"); });
+    }
+}
+
+const CLI::App* chosen_in(const CLI::App& app) {
+    const auto parsed = app.get_subcommands();
+    return parsed.empty() ? &app : chosen_in(*parsed.front());
+}
+
+}  // namespace
+
+std::function<ExitCode()> add_subcommands(CLI::App& app) {
+    const auto typed = std::make_shared<Typed>();
+    app.require_subcommand(0, 1);
+    app.add_flag("--json")->group("")->each(
+        [](const std::string&) { throw CLI::ValidationError("needs a command, such as members"); });
+    for (const Command& command : commands()) {
+        CLI::App& own = add_subcommand(app, command, help_with(command.needs, command.help));
+        switch (command.parser) {
+            case Command::Parser::arguments: add_own_command(own, command, *typed); break;
+            case Command::Parser::serf_client: add_serf_commands(own, *typed); break;
+            case Command::Parser::doctor:
+                typed->runs[&own] = [run = add_doctor_command(own)] { return static_cast<ExitCode>(run()); };
+        }
+        if (own.get_parent() != &app) continue;
+        own.preparse_callback([&app, &own](std::size_t) { take_over(app, own); });
+        own.parse_complete_callback([] {});  // so it reads the environment only if it is chosen
+    }
+    return [&app, typed] { return typed->runs.at(chosen_in(app))(); };
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,148 @@
+// The table of all commands. The command line, the manual, the routes of HTTP, Serf's RPC and
+// docs/openapi.json are made from it, so a new command is one row in the file of its subject.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/commands/answer_text.hpp"
+#include "agent/commands/commands.hpp"
+#include "agent/commands/streams.hpp"
+#include "serf/rpc/records.hpp"
+#include "serf/rpc_client.hpp"
+
+namespace memberlist::agent {
+
+namespace rpc = serf::rpc;
+
+enum class Needs { nothing, agent, serf };
+
+// How an argument is written on the command line.
+enum class Arg {
+    required,
+    optional,
+    several,  ///< One or more; a list in JSON.
+    key,      ///< A required secret, which is read from standard input if it is "-".
+    option,   ///< --NAME VALUE
+    options,  ///< The same, repeatable; a list in JSON.
+    flag,     ///< --NAME or --NAME=false
+};
+
+struct Argument {
+    std::string_view name;
+    Arg form;
+    std::string_view help;
+    Needs needs = Needs::agent;
+    std::string_view value = "VALUE";  ///< Of an option, in the help.
+    /// For arguments that no agent checks. Returns what is wrong with `text`, or nothing.
+    std::string (*check)(const std::string& text) = nullptr;
+
+    bool is_required() const { return form == Arg::required || form == Arg::several || form == Arg::key; }
+    bool is_list() const { return form == Arg::several || form == Arg::options; }
+};
+
+// Runs a command of the agent.
+using CallAgent = std::function<Result<Json>(const std::string& command, const Json& arguments)>;
+
+// `memberlist-agent serf COMMAND`: the command for any Serf agent, over its RPC.
+struct SerfClientCommand {
+    /// An answer with the field `error` is printed without it, and then the command fails.
+    Result<Json> (*ask)(serf::RpcClient& agent, const Json& arguments) = nullptr;
+    std::optional<std::vector<Argument>> arguments = {};  ///< If they are not those of the row.
+    std::string_view help = {};                           ///< If it is not that of the row.
+};
+
+struct RpcRequest {
+    Controlled& node;  ///< With a Serf.
+    const rpc::Value& body;
+    rpc::AddressForm addresses;
+};
+
+struct RpcAnswer {
+    std::string error;  ///< Empty: none.
+    rpc::Value body;    ///< Null: the command has none.
+};
+
+// A request of Serf's clients, which expect Serf's names, fields and error texts (Go:
+// cmd/serf/command/agent/ipc.go). Those that need the connection's state are in RpcSession.
+struct RpcCommand {
+    std::string_view name;
+    /// The fields of the request's body, in Go's order. Empty: no body follows the header.
+    std::string_view fields;
+    RpcAnswer (*serve)(const RpcRequest& request);  ///< Runs on any thread, and may block.
+};
+
+struct Command {
+    enum class Cost { constant, per_member };
+    enum class Parser { arguments, doctor, serf_client };
+
+    std::string_view name;        ///< As typed: "keys use". The row of "keys" comes first.
+    std::string_view topic = {};  ///< Groups the help: "Members". Set by commands().
+    std::string_view help;
+    std::vector<Argument> arguments = {};
+    Needs needs = Needs::agent;
+
+    // --- in the agent ---
+    bool changes = false;     ///< POST instead of GET. On TCP, it needs permission.
+    bool is_private = false;  ///< It needs permission although it changes nothing.
+    /// `per_member`: the answer has an entry for each member, and waits for no other node.
+    Cost cost = Cost::constant;
+    std::string_view other_path = {};  ///< Besides path(). It may end with an argument: "{name}".
+    Errc not_found = Errc::ok;         ///< A further error that has the status 404.
+    /// Runs on any thread and may block. Receives the arguments by name; they have been checked.
+    Result<Json> (*run)(Controlled& node, const Json& arguments) = nullptr;
+    /// Instead of `run`, for a stream. The arguments are texts, and there may be unknown ones.
+    Result<NextMessages> (*follow)(Controlled& node, const Json& arguments) = nullptr;
+    std::vector<RpcCommand> rpc = {};
+
+    // --- on the command line ---
+    Parser parser = Parser::arguments;  ///< The others have options and commands of their own.
+    /// Instead of `run`, for a command that the agent does not have. Prints its own lines.
+    Result<void> (*run_in_client)(const CallAgent& call, const Json& arguments) = nullptr;
+    PrintAnswer print = answer_lines;
+    bool ends_agent = false;  ///< The client waits until the agent has stopped.
+    SerfClientCommand serf_client = {};
+
+    // "/v1/keys/use"
+    std::string path() const;
+    // That and `other_path`; empty if the agent does not have the command.
+    std::vector<std::string> paths() const;
+};
+
+const std::vector<Command>& commands();
+// Null if there is none of that name.
+const Command* find_command(std::string_view name);
+// Whether a GET of this path needs permission.
+bool is_private_path(std::string_view path);
+
+// The help of a command or an argument, beginning with "With --serf: " if it needs that.
+std::string help_with(Needs needs, std::string_view help);
+
+// Checks `arguments`, a JSON object, and calls `command.run`.
+// Errors:
+// - `invalid_argument`: the detail names the argument and says what is allowed, or names --serf.
+// - Any error of the command.
+Result<Json> run(const Command& command, Controlled& node, const Json& arguments);
+
+// --- for the files of the subjects ---------------------------------------------------------------
+
+std::vector<Command> member_commands();
+std::vector<Command> joining_commands();
+std::vector<Command> message_commands();
+std::vector<Command> query_commands();
+std::vector<Command> key_commands();
+std::vector<Command> tag_commands();
+std::vector<Command> serf_commands();
+std::vector<Command> diagnosis_commands();
+
+// The value of an argument; empty if it is absent.
+std::string text_in(const Json& arguments, const char* name);
+std::vector<std::string> texts_in(const Json& arguments, const char* name);
+
+// Returns the answer {`what`: true}, or the error.
+Result<Json> when_done(const Result<void>& result, const char* what);
+
+}  // namespace memberlist::agent

@@ -1,0 +1,189 @@
+// The commands that list members.
+#include <algorithm>
+
+#include "agent/commands/member_selection.hpp"
+#include "agent/commands/serf_commands.hpp"
+#include "agent/node/member_filter.hpp"
+#include "agent/node/peer_observations.hpp"
+#include "common/iso_time.hpp"
+#include "common/text_fields.hpp"
+#include "status/json.hpp"
+#include "status/name_text.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+using std::chrono::system_clock;
+
+std::string_view state_of(const Node& node) {
+    if (node.state == NodeState::dead) return "failed";
+    return node.is_unreachable ? "unreachable" : node_state_name(node.state);
+}
+
+// --- members -------------------------------------------------------------------------------------
+
+using FindMembers = std::function<Result<std::vector<serf::Member>>(const serf::MemberExpressions&)>;
+
+// Lists the members of a Serf node, ours or another. `name`: the expression for their names.
+Result<Json> serf_entries(const FindMembers& find, const std::string& name, const Json& arguments,
+                          const MemberSelection& selection = {}) {
+    const auto tags = parse_pairs(texts_in(arguments, "tag"), "NAME=EXPRESSION");
+    if (!tags) return tags.error();
+    const auto members = find({.name = name, .status = text_in(arguments, "status"), .tags = *tags});
+    if (!members) return members.error();
+    Json list = Json::array();
+    for (const serf::Member& member : *members) {
+        if (!selection.wants(member.name, member_status_name(member.status))) continue;
+        Json& fields = list.emplace_back();
+        tools::add_name("name", member.name, TextForm::utf8, fields);
+        fields["address"] = member.address.to_string();
+        fields["status"] = member_status_name(member.status);
+        fields["tags"] = member.tags;
+    }
+    return Json{{"members", std::move(list)}};
+}
+
+Json plain_entries(const Controlled& node, const MemberSelection& selection) {
+    Json list = Json::array();
+    for (const Node& member : node.list.snapshot().copies()) {
+        if (selection.wants(member.name, state_of(member))) list.push_back(status::to_json(member));
+    }
+    return {{"members", std::move(list)}};
+}
+
+Result<Json> list_members(Controlled& node, const Json& arguments) {
+    const auto selection = node.serf
+                               ? MemberSelection::parse(arguments, {"alive", "leaving", "left", "failed"})
+                               : MemberSelection::parse(arguments, {"alive", "suspect", "unreachable"});
+    if (!selection) return selection.error();
+    const auto find = [&](const auto& expressions) { return find_members(serf_in(node), expressions); };
+    auto answer = node.serf ? serf_entries(find, text_in(arguments, "matching"), arguments, *selection)
+                            : plain_entries(node, *selection);
+    if (!answer || !answer->at("members").empty() || selection->name().empty()) return answer;
+    return Error{Errc::unknown_node, "no member " + std::string(arguments.size() > 1 ? "that matches " : "") +
+                                         "is called '" + selection->name() + "'"};
+}
+
+Result<Json> ask_members(serf::RpcClient& agent, const Json& arguments) {
+    const auto find = [&](const auto& expressions) { return agent.members(expressions); };
+    return serf_entries(find, text_in(arguments, "name"), arguments);
+}
+
+RpcAnswer serve_members(const RpcRequest& request) {
+    auto members = find_members(serf_in(request.node), {.name = rpc::text_of(request.body, "Name"),
+                                                        .status = rpc::text_of(request.body, "Status"),
+                                                        .tags = rpc::map_of(request.body, "Tags")});
+    if (!members) return {error_of(members), {{"Members", rpc::Value::array()}}};
+    return {{}, {{"Members", rpc::to_value(*members, request.addresses)}}};
+}
+
+// --- details: more about the members, for the status page and for diagnosis ----------------------
+
+Json as_milliseconds(const std::optional<Duration>& time) {
+    if (!time) return nullptr;
+    const auto microseconds = std::chrono::duration_cast<std::chrono::microseconds>(*time);
+    return static_cast<double>(microseconds.count()) / 1000;
+}
+
+// The wall-clock time of a point on the node's clock.
+Json wall_time(const Memberlist& list, TimePoint time) {
+    const auto age = std::chrono::duration_cast<system_clock::duration>(list.now() - time);
+    return tools::iso_time(system_clock::now() - age);
+}
+
+Json fields_of(const Node& node, const std::optional<Duration>& round_trip, Json changed) {
+    return {{"name", status::name_text(node.name)},
+            {"address", node.address.to_string()},
+            {"state", state_of(node)},
+            {"incarnation", node.incarnation},
+            {"round_trip_ms", as_milliseconds(round_trip)},
+            {"changed", std::move(changed)}};
+}
+
+Json plain_details(const Controlled& node) {
+    Json members = Json::array();
+    const auto add = [&](const Node& member, const std::optional<Duration>& round_trip, Json changed) {
+        Json fields = fields_of(member, round_trip, std::move(changed));
+        fields["meta"] = render_text(as_text(member.meta), member.meta.size(), TextForm::utf8);
+        members.push_back(std::move(fields));
+    };
+    for (const Node& member : node.list.snapshot().copies())
+        add(member, node.peers->round_trip(member.name), wall_time(node.list, member.state_changed));
+    for (const auto& [member, time] : node.peers->departures()) add(member, {}, tools::iso_time(time));
+    return members;
+}
+
+// Serf knows who is a member, memberlist knows whom it suspects.
+Json serf_details(const Controlled& node) {
+    std::map<std::string, system_clock::time_point> departures;
+    for (const auto& [member, time] : node.peers->departures()) departures.emplace(member.name, time);
+    const Members listed = node.list.snapshot();
+    const std::string own_name = node.list.local_node().name;
+    Json members = Json::array();
+    visit_members(serf_in(node), [&](const serf::Member& member) {
+        Json fields;
+        if (const auto found = listed.find(member.name)) {
+            const auto round_trip =
+                member.name == own_name ? std::nullopt : serf_in(node).rtt(own_name, member.name);
+            fields = fields_of(*found, round_trip, wall_time(node.list, found->state_changed));
+        } else {
+            const auto departure = departures.find(member.name);
+            const bool is_known = departure != departures.end();
+            fields = {{"name", status::name_text(member.name)},
+                      {"address", member.address.to_string()},
+                      {"state", ""},
+                      {"incarnation", nullptr},
+                      {"round_trip_ms", nullptr},
+                      {"changed", is_known ? Json(tools::iso_time(departure->second)) : Json()}};
+        }
+        if (member.status != serf::MemberStatus::alive) fields["state"] = member_status_name(member.status);
+        fields["tags"] = member.tags;
+        members.push_back(std::move(fields));
+        return true;
+    });
+    return members;
+}
+
+Result<Json> show_details(Controlled& node, const Json&) {
+    return Json{{"node", status::name_text(node.list.local_node().name)},
+                {"members", node.serf ? serf_details(node) : plain_details(node)}};
+}
+
+constexpr std::string_view by_name = "Only members whose name matches this regular expression";
+constexpr Argument by_status{
+    "status", Arg::option, "Only members whose status matches: alive, leaving, left or failed", Needs::serf};
+constexpr Argument by_tag{"tag", Arg::options, "Only members whose tag matches: NAME=EXPRESSION",
+                          Needs::serf};
+
+}  // namespace
+
+std::vector<Command> member_commands() {
+    return {
+        {.name = "members",
+         .help = "List the members, or one of them",
+         .arguments = {{"name", Arg::optional,
+                        "Name of a member (default: all). Write a name that is not UTF-8 as hex:ff80"},
+                       {"state", Arg::option,
+                        "Only members in this state: alive, suspect or unreachable; with --serf: alive, "
+                        "leaving, left or failed"},
+                       {"glob", Arg::option, "Only members whose name matches this pattern, such as web-*"},
+                       {"matching", Arg::option, by_name, Needs::serf},
+                       by_status,
+                       by_tag},
+         .cost = Command::Cost::per_member,
+         .other_path = "/v1/members/{name}",
+         .run = list_members,
+         .rpc = {{"members", "", serve_members}, {"members-filtered", "Tags Status Name", serve_members}},
+         .serf_client = {ask_members,
+                         {{{"name", Arg::option, by_name}, by_status, by_tag}},
+                         "List the members"}},
+        {.name = "details",
+         .help = "List the members with their round-trip times and last changes, and the nodes that failed "
+                 "or left within the last hour",
+         .cost = Command::Cost::per_member,
+         .run = show_details},
+    };
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,124 @@
+// The commands that send messages and user events, and follow events.
+#include "agent/commands/member_selection.hpp"
+#include "agent/commands/serf_commands.hpp"
+#include "agent/events/event_fields.hpp"
+#include "common/standard_streams.hpp"
+#include "common/text_codec.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+Result<void> check_topics(const Controlled& node) {
+    std::string reason = node.why_no_topics ? node.why_no_topics() : std::string();
+    if (reason.empty()) return {};
+    return Error{Errc::invalid_argument, std::move(reason)};
+}
+
+Result<Json> send_to_member(Controlled& node, const Json& arguments) {
+    if (auto may = check_topics(node); !may) return may.error();
+    const std::string name = member_name(arguments, "node");
+    return when_done(node.list.send(name, text_in(arguments, "topic"), text_in(arguments, "text")), "sent");
+}
+
+Result<Json> send_to_all(Controlled& node, const Json& arguments) {
+    if (auto may = check_topics(node); !may) return may.error();
+    const std::string key = text_in(arguments, "replaces");
+    return when_done(node.list.broadcast(text_in(arguments, "topic"), text_in(arguments, "text"), key),
+                     "queued");
+}
+
+// `sender`: a Serf node, or a client of one.
+template <class Sender>
+Result<Json> send_event_with(Sender& sender, const Json& arguments) {
+    const std::string payload = text_in(arguments, "payload");
+    const bool coalesce = arguments.value("coalesce", true);
+    return when_done(sender.user_event(text_in(arguments, "name"), as_bytes(payload), coalesce), "sent");
+}
+
+Result<Json> send_event(Controlled& node, const Json& arguments) {
+    auto sent = send_event_with(serf_in(node), arguments);
+    if (!sent) return naming_option(sent.error(), "--user-event-size");
+    return sent;
+}
+
+RpcAnswer serve_event(const RpcRequest& request) {
+    const Json arguments{{"name", rpc::text_of(request.body, "Name")},
+                         {"payload", rpc::text_of(request.body, "Payload")},
+                         {"coalesce", rpc::flag_of(request.body, "Coalesce")}};
+    return {error_of(send_event_with(serf_in(request.node), arguments)), nullptr};
+}
+
+Result<NextMessages> stream_events(Controlled& node, const Json& arguments) {
+    const std::string id = text_in(arguments, "after");
+    const auto after = tools::parse_number<std::uint64_t>(id);
+    if (!after && !id.empty())
+        return Error{Errc::invalid_argument, "'" + id + "' is not the id of an event, which is a number"};
+    return follow_events(node, text_in(arguments, "kinds"), after);
+}
+
+bool print_serf_event(const serf::Event& event) {
+    for (const auto& [name, fields] : serf_fields(event, 0, {.format = OutputFormat::json})) {
+        Json record{{"event", name}};
+        record.update(fields);
+        record.erase("members");
+        record.erase("id");  // only this connection could use it
+        if (std::holds_alternative<serf::Query>(event)) record.erase("node");  // not in the RPC
+        tools::print_line(json_text(record));
+    }
+    return !tools::output_error();
+}
+
+Result<Json> ask_events(serf::RpcClient& agent, const Json& arguments) {
+    const auto followed = agent.follow_events(arguments.value("kinds", "*"), print_serf_event);
+    return followed.transform([] { return Json::object(); });
+}
+
+constexpr Argument message_topic{"topic", Arg::required, "Topic, 1 to 255 bytes"};
+constexpr Argument message_text{"text", Arg::required, "The message"};
+constexpr Argument event_kinds{"kinds", Arg::optional,
+                               "Which events, such as member-join,user:deploy,query (default: all)",
+                               Needs::serf};
+
+}  // namespace
+
+std::vector<Command> message_commands() {
+    return {
+        {.name = "send",
+         .help = "Send a message on a topic to one member",
+         .arguments = {{"node", Arg::required, "Name of the member"}, message_topic, message_text},
+         .changes = true,
+         .run = send_to_member},
+        {.name = "broadcast",
+         .help = "Send a message on a topic to all members",
+         .arguments = {message_topic,
+                       message_text,
+                       {"replaces", Arg::optional,
+                        "Key: this message replaces the node's previous one with the same topic and key"}},
+         .changes = true,
+         .run = send_to_all},
+        {.name = "events",
+         .help = "Print new events as they happen, as JSON lines",
+         .arguments = {event_kinds,
+                       {"after", Arg::option,
+                        "Begin after the event with this id; 0 begins with the oldest that the agent still "
+                        "has (default: only new events)",
+                        Needs::agent, "ID"}},
+         .follow = stream_events,
+         .serf_client = {ask_events, std::vector{event_kinds}}},
+        {.name = "event",
+         .help = "Send a user event to all members",
+         .arguments = {{"name", Arg::required, "Name of the event"},
+                       {"payload", Arg::optional, "Payload of the event"},
+                       {"coalesce", Arg::flag,
+                        "Members may skip all but the latest event of this name: true (default) or false"}},
+         .needs = Needs::serf,
+         .changes = true,
+         .other_path = "/v1/events",
+         .run = send_event,
+         .rpc = {{"event", "Name Payload Coalesce", serve_event}},
+         .serf_client = {send_event_with<serf::RpcClient>}},
+    };
+}
+
+}  // namespace memberlist::agent
