@@ -104,22 +104,18 @@ int diagnose(const DoctorOptions& options) {
 
 }  // namespace
 
-bool is_doctor_command(int argc, const char* const* argv) {
-    return argc > 1 && std::string_view(argv[1]) == "doctor";
-}
-
-int run_doctor(int argc, const char* const* argv) {
-    const int code = tools::run_tool(program, [&] {
-        CLI::App app("", program);
-        tools::set_manual(app, doctor_manual());
-        DoctorOptions options;
-        add_options(app, options);
-        if (const auto done = tools::parse_arguments(app, argc - 1, argv + 1)) return *done;
-        options.observe.frame = tools::frame_config(options.security);
-        return static_cast<tools::ExitCode>(diagnose(options));
-    });
-    constexpr int error = 2;
-    return tools::output_error() ? error : code;
+std::function<int()> add_doctor_command(CLI::App& subcommand) {
+    const auto options = std::make_shared<DoctorOptions>();
+    tools::set_manual(subcommand, doctor_manual());
+    tools::add_version(subcommand);
+    add_options(subcommand, *options);
+    return [options] {
+        options->observe.frame = tools::frame_config(options->security);
+        const int code =
+            tools::run_tool(program, [&] { return static_cast<tools::ExitCode>(diagnose(*options)); });
+        constexpr int error = 2;
+        return tools::output_error() ? error : code;
+    };
 }
 
 }  // namespace memberlist::agent

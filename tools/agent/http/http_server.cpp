@@ -8,8 +8,7 @@ namespace memberlist::agent {
 
 namespace {
 
-// Listing the keys is one, too: with --serf, it asks all members.
-bool is_command(const HttpRequest& request) { return !request.only_looks() || request.path == "/v1/keys"; }
+bool is_command(const HttpRequest& request) { return !request.only_looks() || is_private_path(request.path); }
 
 std::optional<Refusal> check(const AccessRules& rules, const HttpRequest& request) {
     return check_request(rules, {.is_command = is_command(request),
