@@ -107,7 +107,6 @@ int diagnose(const DoctorOptions& options) {
 std::function<int()> add_doctor_command(CLI::App& subcommand) {
     const auto options = std::make_shared<DoctorOptions>();
     tools::set_manual(subcommand, doctor_manual());
-    tools::add_version(subcommand);
     add_options(subcommand, *options);
     return [options] {
         options->observe.frame = tools::frame_config(options->security);
