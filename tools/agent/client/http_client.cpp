@@ -23,7 +23,6 @@ serf::rpc::Socket connect_to(const std::string& path) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     const bool fits = path.copy(address.sun_path, sizeof address.sun_path - 1) == path.size();
-    ::setsockopt(socket.descriptor(), SOL_SOCKET, SO_RCVTIMEO, &answer_timeout, sizeof answer_timeout);
     if (!fits ||
         ::connect(socket.descriptor(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
         socket.close();
@@ -47,16 +46,23 @@ Result<int> ask_agent_at(const std::string& socket, std::string_view method, std
     const serf::rpc::Socket agent = connect_to(socket);
     if (!agent.is_open())
         return Error{Errc::stream_closed, "cannot connect to " + socket + "; is the agent running?"};
-    std::vector<HttpField> fields{{"Host", "localhost"}};
+    return ask_agent_on({agent, socket}, method, target, body, on_part);
+}
+
+Result<int> ask_agent_on(const ConnectedAgent& agent, std::string_view method, std::string_view target,
+                         std::string_view body, FunctionRef<bool(std::string_view part)> on_part) {
+    ::setsockopt(agent.socket.descriptor(), SOL_SOCKET, SO_RCVTIMEO, &answer_timeout, sizeof answer_timeout);
+    std::vector<HttpField> fields{{"Host", agent.host}};
+    if (!agent.token.empty()) fields.push_back({"Authorization", "Bearer " + agent.token});
     if (!body.empty()) {
         fields.push_back({"Content-Type", "application/json"});
         fields.push_back({"Content-Length", std::to_string(body.size())});
     }
     // If this fails, there may be an answer that says why.
-    agent.send(as_bytes(request_head(method, target, fields) + std::string(body)));
-    const auto status = read_answer([&](std::string& text) { return receive(agent, text); }, on_part);
+    agent.socket.send(as_bytes(request_head(method, target, fields) + std::string(body)));
+    const auto status = read_answer([&](std::string& text) { return receive(agent.socket, text); }, on_part);
     if (!status)
-        return Error{Errc::stream_closed, socket + ": the agent did not answer in time, or has stopped"};
+        return Error{Errc::stream_closed, agent.name + ": the agent did not answer in time, or has stopped"};
     return *status;
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/function_ref.hpp"
 #include "memberlist/result.hpp"
+#include "serf/rpc/socket.hpp"
 
 namespace memberlist::agent {
 
@@ -15,6 +16,17 @@ namespace memberlist::agent {
 // Errors:
 // - `stream_closed`: the agent does not run, or its answer is not complete.
 Result<int> ask_agent_at(const std::string& socket, std::string_view method, std::string_view target,
+                         std::string_view body, FunctionRef<bool(std::string_view part)> on_part);
+
+struct ConnectedAgent {
+    const serf::rpc::Socket& socket;
+    std::string name;  ///< For errors.
+    std::string host = "localhost";
+    std::string token = {};  ///< Empty: none.
+};
+
+// The same on a socket that is connected, also over TCP.
+Result<int> ask_agent_on(const ConnectedAgent& agent, std::string_view method, std::string_view target,
                          std::string_view body, FunctionRef<bool(std::string_view part)> on_part);
 
 }  // namespace memberlist::agent
