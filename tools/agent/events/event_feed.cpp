@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/events/event_fields.hpp"
+#include "memberlist/encoding.hpp"
 
 namespace memberlist::agent {
 
@@ -33,6 +34,12 @@ std::uint64_t id_from_clock() {
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
+// Adds the field `payload_base64` to the line of a message, if the text cannot hold its payload.
+std::string with_exact_payload(std::string line, BytesView payload) {
+    if (render_text(as_text(payload), payload.size(), TextForm::utf8) == as_text(payload)) return line;
+    return line.insert(line.rfind('}'), R"(,"payload_base64":")" + to_base64(payload) + '"');
+}
+
 // An event without an id, because it concerns only one client.
 std::string notice(const char* event, const Json& fields) {
     return "data: " + event_line(feed_style, std::chrono::system_clock::now(), event, fields) + "\n";
@@ -49,10 +56,12 @@ void EventFeed::keep_history() {
 }
 
 std::shared_ptr<EventFeed::Follower> EventFeed::follow(std::optional<EventFilter> filter,
-                                                       std::optional<std::uint64_t> after) {
+                                                       std::optional<std::uint64_t> after,
+                                                       Payloads payloads) {
     auto follower = std::make_shared<Follower>();
     follower->filter = std::move(filter);
     follower->feed = this;
+    follower->payloads = payloads;
     const std::lock_guard lock(mutex_);
     if (after) catch_up(*follower, *after);
     followers_.push_back(follower);
@@ -125,23 +134,30 @@ void EventFeed::pass_on_dropped() {
 }
 
 // Calls `lines` only if the history or a follower wants them, and the follower has room for them.
-// `payload_bytes`: how many of them are shown; absent unless the event is a message.
+// `payload`: null unless the event is a message. `shown`: how many of its bytes are usually shown.
 template <class Lines>
-void EventFeed::pass_on(const std::string& subject, std::optional<std::size_t> payload_bytes, Lines lines) {
+void EventFeed::pass_on(const std::string& subject, const Bytes* payload, std::size_t shown, Lines lines) {
     const std::lock_guard lock(mutex_);
     std::erase_if(followers_, [](const auto& follower) { return follower.expired(); });
     if (!history_ && followers_.empty()) {
         ++next_id_;
         return;
     }
-    if (payload_bytes && is_flooded(*payload_bytes)) {
+    const auto wants_whole = [&](const std::weak_ptr<Follower>& weak) {
+        const auto follower = weak.lock();
+        return payload != nullptr && follower != nullptr && follower->payloads == Payloads::whole;
+    };
+    const bool is_whole = std::any_of(followers_.begin(), followers_.end(), wants_whole);
+    if (payload != nullptr && is_flooded(is_whole ? payload->size() : std::min(payload->size(), shown))) {
         ++dropped_;  // the notice about them takes their ids
         return;
     }
     pass_on_dropped();
     Bytes made;
+    Bytes whole;
     const auto make = [&] {
-        return to_bytes(record({.subject = subject, .is_message = payload_bytes.has_value()}, lines()));
+        return to_bytes(
+            record({.subject = subject, .is_message = payload != nullptr}, lines(style_showing(shown))));
     };
     if (history_) made = make();
     for (const auto& weak : followers_) {
@@ -149,33 +165,36 @@ void EventFeed::pass_on(const std::string& subject, std::optional<std::size_t> p
         const bool is_wanted = follower != nullptr && (!follower->filter || follower->filter->wants(subject));
         if (!is_wanted || !follower->messages.has_room_for_record()) continue;
         if (made.empty()) made = make();
-        follower->messages.record(made);
+        const bool takes_whole = wants_whole(weak);
+        if (takes_whole && whole.empty())
+            whole = to_bytes("id: " + std::to_string(next_id_ - 1) + "\ndata: " +
+                             with_exact_payload(lines(style_showing(payload->size())), *payload) + "\n");
+        follower->messages.record(takes_whole ? whole : made);
     }
     if (!history_ && made.empty()) ++next_id_;  // clients that come back will have missed it
 }
 
 void EventFeed::on_event(const Event& event, std::size_t members) {
-    std::optional<std::size_t> bytes;
-    if (const auto* message = std::get_if<UserMessage>(&event))
-        bytes = std::min(message->payload.size(), payload_bytes_);
-    pass_on({}, bytes, [&] {
-        return event_lines(event, members, style_showing(payload_bytes_), std::chrono::system_clock::now());
-    });
+    const auto* const message = std::get_if<UserMessage>(&event);
+    pass_on({}, message != nullptr ? &message->payload : nullptr, payload_bytes_,
+            [&](const EventStyle& style) {
+                return event_lines(event, members, style, std::chrono::system_clock::now());
+            });
 }
 
 // A follower may have to answer a query, so it gets the whole payload.
 void EventFeed::on_event(const serf::Event& event, std::size_t members) {
-    std::optional<std::size_t> bytes;
-    if (const auto* user = std::get_if<serf::UserEvent>(&event)) bytes = user->payload.size();
-    if (const auto* query = std::get_if<serf::Query>(&event)) bytes = query->payload.size();
-    pass_on(event_subject(event), bytes,
-            [&] { return json_lines_of(event, members, style_showing(bytes.value_or(0))); });
+    const Bytes* payload = nullptr;
+    if (const auto* user = std::get_if<serf::UserEvent>(&event)) payload = &user->payload;
+    if (const auto* query = std::get_if<serf::Query>(&event)) payload = &query->payload;
+    pass_on(event_subject(event), payload, payload != nullptr ? payload->size() : 0,
+            [&](const EventStyle& style) { return json_lines_of(event, members, style); });
 }
 
 void EventFeed::on_message(const TopicMessage& message) {
-    pass_on({}, std::min(message.payload.size(), payload_bytes_), [&] {
+    pass_on({}, &message.payload, payload_bytes_, [&](const EventStyle& style) {
         return event_line(feed_style, std::chrono::system_clock::now(), "topic",
-                          message_fields(message, style_showing(payload_bytes_)));
+                          message_fields(message, style));
     });
 }
 

@@ -22,6 +22,10 @@
 
 namespace memberlist::agent {
 
+// `whole`: no payload is cut, and one that is not UTF-8 is also in the field `payload_base64`. The
+// history has them `cut` in any case.
+enum class Payloads { cut, whole };
+
 class EventFeed {
 public:
     struct Follower {
@@ -30,6 +34,7 @@ public:
         EventHistory::Events earlier;       ///< Events from before it came, to be read first.
         ClientOutput messages;              ///< Events since then, each a complete message.
         EventFeed* feed = nullptr;          ///< Where they come from.
+        Payloads payloads = Payloads::cut;
     };
 
     // `messages_per_second`: messages, Serf's events and queries beyond it are dropped and counted,
@@ -43,7 +48,8 @@ public:
     // Returns a new follower, which receives events until it is destroyed. `after`: the id of the
     // last event that it has seen; 0 for all events since the agent started. Absent: only new ones.
     std::shared_ptr<Follower> follow(std::optional<EventFilter> filter,
-                                     std::optional<std::uint64_t> after = std::nullopt);
+                                     std::optional<std::uint64_t> after = std::nullopt,
+                                     Payloads payloads = Payloads::cut);
     // `members` is the number of members that this node lists after the event.
     void on_event(const Event& event, std::size_t members);
     void on_event(const serf::Event& event, std::size_t members);
@@ -53,7 +59,7 @@ public:
 
 private:
     template <class Lines>
-    void pass_on(const std::string& subject, std::optional<std::size_t> payload_bytes, Lines lines);
+    void pass_on(const std::string& subject, const Bytes* payload, std::size_t shown, Lines lines);
     bool is_flooded(std::size_t payload_bytes);
     void pass_on_dropped();
     std::string record(RecordedEvent event, const std::string& lines);

@@ -24,7 +24,9 @@ void PeerObservations::on_event(const serf::Event& event) {
     for (const serf::Member& member : changed->members) {
         const bool has_gone =
             changed->change == serf::MemberChange::failed || changed->change == serf::MemberChange::leave;
-        has_gone ? note_departure(node_of(member)) : note_return(member.name);
+        Node node = node_of(member);
+        node.state = changed->change == serf::MemberChange::failed ? NodeState::dead : NodeState::left;
+        has_gone ? note_departure(std::move(node)) : note_return(member.name);
     }
 }
 
