@@ -65,8 +65,8 @@ expect "--help says what 0.0.0.0 is" 0 '0\.0\.0\.0' "$program" --help
 
 fingerprint=$(base64 -d <<<"$key" | sha256sum | head -c 16)
 second=$("$program" keygen)
-expect "keys are listed by fingerprint" 0 "^  $fingerprint$" "$program" keys
-expect "a key is installed from standard input" 0 "^  $fingerprint$" "$program" keys install - <<<"$second"
+expect "keys are listed by fingerprint" 0 "^  $fingerprint  primary$" "$program" keys
+expect "a key is installed from standard input" 0 "^  $fingerprint  primary$" "$program" keys install - <<<"$second"
 second_fingerprint=$(base64 -d <<<"$second" | sha256sum | head -c 16)
 expect "the other key becomes the first" 0 "^\{\"keys\":\[\"$second_fingerprint\",\"$fingerprint\"\],\"of\":\"this node only\"\}$" \
     "$program" keys use "$second_fingerprint" --json

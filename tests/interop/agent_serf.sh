@@ -130,7 +130,7 @@ for name in a b c; do
         report "the rotation says that $name $step" "$problem"
     done
 done
-expect_in_time "all members have that key only" 0 '^\{"members":3,"answers":3,"keys":\[\{"key":"[0-9a-f]{16}","members":3\}\]\}$' \
+expect_in_time "all members have that key only" 0 '^\{"members":3,"answers":3,"keys":\[\{"key":"[0-9a-f]{16}","members":3,"primary":3\}\]\}$' \
     "${b[@]}" --json keys
 stop c KILL
 expect "a member that cannot be reached is named" 1 "^  c$" env SERF_RPC_AUTH=secret "$program" serf --rpc "$rpc" reachability

@@ -103,13 +103,14 @@ TEST_CASE("a rotation leaves all members with the new key only", "[tools]") {
     CHECK(*rotation.advance());
     for (const auto& keyring : cluster.keyrings) CHECK(keyring->keys() == std::vector<Bytes>{new_key});
     // Each step names every member, in the order of their answers.
-    REQUIRE(cluster.lines.size() == 15);
+    REQUIRE(cluster.lines.size() == 16);
+    CHECK(cluster.lines.front() == "fingerprint of the new key: " + fingerprint(new_key));
     const std::string old = fingerprint(old_key);
     const std::vector<std::pair<std::string, std::string>> steps{
         {"has the new key", "all members have the new key"},
         {"encrypts with the new key", "all members encrypt with the new key"},
         {"no longer has the key " + old, "no member has the key " + old + " any more"}};
-    for (auto line = cluster.lines.begin(); const auto& [each, all] : steps) {
+    for (auto line = cluster.lines.begin() + 1; const auto& [each, all] : steps) {
         std::sort(line, line + 4);
         for (const char* const name : {"n0 ", "n1 ", "n2 ", "n3 "}) CHECK(*line++ == name + each);
         CHECK(*line++ == all);

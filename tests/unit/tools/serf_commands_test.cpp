@@ -110,7 +110,7 @@ TEST_CASE("an agent without Serf refuses the commands and filters for Serf", "[t
         return run(*find_command(command), node, arguments).error().code == Errc::invalid_argument;
     };
     CHECK(refuses("members", {{"status", "alive"}}));
-    CHECK(refuses("members", {{"state", "failed"}}));
+    CHECK(refuses("members", {{"state", "leaving"}}));
     CHECK(refuses("join", {{"seed", {"a"}}, {"replay", true}}));
     CHECK(refuses("respond", {{"id", "1-1"}, {"answer", "x"}}));
     CHECK(refuses("coordinate", Json::object()));

@@ -1,8 +1,15 @@
 #include "agent/client/control_client.hpp"
 
+#include <sys/socket.h>
+
+#include <cstdlib>
+#include <thread>
+
 #include "agent/client/http_client.hpp"
 #include "agent/http/http_message.hpp"
+#include "agent/options/http_options.hpp"
 #include "agent/system/control_socket.hpp"
+#include "common/endpoints.hpp"
 #include "common/standard_streams.hpp"
 
 namespace memberlist::agent {
@@ -10,6 +17,49 @@ namespace memberlist::agent {
 namespace {
 
 constexpr std::chrono::seconds leave_timeout{20};  // the agent ends itself earlier
+
+constexpr const char* token_variable = "MEMBERLIST_HTTP_TOKEN";
+
+Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
+    constexpr timeval connect_timeout{.tv_sec = 10, .tv_usec = 0};
+    asio::io_context io;
+    const auto resolved = tools::resolve(io, address);
+    if (!resolved) return resolved.error();
+    int reason = 0;
+    for (const SocketAddress& candidate : *resolved) {
+        const auto endpoint = tools::tcp_endpoint(candidate);
+        serf::rpc::Socket socket(::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+        ::setsockopt(socket.descriptor(), SOL_SOCKET, SO_SNDTIMEO, &connect_timeout, sizeof connect_timeout);
+        if (::connect(socket.descriptor(), endpoint.data(), static_cast<socklen_t>(endpoint.size())) == 0)
+            return socket;
+        reason = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    }
+    return Error{Errc::stream_closed, "cannot connect to " + address + ": " +
+                                          std::generic_category().message(reason) +
+                                          "; does the agent run with --http?"};
+}
+
+// Fills in what the command line leaves open.
+Result<void> complete_address(AgentAddress& agent) {
+    if (agent.http.empty() && agent.socket.empty())
+        return find_agent(control_folders()).transform([&](const std::string& path) { agent.socket = path; });
+    const char* const token = std::getenv(token_variable);
+    if (agent.http.empty() || !agent.token.empty() || token == nullptr) return {};
+    agent.token = token;
+    if (render_text(agent.token, agent.token.size(), TextForm::printable) == agent.token) return {};
+    return Error{Errc::invalid_argument,
+                 std::string(token_variable) + " must be one line of printable ASCII"};
+}
+
+bool wait_for_agent_to_end(const AgentAddress& agent) {
+    if (agent.http.empty()) return wait_for_end(agent.socket, leave_timeout);
+    const auto end = std::chrono::steady_clock::now() + leave_timeout;
+    while (connect_over_tcp(agent.http)) {
+        if (std::chrono::steady_clock::now() >= end) return false;
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return true;
+}
 
 std::string query_of(const Json& arguments) {
     std::string query;
@@ -20,34 +70,56 @@ std::string query_of(const Json& arguments) {
     return query;
 }
 
+Result<int> send_request(const AgentAddress& agent, const Command& command, const Json& arguments,
+                         FunctionRef<bool(std::string_view)> on_part) {
+    const char* const method = command.changes ? "POST" : "GET";
+    const std::string target = command.path() + (command.changes ? "" : query_of(arguments));
+    const std::string body = command.changes ? json_text(arguments) : "";
+    if (agent.http.empty()) return ask_agent_at(agent.socket, method, target, body, on_part);
+    const auto socket = connect_over_tcp(agent.http);
+    if (!socket) return socket.error();
+    // The connection is not encrypted, so the token goes only where it is needed.
+    const std::string token = command.changes || command.is_private ? agent.token : "";
+    return ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
+}
+
+Error refusal_of(const AgentAddress& agent, int status, const std::string& body) {
+    if (status == 401)
+        return {Errc::remote_error, std::string(agent.token.empty() ? "this command needs the agent's token"
+                                                                    : "the token is wrong") +
+                                        "; pass it with --http-token-file FILE, or in " + token_variable};
+    const auto answer = parse_answer(body);
+    if (answer && answer->contains("error"))
+        return {status == 400 ? Errc::invalid_argument : Errc::remote_error, answer->value("error", "")};
+    return {Errc::remote_error,
+            "the answer has the status " + std::to_string(status) + " and is not that of an agent"};
+}
+
 // Appends the agent's answer to `body`. Calls `on_more` after each part, until it returns false.
-// Errors: `stream_closed`, if there is no answer; `remote_error`, if the agent refuses.
-Result<void> request(const AgentAddress& agent, const Command& command, const Json& arguments,
-                     std::string& body, FunctionRef<bool()> on_more) {
-    const auto keep = [&](std::string_view part) {
+// Errors: `stream_closed`, if there is no answer; `invalid_argument` or `remote_error`, if the
+// agent refuses.
+Result<void> receive_answer(const AgentAddress& agent, const Command& command, const Json& arguments,
+                            std::string& body, FunctionRef<bool()> on_more) {
+    const auto status = send_request(agent, command, arguments, [&](std::string_view part) {
         body += part;
         return on_more();
-    };
-    const auto status =
-        command.changes ? ask_agent_at(agent.socket, "POST", command.path(), json_text(arguments), keep)
-                        : ask_agent_at(agent.socket, "GET", command.path() + query_of(arguments), "", keep);
+    });
     if (!status) return status.error();
-    if (*status == 200) return {};
-    const Json refusal = Json::parse(body, nullptr, false);
-    return Error{Errc::remote_error, refusal.is_object() ? refusal.value("error", body) : body};
+    if (*status != 200) return refusal_of(agent, *status, body);
+    return {};
 }
 
 Result<Json> answer_of(const AgentAddress& agent, const Command& command, const Json& arguments) {
     std::string body;
-    if (auto asked = request(agent, command, arguments, body, [] { return true; }); !asked)
+    if (auto asked = receive_answer(agent, command, arguments, body, [] { return true; }); !asked)
         return asked.error();
-    return Json::parse(body, nullptr, false);
+    return parse_answer(body);
 }
 
 // Prints the data of server-sent events, a line each, until the agent ends.
 Result<void> print_stream(const AgentAddress& agent, const Command& command, const Json& arguments) {
     std::string rest;  // also keeps a refusal, which has no empty line
-    return request(agent, command, arguments, rest, [&] {
+    return receive_answer(agent, command, arguments, rest, [&] {
         for (std::size_t end = rest.find("\n\n"); end != rest.npos; end = rest.find("\n\n")) {
             constexpr std::string_view prefix = "data: ";
             const std::size_t data = rest.find(prefix);
@@ -60,12 +132,40 @@ Result<void> print_stream(const AgentAddress& agent, const Command& command, con
 
 }  // namespace
 
+void add_agent_address(CLI::App& command, const std::string& group, AgentAddress& agent) {
+    const auto is_address = [](const std::string& text) {
+        const auto parts = HostPort::parse(text);
+        const bool is_right = parts && !parts->host.empty() && parts->port.value_or(0) != 0;
+        return std::string(is_right ? "" : "must be HOST:PORT, such as 127.0.0.1:8080");
+    };
+    const auto read_token = [&agent](const std::string& path) {
+        auto token = read_http_token(path);
+        if (!token) throw CLI::ValidationError(token.error().message());
+        agent.token = std::move(*token);
+    };
+    command
+        .add_option("--control", agent.socket,
+                    "Control socket of the agent (default: that of the only agent running)")
+        ->type_name("PATH")
+        ->group(group);
+    command.add_option("--http", agent.http, "Ask the agent that serves HTTP on this address instead")
+        ->type_name("HOST:PORT")
+        ->group(group)
+        ->check(is_address)
+        ->excludes("--control");
+    command
+        .add_option("--http-token-file",
+                    "With --http: read the agent's token from this file (default: the environment variable "
+                    "MEMBERLIST_HTTP_TOKEN)")
+        ->type_name("FILE")
+        ->group(group)
+        ->each(read_token);
+}
+
 Result<void> run_from_client(const Command& command, const Json& arguments, AgentAddress agent,
                              bool as_json) {
-    if (command.needs != Needs::nothing && agent.socket.empty()) {
-        const auto found = find_agent(control_folders());
-        if (!found) return found.error();
-        agent.socket = *found;
+    if (command.needs != Needs::nothing) {
+        if (auto completed = complete_address(agent); !completed) return completed;
     }
     const auto call = [&](const std::string& name, const Json& given) {
         return answer_of(agent, *find_command(name), given);
@@ -75,8 +175,12 @@ Result<void> run_from_client(const Command& command, const Json& arguments, Agen
     const auto answer = answer_of(agent, command, arguments);
     if (!answer) return answer.error();
     print_answer(*answer, command.print, as_json);
+    if (command.postscript != nullptr && !as_json) {
+        if (const std::string line = command.postscript(call, arguments); !line.empty())
+            tools::print_line(line);
+    }
     // So that a script may start the next agent on the same port.
-    if (command.ends_agent && !wait_for_end(agent.socket, leave_timeout))
+    if (command.ends_agent && !wait_for_agent_to_end(agent))
         return Error{Errc::timed_out, "the agent has not stopped yet"};
     return {};
 }

@@ -9,6 +9,7 @@
 #include "agent/client/serf_client.hpp"
 #include "agent/system/error_output.hpp"
 #include "common/standard_streams.hpp"
+#include "memberlist/version.hpp"
 
 namespace memberlist::agent {
 
@@ -40,7 +41,7 @@ void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool
     const bool is_option = argument.form == Arg::option || argument.form == Arg::options;
     CLI::Option* const option = command.add_option(is_option ? "--" + name : name, help);
     option->type_name(is_option ? std::string(argument.value) : "")->required(argument.is_required());
-    if (argument.form == Arg::several) option->expected(-1);
+    if (argument.form == Arg::several) option->expected(1, -1)->allow_extra_args();
     if (argument.is_list()) option->take_all();
     if (argument.check != nullptr) option->check(argument.check);
     option->each([&given, name, is_for_json, is_list = argument.is_list()](const std::string& text) {
@@ -80,10 +81,7 @@ void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
     for (const Argument& argument : command.arguments)
         add_argument(app, argument, argument.needs, true, typed.arguments);
     const char* const group = command.needs == Needs::nothing ? "" : shared_options;  // "" hides
-    app.add_option("--control", typed.agent.socket,
-                   "Control socket of the agent (default: that of the only agent running)")
-        ->type_name("PATH")
-        ->group(group);
+    add_agent_address(app, group, typed.agent);
     app.add_flag("--json", typed.as_json, "Print the answer as JSON")->group(group);
     typed.runs[&app] = [&command, &typed] {
         return run_typed(command.arguments, typed.arguments, [&] {
@@ -113,6 +111,12 @@ void add_serf_commands(CLI::App& serf, Typed& typed) {
             });
         };
     }
+}
+
+void add_doctor(CLI::App& doctor, Typed& typed) {
+    typed.runs[&doctor] = [run = add_doctor_command(doctor)] { return static_cast<ExitCode>(run()); };
+    doctor.set_version_flag("--version", "memberlist-agent doctor " MEMBERLIST_VERSION,
+                            "Print the version and exit");
 }
 
 // Called when the parser reaches a command. Keeps the options of a new agent out of it.
@@ -150,8 +154,7 @@ std::function<ExitCode()> add_subcommands(CLI::App& app) {
         switch (command.parser) {
             case Command::Parser::arguments: add_own_command(own, command, *typed); break;
             case Command::Parser::serf_client: add_serf_commands(own, *typed); break;
-            case Command::Parser::doctor:
-                typed->runs[&own] = [run = add_doctor_command(own)] { return static_cast<ExitCode>(run()); };
+            case Command::Parser::doctor: add_doctor(own, *typed); break;
         }
         if (own.get_parent() != &app) continue;
         own.preparse_callback([&app, &own](std::size_t) { take_over(app, own); });

@@ -20,10 +20,23 @@ std::size_t cell_bytes(const std::string& column) {
                                                   : cell_bytes_max;
 }
 
-std::string shown(const Json& value, std::size_t limit) {
-    if (!value.is_string()) return render_text(json_text(value), limit, TextForm::utf8);
-    const auto& text = value.get_ref<const std::string&>();
-    return text.empty() ? "-" : render_text(text, limit, TextForm::field);
+// A list becomes "1,2", and an object "role=web,zone=a".
+std::string shown(const Json& value, std::size_t limit, TextForm form = TextForm::field) {
+    if (value.is_number() || value.is_boolean()) return value.dump();
+    if (value.empty() || value == "") return "-";
+    if (value.is_string()) return render_text(value.get_ref<const std::string&>(), limit, form);
+    std::string text;
+    for (const auto& [name, entry] : value.items()) {
+        if (!text.empty()) text += ',';
+        if (value.is_object()) text += shown(name, limit) + '=';
+        text += entry == "" ? R"("")" : shown(entry, limit);
+    }
+    return text;
+}
+
+std::string line_of(const std::string& name, const Json& value) {
+    return render_text(name, message_bytes_shown, TextForm::printable) + ": " +
+           shown(value, message_bytes_shown, TextForm::sentence);
 }
 
 bool is_table(const Json& value) {
@@ -37,7 +50,7 @@ void add_table(const Json& rows, std::vector<std::string>& lines) {
     for (const Json& row : rows) columns.update(row);
     std::vector<tools::TextRow> cells(1);
     for (const auto& [name, value] : columns.items()) {
-        std::string heading = name;
+        std::string heading = render_text(name, cell_bytes_max, TextForm::printable);
         std::transform(heading.begin(), heading.end(), heading.begin(),
                        [](char c) { return c == '_' ? ' ' : std::toupper(c); });
         cells.front().push_back(heading);
@@ -53,10 +66,31 @@ void add_table(const Json& rows, std::vector<std::string>& lines) {
 void add_list(const std::string& name, const Json& values, std::vector<std::string>& lines) {
     if (values.empty()) return;
     lines.push_back(name + ":");
-    for (const Json& value : values) lines.push_back("  " + shown(value, message_bytes_shown));
+    for (const Json& value : values)
+        lines.push_back("  " + shown(value, message_bytes_shown, TextForm::sentence));
+}
+
+// The parser's own way to limit this takes a time that is quadratic in the number of members.
+bool has_few_levels(std::string_view json) {
+    constexpr int levels_max = 8;
+    int levels = 0;
+    bool is_in_text = false;
+    for (std::size_t i = 0; i < json.size() && levels <= levels_max; ++i) {
+        if (json[i] == '"') is_in_text = !is_in_text;
+        if (!is_in_text && (json[i] == '[' || json[i] == '{')) ++levels;
+        if (!is_in_text && (json[i] == ']' || json[i] == '}')) --levels;
+        if (json[i] == '\\') ++i;
+    }
+    return levels <= levels_max;
 }
 
 }  // namespace
+
+Result<Json> parse_answer(std::string_view text) {
+    Json answer = has_few_levels(text) ? Json::parse(text, nullptr, false) : Json();
+    if (answer.is_object()) return answer;
+    return Error{Errc::malformed_message, "the agent's answer has an unexpected form"};
+}
 
 std::string json_text(const Json& value) {
     return value.dump(-1, ' ', false, Json::error_handler_t::replace);
@@ -64,16 +98,18 @@ std::string json_text(const Json& value) {
 
 std::vector<std::string> answer_lines(const Json& answer) {
     std::vector<std::string> lines;
-    for (const auto& [name, value] : answer.items()) {
+    for (const auto& [field, value] : answer.items()) {
+        const std::string name = render_text(field, cell_bytes_max, TextForm::printable);
         if (is_table(value)) {
+            if (!lines.empty() && !value.empty()) lines.push_back(name + ":");
             add_table(value, lines);
         } else if (value.is_array()) {
             add_list(name, value, lines);
         } else if (value.is_object()) {
             for (const auto& [inner, count] : value.items())
-                lines.push_back(name + "." + inner + ": " + shown(count, message_bytes_shown));
+                lines.push_back(line_of(name + "." + inner, count));
         } else {
-            lines.push_back(name + ": " + shown(value, message_bytes_shown));
+            lines.push_back(line_of(name, value));
         }
     }
     return lines;

@@ -9,7 +9,8 @@
 namespace memberlist::agent {
 
 // Returns lines without line breaks. A list of objects becomes a table whose headings are the names
-// of their fields; every other field becomes "name: value". Text is escaped for a terminal.
+// of their fields; every other field becomes "name: value". Text is escaped for a terminal, and a
+// missing value is "-".
 std::vector<std::string> answer_lines(const Json& answer);
 
 // That function, or a command's own.
@@ -17,6 +18,10 @@ using PrintAnswer = std::vector<std::string> (*)(const Json& answer);
 
 // The value as one line of JSON. Bytes that are not UTF-8, for example in tags, are replaced.
 std::string json_text(const Json& value);
+
+// Reads an answer, which any program may have sent. Error: `malformed_message`, unless it is a JSON
+// object with few levels; many could exhaust the stack.
+Result<Json> parse_answer(std::string_view text);
 
 // Prints the answer's lines, or the answer itself as one line of JSON.
 void print_answer(const Json& answer, PrintAnswer lines, bool as_json);

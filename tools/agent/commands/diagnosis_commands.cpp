@@ -30,7 +30,8 @@ Json names_without(const std::set<std::string>& names, const std::set<std::strin
 Result<Json> compare_lists(Controlled& node, const Json& arguments) {
     const std::string name = member_name(arguments, "name");
     const auto member = node.list.find_node(name);
-    if (!member) return Error{Errc::unknown_node, "no member is called '" + name + "'"};
+    if (!member)
+        return explain_absence(node, name, {Errc::unknown_node, "no member is called '" + name + "'"});
     const auto theirs = node.peer_list->ask(member->address);
     if (!theirs) return theirs.error();
     std::set<std::string> ours;
@@ -38,6 +39,14 @@ Result<Json> compare_lists(Controlled& node, const Json& arguments) {
     return Json{{"members", theirs->size()},
                 {"missing", names_without(ours, *theirs)},
                 {"unknown_here", names_without(*theirs, ours)}};
+}
+
+std::vector<std::string> print_differences(const Json& answer) {
+    std::vector<std::string> lines =
+        answer_lines({{"only this agent lists", answer.at("missing")},
+                      {"only the other member lists", answer.at("unknown_here")}});
+    if (lines.empty()) return {"no differences"};
+    return lines;
 }
 
 Result<NextMessages> stream_log(Controlled& node, const Json& arguments) {
@@ -74,21 +83,12 @@ Result<Json> ping_members(serf::RpcClient& agent, const std::vector<std::string>
     return answer;
 }
 
-// Any program may be listening there. Deeply nested values, which could exhaust the stack when they
-// are printed, are left out.
-Result<Json> parse_matrix(const std::string& text) {
-    const auto is_shallow = [](int depth, Json::parse_event_t, const Json&) { return depth <= 4; };
-    Json matrix = Json::parse(text, is_shallow, false);
-    if (matrix.is_object()) return matrix;
-    return Error{Errc::malformed_message, "the agent's answer has an unexpected form"};
-}
-
 Result<Json> ask_reachability(serf::RpcClient& agent, const Json& arguments) {
     const std::vector<std::string> nodes = texts_in(arguments, "node");
     if (!arguments.value("matrix", false)) return ping_members(agent, nodes);
     const auto answer =
         agent.run("reachability", json_text(nodes.empty() ? Json::object() : Json{{"node", nodes}}));
-    if (answer) return parse_matrix(*answer);
+    if (answer) return parse_answer(*answer);
     if (answer.error().code != Errc::remote_error) return answer.error();
     return Error{Errc::remote_error, answer.error().message() + "; only memberlist-agent supports --matrix"};
 }
@@ -112,7 +112,8 @@ std::vector<Command> diagnosis_commands() {
         {.name = "compare",
          .help = "Ask a member for its list of members, and show how it differs from this agent's",
          .arguments = {{"name", Arg::required, "Name of the member, Go or C++"}},
-         .run = compare_lists},
+         .run = compare_lists,
+         .print = print_differences},
         {.name = "monitor",
          .help = "Print the latest log lines, then follow the log",
          .arguments = {{"level", Arg::option, "The lowest level: err, warn, info (default), debug or trace",

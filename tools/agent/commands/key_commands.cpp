@@ -24,8 +24,7 @@ using ChangeEverywhere = Result<serf::KeyReport> (serf::Serf::*)(BytesView);
 Result<void> check_may_change_keys(const Controlled& node) {
     if (node.is_in_consul) return key_change_refused();
     if (node.keyring != nullptr) return check_fingerprints();
-    return Error{Errc::invalid_argument,
-                 "this node does not encrypt; start it with --encrypt or --keys-file to use keys"};
+    return not_encrypting();
 }
 
 Json listed(const Keyring& ring) {
@@ -35,12 +34,13 @@ Json listed(const Keyring& ring) {
     return {{"keys", std::move(fingerprints)}, {"of", "this node only"}};
 }
 
-// The keys of a Serf cluster, by fingerprint, and how many members have each.
+// The keys of a Serf cluster, by fingerprint, and how many members have and use each.
 Json key_list(const serf::KeyReport& report) {
     Json keys = Json::array();
     for (const auto& [key, members] : report.keys) {
         const auto bytes = parse_key(key);
         keys.push_back({{"key", bytes ? fingerprint(*bytes) : "?"}, {"members", members}});
+        if (report.primary.contains(key)) keys.back()["primary"] = report.primary.at(key);
     }
     return {{"members", report.members}, {"answers", report.answers}, {"keys", std::move(keys)}};
 }
@@ -153,7 +153,7 @@ Result<Json> list_keys(Controlled& node, const Json&) {
         if (report->keys.empty()) return incomplete(*node.serf, *report);
         Json list = complete_list(*node.serf, *report);
         add_messages(*report, list);
-        if (node.is_in_consul) list["of"] = consul_lan_pool;
+        if (node.is_in_consul) list["of"] = "this datacenter's LAN pool only";
         return list;
     }
     if (node.keyring == nullptr) return Json{{"keys", Json::array()}};
@@ -173,6 +173,29 @@ Result<Json> install_key(Controlled& node, const Json& arguments) {
     if (node.serf) return reported(*node.serf, node.serf->install_key(*key), arguments);
     if (auto added = node.keyring->add(*key); !added) return added.error();
     return listed(*node.keyring);
+}
+
+// A node's own keys have the primary one first.
+std::vector<std::string> print_own_keys(const Json& keys) {
+    if (keys.empty()) return {"this node does not encrypt"};
+    std::vector<std::string> lines = answer_lines({{"keys of this node", keys}});
+    lines.at(1) += "  primary";
+    return lines;
+}
+
+std::vector<std::string> print_keys(const Json& answer) {
+    if (!answer.contains("members")) return print_own_keys(answer.at("keys"));
+    Json rest = answer;
+    rest.erase("of");
+    for (Json& key : rest.at("keys")) {
+        if (!key.contains("primary")) continue;
+        const Json users = key.at("primary");
+        key["primary"] =
+            users == answer.at("answers") ? "yes" : users.dump() + '/' + answer.at("answers").dump();
+    }
+    std::vector<std::string> lines = answer_lines(rest);
+    if (answer.contains("of")) lines.emplace_back("these are the keys of this datacenter's LAN pool only");
+    return lines;
 }
 
 Result<void> print_new_key(const CallAgent&, const Json&) {
@@ -270,6 +293,11 @@ std::string check_wait(const std::string& text) {
 
 }  // namespace
 
+Error not_encrypting() {
+    return {Errc::invalid_argument,
+            "this node does not encrypt; start it with --encrypt or --keys-file to use keys"};
+}
+
 std::string fingerprint(BytesView key) {
     const auto digest = tools::sha256(key);
     return digest ? digest->substr(0, fingerprint_digits) : "?";
@@ -291,6 +319,7 @@ std::vector<Command> key_commands() {
          .is_private = true,  // with --serf, it asks all members
          .run = list_keys,
          .rpc = {{"list-keys", "", serve_keys}},
+         .print = print_keys,
          .serf_client = {ask_keys, {}, "List the fingerprints of the cluster's keys"}},
         {.name = "keys install",
          .help = "Add KEY as a decryption key on this node (with --serf: on all members)",
@@ -300,6 +329,7 @@ std::vector<Command> key_commands() {
          .changes = true,
          .run = install_key,
          .rpc = {{"install-key", "Key", serve_key_change<&serf::Serf::install_key>}},
+         .print = print_keys,
          .serf_client = {ask_key_change<&serf::RpcClient::install_key>, std::vector{cluster_key},
                          "Add a key to all members, which then also decrypt with it"}},
         {.name = "keys use",
@@ -309,6 +339,7 @@ std::vector<Command> key_commands() {
          .changes = true,
          .run = change_key<&Keyring::use, &serf::Serf::use_key>,
          .rpc = {{"use-key", "Key", serve_key_change<&serf::Serf::use_key>}},
+         .print = print_keys,
          .serf_client = {ask_key_change<&serf::RpcClient::use_key>, std::vector{cluster_key},
                          "Make all members encrypt with this key from now on"}},
         {.name = "keys remove",
@@ -317,6 +348,7 @@ std::vector<Command> key_commands() {
          .changes = true,
          .run = change_key<&Keyring::remove, &serf::Serf::remove_key>,
          .rpc = {{"remove-key", "Key", serve_key_change<&serf::Serf::remove_key>}},
+         .print = print_keys,
          .serf_client = {ask_key_change<&serf::RpcClient::remove_key>, std::vector{cluster_key},
                          "Remove a key from all members"}},
         {.name = "keys rotate",

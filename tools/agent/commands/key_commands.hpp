@@ -6,8 +6,8 @@
 
 namespace memberlist::agent {
 
-// Whose keys the command `keys` lists with --consul, in the field `of`.
-constexpr const char* consul_lan_pool = "this datacenter's LAN pool only";
+// The error for a change of keys on a node that has none.
+Error not_encrypting();
 
 // The first 16 hexadecimal digits of the key's SHA-256.
 std::string fingerprint(BytesView key);

@@ -22,6 +22,19 @@ std::string fingerprint_of(const std::string& key) {
     return agent::fingerprint(*secret);
 }
 
+// Asks only the agent. The command `keys` would send a query to all members.
+Result<void> check_may_rotate(const CallAgent& call) {
+    const auto info = call("info", Json::object());
+    if (!info && info.error().code == Errc::invalid_argument)
+        return Error{Errc::invalid_argument,
+                     "only agents that run with --serf can rotate keys; without it, change the keys on each "
+                     "agent"};
+    if (!info) return info.error();
+    if (info->contains(Json::json_pointer("/agent/consul"))) return key_change_refused();
+    if (info->value(Json::json_pointer("/serf/encrypted"), "true") == "false") return not_encrypting();
+    return {};
+}
+
 }  // namespace
 
 KeyRotation::KeyRotation(std::string key, CallAgent call, Report report)
@@ -32,16 +45,13 @@ KeyRotation::KeyRotation(std::string key, CallAgent call, Report report)
 
 Result<bool> KeyRotation::advance() {
     ++attempt_;
+    if (auto may = check_may_rotate(call_); !may) return may.error();
     const auto before = call_("keys", Json::object());
     if (!before) return before.error();
-    if (!before->contains("members"))
-        return Error{Errc::invalid_argument,
-                     "only agents that run with --serf can rotate keys; without it, change the keys on each "
-                     "agent"};
-    if (before->value("of", "") == consul_lan_pool) return key_change_refused();
     const bool is_new = fingerprint_ != *key_;
     if (!is_new && !lists(*before, fingerprint_))
         return Error{Errc::unknown_key, "no member has a key with this fingerprint"};
+    if (is_new) report_once("fingerprint of the new key: " + fingerprint_);
     if (!everybody_confirms("keys install", *key_, {"has the new key", "all members have the new key"}) ||
         !everybody_confirms("keys use", *key_,
                             {"encrypts with the new key", "all members encrypt with the new key"}))
@@ -144,7 +154,6 @@ Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
         if (!generated) return generated.error();
         const Wiped bytes(std::move(*generated));
         key = to_base64(*bytes);
-        tools::print_line("fingerprint of the new key: " + fingerprint(*bytes));
     }
     KeyRotation rotation(std::move(key), call, tools::print_line);
     const auto end =

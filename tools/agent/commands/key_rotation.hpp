@@ -33,8 +33,9 @@ public:
     const std::string& fingerprint() const { return fingerprint_; }
 
     // Runs as many steps as possible. Returns true when the rotation is complete, and false if a
-    // member is missing or has refused: then call it again. Errors:
-    // - `invalid_argument`: the agent runs without --serf, or with --consul.
+    // member is missing or has refused: then call it again. The first report has the fingerprint of
+    // a new key. Errors:
+    // - `invalid_argument`: the agent runs without --serf or a key, or with --consul.
     // - `unknown_key`: no member has a key with this fingerprint.
     // - Any error of the command `keys`.
     Result<bool> advance();

@@ -18,7 +18,17 @@ using std::chrono::system_clock;
 
 std::string_view state_of(const Node& node) {
     if (node.state == NodeState::dead) return "failed";
-    return node.is_unreachable ? "unreachable" : node_state_name(node.state);
+    return node.is_unreachable && node.state != NodeState::left ? "unreachable" : node_state_name(node.state);
+}
+
+// The members that failed or left lately, by name.
+using Departures = std::map<std::string, PeerObservations::Departure>;
+
+Departures departures_of(const Controlled& node) {
+    Departures departures;
+    if (node.peers == nullptr) return departures;
+    for (const auto& departure : node.peers->departures()) departures.emplace(departure.node.name, departure);
+    return departures;
 }
 
 // --- members -------------------------------------------------------------------------------------
@@ -27,7 +37,7 @@ using FindMembers = std::function<Result<std::vector<serf::Member>>(const serf::
 
 // Lists the members of a Serf node, ours or another. `name`: the expression for their names.
 Result<Json> serf_entries(const FindMembers& find, const std::string& name, const Json& arguments,
-                          const MemberSelection& selection = {}) {
+                          const MemberSelection& selection = {}, const Departures& gone = {}) {
     const auto tags = parse_pairs(texts_in(arguments, "tag"), "NAME=EXPRESSION");
     if (!tags) return tags.error();
     const auto members = find({.name = name, .status = text_in(arguments, "status"), .tags = *tags});
@@ -40,29 +50,60 @@ Result<Json> serf_entries(const FindMembers& find, const std::string& name, cons
         fields["address"] = member.address.to_string();
         fields["status"] = member_status_name(member.status);
         fields["tags"] = member.tags;
+        if (gone.contains(member.name)) fields["changed"] = tools::iso_time(gone.at(member.name).time);
     }
     return Json{{"members", std::move(list)}};
 }
 
-Json plain_entries(const Controlled& node, const MemberSelection& selection) {
+Json plain_entries(const Controlled& node, const MemberSelection& selection, const Departures& gone) {
     Json list = Json::array();
     for (const Node& member : node.list.snapshot().copies()) {
         if (selection.wants(member.name, state_of(member))) list.push_back(status::to_json(member));
+    }
+    for (const auto& [name, departure] : gone) {
+        if (!selection.wants(name, state_of(departure.node))) continue;
+        Json& fields = list.emplace_back(status::to_json(departure.node));
+        fields["state"] = state_of(departure.node);
+        fields["changed"] = tools::iso_time(departure.time);
     }
     return {{"members", std::move(list)}};
 }
 
 Result<Json> list_members(Controlled& node, const Json& arguments) {
-    const auto selection = node.serf
-                               ? MemberSelection::parse(arguments, {"alive", "leaving", "left", "failed"})
-                               : MemberSelection::parse(arguments, {"alive", "suspect", "unreachable"});
+    const auto selection =
+        node.serf ? MemberSelection::parse(arguments, {"alive", "leaving", "left", "failed"})
+                  : MemberSelection::parse(arguments, {"alive", "suspect", "unreachable", "left", "failed"});
     if (!selection) return selection.error();
+    const std::string state = text_in(arguments, "state");
+    const Departures gone = state == "failed" || state == "left" ? departures_of(node) : Departures();
     const auto find = [&](const auto& expressions) { return find_members(serf_in(node), expressions); };
-    auto answer = node.serf ? serf_entries(find, text_in(arguments, "matching"), arguments, *selection)
-                            : plain_entries(node, *selection);
+    auto answer = node.serf ? serf_entries(find, text_in(arguments, "matching"), arguments, *selection, gone)
+                            : plain_entries(node, *selection, gone);
     if (!answer || !answer->at("members").empty() || selection->name().empty()) return answer;
-    return Error{Errc::unknown_node, "no member " + std::string(arguments.size() > 1 ? "that matches " : "") +
-                                         "is called '" + selection->name() + "'"};
+    const std::string none = arguments.size() > 1 ? "no member that matches" : "no member";
+    return explain_absence(node, selection->name(),
+                           {Errc::unknown_node, none + " is called '" + selection->name() + "'"});
+}
+
+std::vector<std::string> print_members(const Json& answer) {
+    return answer.at("members").empty() ? std::vector<std::string>{"no member matches"}
+                                        : answer_lines(answer);
+}
+
+// Names the failed members that the other filters select.
+std::string tell_of_failed(const CallAgent& call, const Json& arguments) {
+    if (arguments.contains("state")) return {};
+    Json filters = arguments;
+    filters["state"] = "failed";
+    const auto answer = call("members", filters);
+    if (!answer || answer->at("members").empty()) return {};
+    const Json& failed = answer->at("members");
+    if (failed.size() > 1)
+        return std::to_string(failed.size()) + " members have failed; 'members --state failed' lists them";
+    const std::string time = failed.front().value("changed", "");
+    return "1 member has failed: " +
+           render_text(failed.front().value("name", ""), name_bytes_shown, TextForm::field) +
+           (time.empty() ? "" : ", at " + render_text(time, name_bytes_shown, TextForm::field));
 }
 
 Result<Json> ask_members(serf::RpcClient& agent, const Json& arguments) {
@@ -116,8 +157,7 @@ Json plain_details(const Controlled& node) {
 
 // Serf knows who is a member, memberlist knows whom it suspects.
 Json serf_details(const Controlled& node) {
-    std::map<std::string, system_clock::time_point> departures;
-    for (const auto& [member, time] : node.peers->departures()) departures.emplace(member.name, time);
+    const Departures departures = departures_of(node);
     const Members listed = node.list.snapshot();
     const std::string own_name = node.list.local_node().name;
     Json members = Json::array();
@@ -135,7 +175,7 @@ Json serf_details(const Controlled& node) {
                       {"state", ""},
                       {"incarnation", nullptr},
                       {"round_trip_ms", nullptr},
-                      {"changed", is_known ? Json(tools::iso_time(departure->second)) : Json()}};
+                      {"changed", is_known ? Json(tools::iso_time(departure->second.time)) : Json()}};
         }
         if (member.status != serf::MemberStatus::alive) fields["state"] = member_status_name(member.status);
         fields["tags"] = member.tags;
@@ -165,8 +205,8 @@ std::vector<Command> member_commands() {
          .arguments = {{"name", Arg::optional,
                         "Name of a member (default: all). Write a name that is not UTF-8 as hex:ff80"},
                        {"state", Arg::option,
-                        "Only members in this state: alive, suspect or unreachable; with --serf: alive, "
-                        "leaving, left or failed"},
+                        "Only members in this state: alive, suspect, unreachable, or, within the last hour, "
+                        "left or failed; with --serf: alive, leaving, left or failed"},
                        {"glob", Arg::option, "Only members whose name matches this pattern, such as web-*"},
                        {"matching", Arg::option, by_name, Needs::serf},
                        by_status,
@@ -175,6 +215,8 @@ std::vector<Command> member_commands() {
          .other_path = "/v1/members/{name}",
          .run = list_members,
          .rpc = {{"members", "", serve_members}, {"members-filtered", "Tags Status Name", serve_members}},
+         .print = print_members,
+         .postscript = tell_of_failed,
          .serf_client = {ask_members,
                          {{{"name", Arg::option, by_name}, by_status, by_tag}},
                          "List the members"}},

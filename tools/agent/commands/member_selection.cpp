@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "agent/commands/command_table.hpp"
+#include "agent/node/peer_observations.hpp"
+#include "common/iso_time.hpp"
 #include "memberlist/encoding.hpp"
 
 namespace memberlist::agent {
@@ -47,6 +49,16 @@ Result<MemberSelection> MemberSelection::parse(const Json& arguments,
 bool MemberSelection::wants(const std::string& name, std::string_view state) const {
     return (name_.empty() || name == name_) && (state_.empty() || state == state_) &&
            (glob_.empty() || ::fnmatch(glob_.c_str(), name.c_str(), 0) == 0);
+}
+
+Error explain_absence(const Controlled& node, const std::string& name, Error otherwise) {
+    if (node.peers == nullptr) return otherwise;
+    for (const auto& [member, time] : node.peers->departures()) {
+        if (member.name != name) continue;
+        const char* const how = member.state == NodeState::left ? "left" : "failed";
+        return {Errc::unknown_node, "the member '" + name + "' " + how + " at " + tools::iso_time(time)};
+    }
+    return otherwise;
 }
 
 }  // namespace memberlist::agent

@@ -26,4 +26,7 @@ private:
 // A member's name. One that is not UTF-8 can be given as "hex:" and its bytes in hexadecimal.
 std::string member_name(const Json& arguments, const char* argument);
 
+// Says that the member has failed or left, and when. Returns `otherwise` if that is not known.
+Error explain_absence(const Controlled& node, const std::string& name, Error otherwise);
+
 }  // namespace memberlist::agent

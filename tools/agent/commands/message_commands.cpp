@@ -18,7 +18,9 @@ Result<void> check_topics(const Controlled& node) {
 Result<Json> send_to_member(Controlled& node, const Json& arguments) {
     if (auto may = check_topics(node); !may) return may.error();
     const std::string name = member_name(arguments, "node");
-    return when_done(node.list.send(name, text_in(arguments, "topic"), text_in(arguments, "text")), "sent");
+    const auto sent = node.list.send(name, text_in(arguments, "topic"), text_in(arguments, "text"));
+    if (!sent && sent.error().code == Errc::unknown_node) return explain_absence(node, name, sent.error());
+    return when_done(sent, "sent");
 }
 
 Result<Json> send_to_all(Controlled& node, const Json& arguments) {
@@ -49,12 +51,26 @@ RpcAnswer serve_event(const RpcRequest& request) {
     return {error_of(send_event_with(serf_in(request.node), arguments)), nullptr};
 }
 
+// As follow_events(), with whole payloads.
+Result<NextMessages> follow_whole_events(Controlled& node, const std::string& kinds,
+                                         std::optional<std::uint64_t> after) {
+    if (kinds.empty()) return messages_for(node.events->follow(std::nullopt, after, Payloads::whole));
+    if (const auto serf = serf_of(node); !serf) return serf.error();
+    const auto filter = parse_event_filter(kinds);
+    if (!filter) return filter.error();
+    return messages_for(node.events->follow(*filter, after, Payloads::whole));
+}
+
 Result<NextMessages> stream_events(Controlled& node, const Json& arguments) {
     const std::string id = text_in(arguments, "after");
     const auto after = tools::parse_number<std::uint64_t>(id);
     if (!after && !id.empty())
         return Error{Errc::invalid_argument, "'" + id + "' is not the id of an event, which is a number"};
-    return follow_events(node, text_in(arguments, "kinds"), after);
+    const std::string kinds = text_in(arguments, "kinds");
+    const std::string payloads = arguments.value("payloads", "cut");
+    if (payloads == "whole") return follow_whole_events(node, kinds, after);
+    if (payloads == "cut") return follow_events(node, kinds, after);
+    return Error{Errc::invalid_argument, "argument 'payloads': '" + payloads + "' must be whole or cut"};
 }
 
 bool print_serf_event(const serf::Event& event) {
@@ -103,7 +119,10 @@ std::vector<Command> message_commands() {
                        {"after", Arg::option,
                         "Begin after the event with this id; 0 begins with the oldest that the agent still "
                         "has (default: only new events)",
-                        Needs::agent, "ID"}},
+                        Needs::agent, "ID"},
+                       {"payloads", Arg::option,
+                        "whole: new events have their whole payload, and also payload_base64 if it is not "
+                        "UTF-8. cut (default): as the agent's --payload-bytes says"}},
          .follow = stream_events,
          .serf_client = {ask_events, std::vector{event_kinds}}},
         {.name = "event",

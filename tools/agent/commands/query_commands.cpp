@@ -77,6 +77,12 @@ Result<Json> ask_query(serf::RpcClient& agent, const Json& arguments) {
     return replies;
 }
 
+std::vector<std::string> print_replies(const Json& replies) {
+    std::vector<std::string> lines = answer_lines(replies);
+    if (replies.at("answers").empty()) lines.emplace_back("no member has answered");
+    return lines;
+}
+
 Result<Json> answer_query(Controlled& node, const Json& arguments) {
     const auto query = query_with_id(text_in(arguments, "id"));
     if (!query) return query.error();
@@ -126,6 +132,7 @@ std::vector<Command> query_commands() {
          .changes = true,
          .other_path = "/v1/queries",
          .run = send_query,
+         .print = print_replies,
          .serf_client = {ask_query, query_arguments(any_relays, any_timeout)}},
         {.name = "respond",
          .help = "Answer a query",

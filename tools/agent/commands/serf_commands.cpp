@@ -133,7 +133,9 @@ Section handlers_of(const std::vector<EventHandler>& handlers) {
 
 std::map<std::string, Section> agent_info(const Controlled& node) {
     const serf::Tags tags = serf_in(node).tags();
-    return {{"agent", {{"name", node.list.local_node().name}}},
+    Section agent{{"name", node.list.local_node().name}};
+    if (node.is_in_consul) agent["consul"] = "true";
+    return {{"agent", agent},
             {"runtime", runtime()},
             {"serf", counters(serf_in(node), node.keyring != nullptr)},
             {"tags", Section(tags.begin(), tags.end())},

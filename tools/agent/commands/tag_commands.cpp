@@ -18,6 +18,12 @@ Result<Json> edit_tags(Controlled& node, const Json& arguments) {
     return change_tags(node, texts_in(arguments, "name"), *changed);
 }
 
+std::vector<std::string> print_tags(const Json& answer) {
+    std::vector<std::string> lines = answer_lines(answer);
+    if (lines.empty()) return {"this node has no tags"};
+    return lines;
+}
+
 Result<Json> ask_tags(serf::RpcClient& agent, const Json& arguments) {
     const auto pairs = parse_pairs(texts_in(arguments, "set"));
     if (!pairs) return pairs.error();
@@ -63,6 +69,7 @@ std::vector<Command> tag_commands() {
          .needs = Needs::serf,
          .run = list_tags,
          .rpc = {{"tags", "Tags DeleteTags", serve_tags}},
+         .print = print_tags,
          .serf_client = {ask_tags, changes, "Change the agent's tags"}},
         {.name = "tags set",
          .help = "Add tags to this node, or change them",
@@ -75,7 +82,8 @@ std::vector<Command> tag_commands() {
          .arguments = {{"name", Arg::several, "Name of a tag"}},
          .needs = Needs::serf,
          .changes = true,
-         .run = edit_tags},
+         .run = edit_tags,
+         .print = print_tags},
     };
 }
 

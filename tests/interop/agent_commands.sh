@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# agent_commands.sh BIN
+#
+# The command line of `memberlist-agent COMMAND`: it shares a parser with the agent's options, and
+# reaches agents over --http.
+source "$(dirname "$0")/shell_tests.sh"
+prefer_own_network "$@"
+
+program=$1/memberlist-agent
+need_program "$program"
+unset MEMBERLIST_HTTP_TOKEN
+
+"$program" keygen >"$dir/token"
+chmod 600 "$dir/token"
+start a "$program" --name a --bind 127.0.0.1:0 --events json --control "$dir/a.sock" --encrypt "$("$program" keygen)" \
+    --http 127.0.0.1:0 --http-token-file "$dir/token"
+await a 'serving HTTP on' log
+http=$(sed -n 's/.*serving HTTP on \([^ ]*\).*/\1/p' "$dir/a.log")
+
+# ---- one parser ----
+
+expect "a command ignores the agent's key in the environment" 0 "^a " \
+    env MEMBERLIST_ENCRYPT=wrong "$program" members --control "$dir/a.sock"
+expect "--json may come first" 0 '^\{"members":' "$program" --json --control "$dir/a.sock" members
+expect "an option may stand between two words" 1 "no key has" "$program" keys --control "$dir/a.sock" use 00
+expect "--help may come first" 0 "memberlist-agent join" "$program" --help join
+refuses "--json without a command" "--json" "needs a command" --json
+refuses "an option of the agent before a command" "members" "no option --name" --name b members
+refuses "an option of the agent after a command" "--name" "no option" members --name b
+refuses "a configuration file for a command" "members" "no option --config" --config "$dir/token" members
+refuses "an option after two dashes" "--control" "before --" stats -- --control "$dir/a.sock"
+refuses "a flag with another value" "--coalesce" "true or false" event deploy --coalesce=maybe
+refuses "serf without a command" "serf" "needs a command" serf
+refuses "a wait that is no number" "--wait" "0 to 86400" keys rotate --wait soon
+expect "a refused rotation prints only why" 1 "only agents that run with --serf" "$program" keys rotate --control "$dir/a.sock"
+report "and nothing else" "$(<"$dir/out")"
+
+# ---- --http ----
+
+expect "a command that only looks needs no token" 0 "^a " "$program" members --http "$http"
+expect "--http may come first" 0 "^a " "$program" --http "$http" members
+expect "a refusal arrives" 1 "no member is called 'b'" "$program" members b --http "$http"
+expect "other commands say that they need the token" 1 "needs the agent's token.*--http-token-file" "$program" keys --http "$http"
+expect "the token comes from a file" 0 "primary$" "$program" keys --http "$http" --http-token-file "$dir/token"
+expect "or from the environment" 0 "^queued: true$" \
+    env MEMBERLIST_HTTP_TOKEN="$(<"$dir/token")" "$program" broadcast news hello --http "$http"
+expect "a wrong token" 1 "the token is wrong" env MEMBERLIST_HTTP_TOKEN=hunter2 "$program" keys --http "$http"
+expect "a token of two lines" 1 "one line" env MEMBERLIST_HTTP_TOKEN=$'hunter2\r\nA: b' "$program" keys --http "$http"
+report "it is not repeated" "$(grep hunter2 "$dir/out" "$dir/err")"
+refuses "an address without a port" "--http" "HOST:PORT" members --http 127.0.0.1
+refuses "two agents at once" "--http" "--control" members --http "$http" --control "$dir/a.sock"
+
+: >"$dir/events.out"
+"$program" events --http "$http" --after 0 >"$dir/events.out" & pid[events]=$!
+await events '^\{"time":.*"event":"join","node":"a"'
+report "events are followed" ""
+expect "leave waits for the end" 0 "^leaving: a$" "$program" leave --http "$http" --http-token-file "$dir/token"
+expect "then nobody listens" 1 "cannot connect to $http: .*refused" "$program" members --http "$http"
+conclude
