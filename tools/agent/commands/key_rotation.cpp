@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <set>
+#include <thread>
 
 #include "agent/commands/key_commands.hpp"
 #include "agent/options/consul_options.hpp"
+#include "common/standard_streams.hpp"
+#include "memberlist/encoding.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {
@@ -19,9 +22,22 @@ std::string fingerprint_of(const std::string& key) {
     return agent::fingerprint(*secret);
 }
 
+// Asks only the agent. The command `keys` would send a query to all members.
+Result<void> check_may_rotate(const CallAgent& call) {
+    const auto info = call("info", Json::object());
+    if (!info && info.error().code == Errc::invalid_argument)
+        return Error{Errc::invalid_argument,
+                     "only agents that run with --serf can rotate keys; without it, change the keys on each "
+                     "agent"};
+    if (!info) return info.error();
+    if (info->contains(Json::json_pointer("/agent/consul"))) return key_change_refused();
+    if (info->value(Json::json_pointer("/serf/encrypted"), "true") == "false") return not_encrypting();
+    return {};
+}
+
 }  // namespace
 
-KeyRotation::KeyRotation(std::string key, Call call, Report report)
+KeyRotation::KeyRotation(std::string key, CallAgent call, Report report)
     : key_(std::move(key)),
       fingerprint_(fingerprint_of(*key_)),
       call_(std::move(call)),
@@ -29,16 +45,13 @@ KeyRotation::KeyRotation(std::string key, Call call, Report report)
 
 Result<bool> KeyRotation::advance() {
     ++attempt_;
+    if (auto may = check_may_rotate(call_); !may) return may.error();
     const auto before = call_("keys", Json::object());
     if (!before) return before.error();
-    if (!before->contains("members"))
-        return Error{Errc::invalid_argument,
-                     "only agents that run with --serf can rotate keys; without it, change the keys on each "
-                     "agent"};
-    if (before->value("of", "") == consul_lan_pool) return key_change_refused();
     const bool is_new = fingerprint_ != *key_;
     if (!is_new && !lists(*before, fingerprint_))
         return Error{Errc::unknown_key, "no member has a key with this fingerprint"};
+    if (is_new) report_once("fingerprint of the new key: " + fingerprint_);
     if (!everybody_confirms("keys install", *key_, {"has the new key", "all members have the new key"}) ||
         !everybody_confirms("keys use", *key_,
                             {"encrypts with the new key", "all members encrypt with the new key"}))
@@ -131,6 +144,32 @@ bool KeyRotation::remove_others(const Json& keys) {
 
 void KeyRotation::report_once(const std::string& line) {
     if (reported_.insert_or_assign(line, attempt_).second) report_(line);
+}
+
+Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
+    if (auto checked = check_fingerprints(); !checked) return checked;
+    std::string key = text_in(arguments, "resume");
+    if (key.empty()) {
+        auto generated = generate_key();
+        if (!generated) return generated.error();
+        const Wiped bytes(std::move(*generated));
+        key = to_base64(*bytes);
+    }
+    KeyRotation rotation(std::move(key), call, tools::print_line);
+    const auto end =
+        std::chrono::steady_clock::now() + std::chrono::seconds(std::stoi(arguments.value("wait", "60")));
+    for (;;) {
+        const auto is_complete = rotation.advance();
+        if (!is_complete) return is_complete.error();
+        if (*is_complete) return {};
+        if (std::chrono::steady_clock::now() >= end) break;
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+    }
+    return Error{
+        Errc::timed_out,
+        "some members have not confirmed the change. Restart them, or run 'force-leave NAME' for those that "
+        "are gone for good. Then run: keys rotate --resume " +
+            rotation.fingerprint()};
 }
 
 }  // namespace memberlist::agent
