@@ -41,6 +41,7 @@ Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Se
         serf->callbacks_.reset();  // whose handle keeps the object in memory
         return node.error();
     }
+    serf->owner_ = *node;
     serf->attach(*node);
     return serf;
 }
@@ -79,25 +80,25 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
     node.ping_delegate = serf;
     node.on_event = [serf, application = std::move(node.on_event)](Memberlist& list,
                                                                    const EventRecord& record) {
-        serf->on_event(record.event);
+        serf->attach(list);
+        serf->handle(record.event);
         if (application) application(list, record);
     };
     return node;
 }
 
-// Memberlist may have reported our own join already, or will.
+// The first call counts: that from create(), or that with an event, which may come earlier.
 void RunningSerf::attach(const Memberlist& node) {
-    const bool had_members = !previous_.empty();  // from here on, the node's thread uses them
+    bool had_members = false;
     {
         const std::lock_guard lock(mutex_);
+        if (node_) return;
+        had_members = !previous_.empty();  // from here on, the node's thread uses them
         node_.emplace(node);
         core_.start(now());
-        skips_own_join_ = core_.context().members.size() == 0;
-        if (skips_own_join_) core_.on_joined(now(), node.local_node());
+        core_.on_joined(now(), node.local_node());
     }
     schedule();
-    node_->start_timer(Duration::zero(),
-                       [self = shared_from_this()](std::error_code) { self->handle_events(); });
     // Seeds get a head start. Usually they name all previous members, and none has to be dialed.
     if (had_members) join_previous_after(has_seeds_ ? std::chrono::seconds(1) : Duration::zero());
 }
@@ -143,24 +144,6 @@ Bytes RunningSerf::ack_payload() {
 
 void RunningSerf::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
     with_core([&](Core& core, TimePoint) { core.on_ping_complete(peer, round_trip, payload); });
-}
-
-void RunningSerf::on_event(const ::memberlist::Event& event) {
-    {
-        const std::lock_guard lock(mutex_);
-        events_.push_back(event);
-    }
-    handle_events();
-}
-
-void RunningSerf::handle_events() {
-    std::vector<::memberlist::Event> events;
-    {
-        const std::lock_guard lock(mutex_);
-        if (!node_) return;  // attach() sees to them
-        events.swap(events_);
-    }
-    for (const ::memberlist::Event& event : events) handle(event);
 }
 
 // What follows from a message waits for the timer, which fires after the rest of the packet.

@@ -86,8 +86,6 @@ private:
     void merge_remote_state(BytesView state, bool join) override;
     Bytes ack_payload() override;
     void on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) override;
-    void on_event(const ::memberlist::Event& event);
-    void handle_events();
     void handle(const ::memberlist::Event& event);
 
     TimePoint now() const { return node_ ? node_->now() : TimePoint(); }  // with the lock
@@ -139,6 +137,7 @@ private:
     const Duration leave_propagate_delay_;
     const Logger log_;
     const std::shared_ptr<Keyring> keyring_;
+    std::optional<Memberlist> owner_;  // keeps the node running, which an event's handle does not
 
     Re2Matcher matcher_;        // used by the core
     mutable std::mutex mutex_;  // guards the members below
@@ -149,13 +148,12 @@ private:
     std::optional<TimePoint> due_;
     std::map<LamportTime, Completion<>> intents_;
     std::map<QueryId, std::shared_ptr<ReplyHandler>> replies_;
-    std::vector<::memberlist::Event> events_;  // received before `node_` was known
-    unsigned joins_ = 0;                       // joins by the application, without replay
-    unsigned replaying_joins_ = 0;             // joins by the application, with replay
-    bool awaits_seeds_;                        // none of the seeds has been joined yet
-    std::optional<TimePoint> company_since_;   // or since one of the missing seeds came
-    std::set<SocketAddress> missing_seeds_;    // where the last attempt to join them found nobody
-    bool skips_own_join_ = false;
+    unsigned joins_ = 0;                      // joins by the application, without replay
+    unsigned replaying_joins_ = 0;            // joins by the application, with replay
+    bool awaits_seeds_;                       // none of the seeds has been joined yet
+    std::optional<TimePoint> company_since_;  // or since one of the missing seeds came
+    std::set<SocketAddress> missing_seeds_;   // where the last attempt to join them found nobody
+    bool skips_own_join_ = true;              // attach() has reported it
 
     // The application's functions, with the handle for them. Null when the node has stopped.
     struct Callbacks {
