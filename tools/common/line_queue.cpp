@@ -50,6 +50,7 @@ struct LineQueue::State {
     std::size_t held_bytes = 0;  // the memory of `lines`
     SteadyTime paid_until{};     // the rate allows what was written from then on
     std::size_t dropped = 0;
+    bool is_held = false;
     bool is_writing = false;
     SteadyTime write_began{};
     bool is_failing = false;  // the last write failed; changed by the thread only
@@ -73,7 +74,7 @@ std::string make_lines(Order order) {
 void LineQueue::State::write_lines() {
     std::unique_lock lock(mutex);
     while (true) {
-        changed.wait(lock, [this] { return is_closed || !lines.empty(); });
+        changed.wait(lock, [this] { return is_closed || (!lines.empty() && !is_held); });
         if (is_closed) return;
         Order order = take();
         is_writing = true;
@@ -185,6 +186,19 @@ void LineQueue::push_now(const MakeLines& make_lines) {
     std::string text = make_lines(time);
     const std::size_t bytes = text.capacity();
     state_->add(bytes, {.text = std::move(text), .make = {}, .time = time});
+}
+
+void LineQueue::hold() {
+    const std::lock_guard lock(state_->mutex);
+    state_->is_held = true;
+}
+
+void LineQueue::begin_with(MakeLines make_line) {
+    const std::lock_guard lock(state_->mutex);
+    const LineClock::Time time = state_->lines.empty() ? state_->clock.now() : state_->lines.front().time;
+    state_->lines.push_front({.text = {}, .make = std::move(make_line), .time = time});
+    state_->is_held = false;
+    state_->changed.notify_all();
 }
 
 std::size_t LineQueue::finish(Duration limit) {

@@ -64,6 +64,11 @@ public:
         push_now([&](LineClock::Time) { return line; });
     }
 
+    // Lines wait from now on, until begin_with() puts a first one before them.
+    void hold();
+    // `make_line` gets the time of the earliest waiting line, so that the times are in order.
+    void begin_with(MakeLines make_line);
+
     // Waits up to `limit` for all lines to be written, but not while writing fails. Returns the
     // number of unwritten lines.
     std::size_t finish(Duration limit);

@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "agent/run/startup.hpp"
+#include "agent/run/servers.hpp"
 #include "memberlist/testing.hpp"
 #include "support/catch.hpp"
 

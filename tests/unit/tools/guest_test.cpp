@@ -24,9 +24,9 @@ struct Visit {
         : host(test::create(network, host_name)) {
         Config config = test::named(name);
         config.log = [this](const LogRecord& record) { log += render(record) + "\n"; };
-        guest = std::make_shared<Guest>(relays, config, [this] { return node ? &*node : nullptr; });
+        guest = std::make_shared<Guest>(relays, config);
         config.relay = [this](BytesView message) { return guest->should_relay(message); };
-        config.on_event = [this](const Event& event) { guest->on_event(event); };
+        config.on_event = [this](Memberlist& list, const Event& event) { guest->on_event(list, event); };
         node = network.create(config).value();
         REQUIRE(node->join({host_name}));
     }

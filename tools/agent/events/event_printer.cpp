@@ -54,7 +54,9 @@ void EventPrinter::print_listening(const std::string& name, const SocketAddress&
     Json fields;
     tools::add_name("node", name, style_.bare(), fields);
     fields["address"] = address.to_string();
-    write("listening", std::move(fields));
+    lines_.begin_with([style = style_, fields = std::move(fields)](tools::LineClock::Time time) {
+        return event_line(style, time, "listening", fields);
+    });
 }
 
 void EventPrinter::print(const Event& event, std::size_t members) {

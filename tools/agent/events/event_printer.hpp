@@ -23,6 +23,8 @@ class EventPrinter {
 public:
     explicit EventPrinter(EventStyle style);
 
+    // Holds all events back until print_listening(), whose line then comes first.
+    void await_listening() { lines_.hold(); }
     void print_listening(const std::string& name, const SocketAddress& address);
     // `members` is the number of members that this node lists after the event. Call it on one
     // thread only: it prints a failed join again only if the reason has changed, or once an hour.

@@ -7,12 +7,6 @@
 
 namespace memberlist::agent {
 
-Guest::Guest(std::optional<bool> relays, const Config& config, std::function<const Memberlist*()> node)
-    : relays_(relays),
-      name_(config.name),
-      log_(config.log, config.log_level, config.name),
-      node_(std::move(node)) {}
-
 bool Guest::should_relay(BytesView message) {
     const bool is_alertmanagers = tools::is_alertmanager_message(message);
     if (is_alertmanagers) on_alertmanager();
@@ -29,11 +23,12 @@ void Guest::on_state(BytesView state) {
     if (!is_in_alertmanager_ && tools::is_alertmanager_state(state)) on_alertmanager();
 }
 
-void Guest::on_event(const Event& event) {
+void Guest::on_event(const Memberlist& node, const Event& event) {
+    if (!node_) node_ = node;
     // Large messages come over streams, which should_relay() does not see.
     const auto* const message = std::get_if<UserMessage>(&event);
     if (message != nullptr && tools::is_alertmanager_message(message->payload)) on_alertmanager();
-    if (is_in_alertmanager_ && std::holds_alternative<NodeJoined>(event)) check_name_soon();
+    if (is_in_alertmanager_ && std::holds_alternative<NodeJoined>(event)) check_name_soon(node);
 }
 
 std::string Guest::why_no_topics() const {
@@ -43,23 +38,23 @@ std::string Guest::why_no_topics() const {
 }
 
 void Guest::on_alertmanager() {
-    const Memberlist* const node = node_();
-    if (node == nullptr || is_in_alertmanager_.exchange(true)) return;
-    check_name_soon();
+    if (!node_ || is_in_alertmanager_.exchange(true)) return;
+    Memberlist& node = *node_;
+    check_name_soon(node);
     if (relays_ == false) return;
-    Memberlist(*node).mute_topics();
+    node.mute_topics();
     log_.info(
         "this is an Alertmanager cluster: relaying its gossip and sending nothing on topics; --relay false "
         "turns this off");
 }
 
 // Waits a moment, because the members of a join are reported one by one.
-void Guest::check_name_soon() {
+void Guest::check_name_soon(Memberlist node) {
     constexpr std::chrono::milliseconds delay{100};
     if (has_warned_of_name_ || std::exchange(is_name_check_due_, true)) return;
-    Memberlist(*node_()).start_timer(delay, [self = shared_from_this()](std::error_code error) {
-        self->is_name_check_due_ = false;
-        if (!error) self->check_name(*self->node_());
+    node.start_timer(delay, [this, node](std::error_code error) {
+        is_name_check_due_ = false;
+        if (!error) check_name(node);
     });
 }
 

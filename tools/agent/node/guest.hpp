@@ -5,8 +5,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -15,30 +13,31 @@
 
 namespace memberlist::agent {
 
-class Guest : public std::enable_shared_from_this<Guest> {
+class Guest {
 public:
-    // `relays`: the value of --relay, if it was given. `node` returns the node, or null if the
-    // agent gave up while starting.
-    Guest(std::optional<bool> relays, const Config& config, std::function<const Memberlist*()> node);
+    // `relays`: the value of --relay, if it was given. The node must stop before this object ends.
+    Guest(std::optional<bool> relays, const Config& config)
+        : relays_(relays), name_(config.name), log_(config.log, config.log_level, config.name) {}
 
     // For Config::relay.
     bool should_relay(BytesView message);
     // For Delegate::merge_remote_state().
     void on_state(BytesView state);
-    void on_event(const Event& event);
+    // For Config::on_event. The first event, our own join, comes before any message.
+    void on_event(const Memberlist& node, const Event& event);
 
     // Returns why the agent sends nothing on topics, or an empty text if it may.
     std::string why_no_topics() const;
 
 private:
     void on_alertmanager();
-    void check_name_soon();
+    void check_name_soon(Memberlist node);
     void check_name(const Memberlist& list);
 
     const std::optional<bool> relays_;
     const std::string name_;
     const Logger log_;
-    const std::function<const Memberlist*()> node_;
+    std::optional<Memberlist> node_;
     std::atomic<bool> is_in_alertmanager_{false};
     bool has_named_option_ = false;
     bool is_name_check_due_ = false;

@@ -1,4 +1,4 @@
-#include "agent/node/message_sender.hpp"
+#include "agent/node/test_traffic.hpp"
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/worker.hpp"

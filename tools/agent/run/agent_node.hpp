@@ -1,0 +1,70 @@
+// The two parts of a running agent: the process, which is the same for all, and the node, which is
+// a plain one or Serf's.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <thread>
+#include <vector>
+
+#include "agent/commands/commands.hpp"
+#include "agent/events/event_feed.hpp"
+#include "agent/events/event_printer.hpp"
+#include "agent/node/peer_list.hpp"
+#include "agent/node/peer_observations.hpp"
+#include "agent/node/readiness.hpp"
+#include "agent/options/options.hpp"
+
+namespace memberlist::agent {
+
+// Thread-safe.
+struct AgentProcess {
+    // Create it before the first thread starts, because it blocks signals. Sets the log, the
+    // metrics and the admission policy in `options.config`.
+    explicit AgentProcess(Options& options);
+
+    // For memberlist's events and Serf's. `members`: how many this node lists after the event.
+    template <class AnyEvent>
+    void report(const AnyEvent& event, std::size_t members) {
+        events.print(event, members);
+        feed.on_event(event, members);
+        readiness.on_event(event, members);
+        peers->on_event(event);
+    }
+    // Returns what the commands need of any node.
+    Controlled control(const Memberlist& list, const Options& options);
+
+    std::atomic<LogLevel> log_level;  ///< Of standard error. The node's own level may be lower.
+    const std::shared_ptr<StopRequest> stop_request;
+    const std::shared_ptr<CollectedMetrics> metrics = std::make_shared<CollectedMetrics>();
+    EventPrinter events;
+    EventFeed feed;
+    Readiness readiness;
+    const std::shared_ptr<PeerObservations> peers = std::make_shared<PeerObservations>();
+    PeerList peer_list;
+};
+
+// The functions are called in this order; reload() on another thread, any number of times.
+class AgentNode {
+public:
+    virtual ~AgentNode() = default;
+
+    virtual Result<Controlled> start() = 0;
+    // Begins the work that only this kind of node has, and returns its threads.
+    virtual std::vector<std::jthread> serve(const Controlled& node) = 0;
+    // Rereads the files that only this kind of node has.
+    virtual void reload() = 0;
+    virtual Result<void> leave() = 0;
+    // Returns `failure` if the node had to stop.
+    virtual ExitCode shut_down() = 0;
+};
+
+// The arguments must outlive the node.
+std::unique_ptr<AgentNode> make_plain_node(const Options& options, AgentProcess& process);
+std::unique_ptr<AgentNode> make_serf_node(Options& options, AgentProcess& process);
+
+inline constexpr std::chrono::seconds plain_leave_timeout{5};
+// The longest time that leave() and shut_down() of a Serf node take.
+Duration serf_stop_timeout(const Options& options);
+
+}  // namespace memberlist::agent

@@ -1,0 +1,197 @@
+#include "agent/run/run.hpp"
+
+#include <new>
+
+#include "agent/node/test_traffic.hpp"
+#include "agent/options/keys_file.hpp"
+#include "agent/run/agent_node.hpp"
+#include "agent/run/servers.hpp"
+#include "agent/system/user_signals.hpp"
+#include "agent/system/worker.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+// Time for the last events to be written.
+constexpr std::chrono::seconds output_timeout{1};
+
+void warn_about_permissions(const std::string& option, const std::string& file, const char* secret) {
+    if (!file.empty() && is_open_to_everyone(file))
+        complain(option + ' ' + file + ": every user of this host can read or change the " + secret +
+                 "; run 'chmod 600' on the file");
+}
+
+// Returns the option that sets the field of the configuration with which `text` begins. Empty if
+// there is none, or if the option's parser has checked the value already.
+std::string option_behind(std::string_view text, const Options& options) {
+    const SerfOptions& serf = options.serf;
+    const std::pair<std::string_view, std::string> fields[] = {
+        {"tags ", serf.tags_file.empty() ? "--tag" : "--tags-file " + serf.tags_file},
+        {"metadata ", options.meta_file.empty() ? "--meta" : "--meta-file " + options.meta_file},
+        {"name ", "--name"},
+        {"seeds", "--join"},
+        {"allowed_networks ", "--allow-network"},
+        {"limits.", "--limit"},
+        {"first_incarnation ", "--incarnation"},
+        {"udp_buffer_size ", "--udp-buffer-size"},
+        {"dead_node_reclaim_time ", "--dead-node-reclaim-time"},
+        {"seed_rejoin_interval ", "--seed-rejoin-interval"},
+        {"push_pull_interval ", "--push-pull-interval"},
+        {"heal_interval ", "--heal-interval"},
+        {"heal_retention ", "--heal-retention"},
+    };
+    for (const auto& [field, option] : fields) {
+        if (text.starts_with(field)) return option;
+    }
+    return {};
+}
+
+// Names the option that was given, where the library names a field of its configuration.
+std::string explain_refusal(const Error& error, const Options& options) {
+    std::string text = error.message();
+    if (error.code == Errc::bind_failed) {
+        if (text.ends_with("set the address to advertise")) return text + " with --advertise";
+        return "--bind " + options.config.bind_host + ": " + text;
+    }
+    constexpr std::string_view prefix = "config: ";
+    if (!text.starts_with(prefix)) return text;
+    const std::string option = option_behind(std::string_view(text).substr(prefix.size()), options);
+    if (option.empty()) return text;
+    // One such error may quote another.
+    if (const std::size_t again = text.find(prefix, 1); again != text.npos) text.erase(again, prefix.size());
+    return option + ": " + text.substr(prefix.size());
+}
+
+ExitCode refuse(const Error& error, const Options& options) {
+    complain(explain_refusal(error, options), LogLevel::error);
+    const bool is_bad_input = error.code == Errc::invalid_argument || error.code == Errc::bind_failed;
+    return is_bad_input ? ExitCode::bad_input : ExitCode::failure;
+}
+
+// The log comes first, because the thread that waits for signals uses it.
+std::shared_ptr<StopRequest> start_log_and_signals(Options& options, const std::atomic<LogLevel>& level) {
+    options.config.log =
+        [&level, print = error_log(options.log_format, options.config.name)](const LogRecord& record) {
+            if (record.level >= level) print(record);
+        };
+    block_stop_signals();
+    auto stop_request = std::make_shared<StopRequest>();
+    // The engine keeps the leave timeout, and the engine itself may have stalled.
+    const Duration stop_timeout = options.serf.is_on ? serf_stop_timeout(options) : plain_leave_timeout;
+    watch_stop_signals(stop_request, stop_timeout + output_timeout + std::chrono::seconds(2));
+    return stop_request;
+}
+
+void reread_keys(const Options& options, EventPrinter& events) {
+    warn_about_permissions("--keys-file", options.keys_file, "keys");
+    const auto count = reread_keys_file(options.keys_file, *options.config.keyring);
+    if (count) {
+        events.print_keys(*count);
+    } else {
+        complain("--keys-file " + options.keys_file + ": " + count.error().message());
+    }
+}
+
+void reload(AgentNode& node, const Options& options, AgentProcess& process) {
+    if (!options.serf.keyring_file.empty()) {
+        complain("SIGHUP: --keyring-file is not read again; change the keys with the command keys");
+    } else if (options.meta_file.empty() && options.keys_file.empty()) {
+        complain("SIGHUP: there is nothing to read again without --meta-file or --keys-file");
+    }
+    node.reload();
+    if (!options.keys_file.empty()) reread_keys(options, process.events);
+}
+
+// Works until there is a reason to stop, then leaves the cluster.
+ExitCode serve_until_stopped(AgentNode& node, const Controlled& controlled, const Options& options,
+                             AgentProcess& process) {
+    const Memberlist& list = controlled.list;
+    const auto print_stats = [&] { process.events.print_stats(list.stats(), *process.metrics); };
+    const auto print_report = [&] {
+        for (const Node& member : list.snapshot().copies()) process.events.print_member(member);
+        print_stats();
+    };
+    std::vector<std::jthread> workers = node.serve(controlled);
+    process.events.print_listening(options.config.name, list.bound_address());
+    report_ready();
+    workers.push_back(start_worker([&](const std::stop_token& stop) {
+        follow_user_signals(
+            stop, [&] { reload(node, options, process); }, print_report);
+    }));
+    if (const auto every = options.stats_every)
+        workers.push_back(start_worker([&, pause = *every](const std::stop_token& stop) {
+            while (pause_for(stop, pause)) print_stats();
+        }));
+
+    const bool leaves = options.leaves_after(process.stop_request->wait());
+    process.readiness.on_leave();
+    for (std::jthread& worker : workers) worker.request_stop();
+    const auto left = leaves ? node.leave() : Result<void>();
+    if (options.stats_every) print_stats();
+    const ExitCode code = node.shut_down();
+    if (!left) complain("could not leave the cluster: " + left.error().message());
+    return left ? code : ExitCode::failure;
+}
+
+ExitCode run_node(Options& options) {
+    AgentProcess process(options);
+    const auto node =
+        options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);
+    auto controlled = node->start();
+    if (!controlled) return refuse(controlled.error(), options);
+    const auto control = open_control(options, *controlled);
+    const auto http = control ? open_http(options, *controlled) : control.error();
+    if (!http) {
+        controlled->list.shutdown();  // a client of the control socket may already wait for the node
+        return refuse(http.error(), options);
+    }
+    const ExitCode code = serve_until_stopped(*node, *controlled, options, process);
+    if (const auto unwritten = process.events.finish(output_timeout); unwritten > 0)
+        complain("standard output has stalled or failed; the last " + std::to_string(unwritten) +
+                 " events were lost");
+    return code;
+}
+
+}  // namespace
+
+AgentProcess::AgentProcess(Options& options)
+    : log_level(options.config.log_level),
+      stop_request(start_log_and_signals(options, log_level)),
+      events({options.event_format, options.payload_bytes}),
+      feed(1'000, options.payload_bytes),
+      readiness(!options.config.seeds.empty()),
+      peer_list(options.config) {
+    events.await_listening();
+    warn_about_permissions("--keys-file", options.keys_file, "keys");
+    warn_about_permissions("--keyring-file", options.serf.keyring_file, "keys");
+    warn_about_permissions("--http-token-file", options.http.token_file, "token");
+    if (!options.http.address.empty()) feed.keep_history();
+    options.config.metrics = metrics;
+    if (!options.refuse_merge.empty())
+        options.config.admission = std::make_shared<RefuseAll>(options.config.name, options.refuse_merge);
+}
+
+Controlled AgentProcess::control(const Memberlist& list, const Options& options) {
+    return {.list = list,
+            .keyring = options.config.keyring,
+            .events = &feed,
+            .peers = peers.get(),
+            .peer_list = &peer_list,
+            .metrics = metrics.get(),
+            .metrics_prefix = options.http.metrics_prefix,
+            .why_not_ready = [this] { return readiness.obstacle(); }};
+}
+
+// The node and the other threads survive a lack of memory by themselves. If the main thread runs
+// out, the agent ends.
+ExitCode run_agent(Options options) {
+    try {
+        return run_node(options);
+    } catch (const std::bad_alloc&) {
+        complain("out of memory");
+        return ExitCode::failure;
+    }
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,178 @@
+// The node of an agent with --serf or --consul.
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "agent/events/event_handlers.hpp"
+#include "agent/events/log_history.hpp"
+#include "agent/node/consul_watch.hpp"
+#include "agent/node/reachability_answers.hpp"
+#include "agent/options/json_files.hpp"
+#include "agent/rpc/rpc_server.hpp"
+#include "agent/run/agent_node.hpp"
+#include "agent/system/worker.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+serf::Config serf_config(const Options& options) {
+    serf::Config config;
+    config.node = options.config;
+    config.tags = options.serf.tags;
+    config.protocol = options.serf.protocol;
+    config.is_consul_client = options.serf.consul.is_on;
+    config.reconnect_timeout = options.serf.consul.reconnect_timeout.value_or(config.reconnect_timeout);
+    config.user_event_bytes_max = options.serf.user_event_bytes.value_or(config.user_event_bytes_max);
+    config.query_bytes_max = options.serf.query_bytes.value_or(config.query_bytes_max);
+    config.query_response_bytes_max =
+        options.serf.query_response_bytes.value_or(config.query_response_bytes_max);
+    config.replays_events = options.serf.replays;
+    config.coalesce_period = std::chrono::seconds(3);
+    config.snapshot = options.serf.snapshot;
+    config.rejoins_after_leave = options.serf.rejoins;
+    if (!options.serf.keyring_file.empty())
+        config.save_keys = [path = options.serf.keyring_file](const std::vector<Bytes>& keys) {
+            return write_keyring_file(path, keys);
+        };
+    return config;
+}
+
+// Clients may want to see more of the log than standard error does.
+Logger keep_log(LogHistory& log, Config& config) {
+    config.log_level = std::min(config.log_level, LogLevel::debug);
+    config.log = log.keep(std::move(config.log));
+    log.note("agent: Serf agent starting");
+    return {config.log, config.log_level, config.name};
+}
+
+// Returns null without --rpc.
+Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options) {
+    if (options.rpc.empty()) return std::unique_ptr<RpcServer>();
+    rlimit files{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+    ::getrlimit(RLIMIT_NOFILE, &files);  // the node's streams may take half of them
+    const auto clients = std::min<rlim_t>(RpcServer::usual_clients_max, files.rlim_cur / 4);
+    auto server = RpcServer::open(options.rpc, !options.rpc_key.empty(), clients);
+    if (!server)
+        return Error{Errc::invalid_argument, "--rpc " + options.rpc + ": " + server.error().message()};
+    return server;
+}
+
+// The snapshot counts an event as seen once it is queued. A snapshot's last clock holds, so with
+// this line the next run gets the events from `time` on from the other members.
+void rewind_snapshot(const std::string& path, serf::LamportTime time) {
+    std::ofstream file(path, std::ios::app);
+    file << "event-clock: " << std::max<serf::LamportTime>(time, 1) - 1 << '\n' << std::flush;
+    if (!file) complain("--snapshot " + path + ": cannot note the events that were not handled");
+}
+
+class SerfNode final : public AgentNode {
+public:
+    SerfNode(Options& options, AgentProcess& process)
+        : options_(options),
+          process_(process),
+          handlers_(options.serf.handlers, options.serf.handler_timeout, keep_log(log_, options.config),
+                    *process.metrics) {}
+    // The RPC holds the node, which calls the other members.
+    ~SerfNode() override {
+        if (serf_) Memberlist(serf_->memberlist()).shutdown();
+    }
+
+    Result<Controlled> start() override {
+        auto rpc = open_rpc(options_.serf);
+        if (!rpc) return rpc.error();
+        rpc_ = std::move(*rpc);
+        serf::Config config = serf_config(options_);
+        config.node.on_event = [this](Memberlist& list, const Event& event) { show_suspicion(list, event); };
+        config.on_event = [this](serf::Serf& serf, const serf::Event& event) { on_event(serf, event); };
+        serf_ = serf::Serf::create(std::move(config));
+        if (!serf_) return serf_.error();
+        Controlled node = process_.control(serf_->memberlist(), options_);
+        node.serf = *serf_;
+        node.tags_file = options_.serf.tags_file;
+        node.is_in_consul = options_.serf.consul.is_on;
+        node.handlers = options_.serf.handlers;
+        node.log = &log_;
+        return node;
+    }
+
+    std::vector<std::jthread> serve(const Controlled& node) override {
+        if (rpc_ != nullptr)
+            rpc_->serve({node, options_.serf.rpc_key, [this] { stop_because(has_left_); },
+                         address_form_for(options_.config)});
+        std::vector<std::jthread> workers;
+        if (node.is_in_consul)
+            workers.push_back(start_worker(
+                [this](const std::stop_token& stop) { watch_consul(stop, *serf_, process_.events); }));
+        return workers;
+    }
+
+    void reload() override {}
+
+    Result<void> leave() override { return has_lost_name_ || has_left_ ? Result<void>() : serf_->leave(); }
+
+    // Handlers may need the node and its RPC, so these wait for them. The shutdown reports the
+    // events that were still being coalesced, and ends what clients and other threads wait for.
+    ExitCode shut_down() override {
+        const auto end = std::chrono::steady_clock::now() + options_.serf.handler_grace;
+        handlers_.wait_until_idle(end);
+        serf_->shutdown();
+        handlers_.wait_until_idle(end);
+        if (const auto unhandled = handlers_.stop(); unhandled && !options_.serf.snapshot.empty())
+            rewind_snapshot(options_.serf.snapshot, *unhandled);
+        rpc_.reset();
+        return has_lost_name_ ? ExitCode::failure : ExitCode::success;
+    }
+
+private:
+    // Serf does not say who suspects whom, but memberlist's own events do.
+    void show_suspicion(const Memberlist& list, const Event& event) {
+        const bool is_suspicion = std::holds_alternative<NodeSuspected>(event) ||
+                                  std::holds_alternative<NodeUnreachable>(event) ||
+                                  std::holds_alternative<NodeRefuted>(event);
+        if (!is_suspicion) return;
+        const std::size_t members = list.member_count();
+        process_.events.print(event, members);
+        process_.feed.on_event(event, members);
+    }
+
+    void on_event(const serf::Serf& serf, const serf::Event& event) {
+        if (reachability_.handle(serf, event)) return;
+        process_.report(event, serf.memberlist().member_count());
+        log_.note(event);
+        handlers_.handle(serf, event);
+        if (rpc_ != nullptr) rpc_->on_event(event);
+        if (std::holds_alternative<serf::NameLost>(event)) stop_because(has_lost_name_);
+    }
+
+    void stop_because(std::atomic<bool>& reason) {
+        reason = true;
+        process_.stop_request->on_signal();
+    }
+
+    const Options& options_;
+    AgentProcess& process_;
+    LogHistory log_;
+    EventHandlers handlers_;
+    ReachabilityAnswers reachability_;
+    std::atomic<bool> has_lost_name_{false};
+    std::atomic<bool> has_left_{false};
+    std::unique_ptr<RpcServer> rpc_;
+    Result<serf::Serf> serf_ = Errc::shutting_down;
+};
+
+}  // namespace
+
+std::unique_ptr<AgentNode> make_serf_node(Options& options, AgentProcess& process) {
+    return std::make_unique<SerfNode>(options, process);
+}
+
+// Serf's leave, memberlist's, the time in which this node still answers, and that of the handlers.
+Duration serf_stop_timeout(const Options& options) {
+    const serf::Config config = serf_config(options);
+    return 2 * config.broadcast_timeout + config.leave_propagate_delay +
+           (options.serf.handlers.empty() ? Duration::zero() : options.serf.handler_grace);
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,46 @@
+#include "agent/run/servers.hpp"
+
+#include "agent/system/control_socket.hpp"
+#include "agent/system/error_output.hpp"
+#include "base/logger.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+void report_no_control(const Config& config) {
+    Logger(config.log, config.log_level, config.name)
+        .info(
+            "there is no control socket, because neither RUNTIME_DIRECTORY nor XDG_RUNTIME_DIR is set; "
+            "--control PATH creates one");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node) {
+    const std::string path = options.control.value_or(usual_control_path(node.list.bound_address()));
+    if (path.empty()) {
+        if (!options.control) report_no_control(options.config);
+        return std::unique_ptr<ControlServer>();
+    }
+    auto server = ControlServer::open(path, std::move(node));
+    if (server) return server;
+    const std::string text = path + ": " + server.error().message();
+    if (options.control) return Error{Errc::invalid_argument, "--control " + text};
+    complain("the control socket " + text + "; to control this agent, choose another path with --control");
+    return std::unique_ptr<ControlServer>();
+}
+
+Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node) {
+    if (options.http.address.empty()) return std::unique_ptr<HttpServer>();
+    auto server = HttpServer::open(options.http, std::move(node));
+    if (!server)
+        return Error{Errc::invalid_argument,
+                     "--http " + options.http.address + ": " + server.error().message()};
+    const Config& config = options.config;
+    Logger(config.log, config.log_level, config.name)
+        .info("serving HTTP on {address}", {{"address", (*server)->address().to_string()}});
+    return server;
+}
+
+}  // namespace memberlist::agent

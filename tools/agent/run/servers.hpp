@@ -1,0 +1,17 @@
+// Opens the servers that every agent can have.
+#pragma once
+
+#include "agent/http/control_server.hpp"
+#include "agent/http/http_server.hpp"
+#include "agent/options/options.hpp"
+
+namespace memberlist::agent {
+
+// Returns null if there is to be no control socket. A usual path that cannot be used only costs the
+// socket.
+Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node);
+
+// Returns null without --http.
+Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node);
+
+}  // namespace memberlist::agent
