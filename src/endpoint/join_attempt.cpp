@@ -26,9 +26,12 @@ Error refusal_of(const std::optional<core::OwnRecord>& record) {
     if (!record) return {Errc::join_refused, answered + "does not list us" + guess};
     const std::string state(node_state_name(record->state));
     if (!record->is_here) {
-        return {Errc::join_refused, answered + "knows our name as that of a node at " +
-                                        record->address.to_string() + ", which is " + state +
-                                        "; give each node its own name"};
+        return {Errc::join_refused,
+                answered + "knows our name as that of a node at " + record->address.to_string() +
+                    ", which is " + state +
+                    "; if this node has restarted at a new address, that record has to expire, "
+                    "which --dead-node-reclaim-time (Config::dead_node_reclaim_time) on the other "
+                    "members speeds up; otherwise, give each node its own name"};
     }
     return {Errc::join_refused, answered + "lists us as " + state + guess};
 }

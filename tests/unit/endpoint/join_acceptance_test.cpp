@@ -171,6 +171,7 @@ TEST_CASE("a join with another member's name fails, and the error gives that mem
     REQUIRE(result != nullptr);
     CHECK(result->join.failures().at(0).error.code == Errc::join_refused);
     CHECK_THAT(result->error.detail, Catch::Contains("knows our name as that of a node at 10.0.0.2:7946"));
+    CHECK_THAT(result->error.detail, Catch::Contains("has to expire, which --dead-node-reclaim-time"));
 }
 
 TEST_CASE("a restarted node can rejoin, whether the others see it as alive, suspect, dead or left") {

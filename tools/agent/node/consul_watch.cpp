@@ -68,8 +68,10 @@ Duration ConsulWatch::look(const std::stop_token& stop) {
         events_.print_listed(*now_listed);
         if (!*now_listed)
             complain(
-                "the cluster does not list this node. If that does not change soon, check --datacenter and "
-                "the node's id; the log says whom this node has refused");
+                "the cluster does not list this node. After a restart at a new address, its old record has "
+                "to "
+                "expire first (--dead-node-reclaim-time of the other members). Otherwise, check --datacenter "
+                "and the node's id; the log says whom this node has refused");
     }
     const bool is_listed_now = was_listed_.value_or(false);
     unlisted_looks_ = is_listed_now || live_servers(serf_).empty() ? 0 : unlisted_looks_ + 1;
