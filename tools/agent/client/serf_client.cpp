@@ -9,6 +9,7 @@
 #include "agent/options/serf_options.hpp"
 #include "agent/system/error_output.hpp"
 #include "common/arguments.hpp"
+#include "common/saved_text.hpp"
 #include "common/standard_streams.hpp"
 
 namespace memberlist::agent {
@@ -23,6 +24,11 @@ void add_all(SerfCommandLine& line) {
     CLI::Option* const key = line.app.add_option("--rpc-auth", line.key, "Key for the agent's RPC")
                                  ->type_name("KEY")
                                  ->envname("SERF_RPC_AUTH");
+    // A file of variables from Windows leaves a CR in each.
+    key->transform([](const std::string& text) {
+        const char* const variable = std::getenv("SERF_RPC_AUTH");
+        return variable != nullptr && text == variable ? std::string(tools::trimmed(text)) : text;
+    });
     line.app
         .add_option_function<std::string>(
             "--rpc-auth-file",

@@ -235,7 +235,8 @@ Result<void> complete_serf(const CLI::App& app, Options& options) {
     }
     // Serf's command line takes the key from there as well.
     if (const char* const key = std::getenv("SERF_RPC_AUTH"); key != nullptr && serf.rpc_key.empty())
-        serf.rpc_key = key;
+        serf.rpc_key = tools::trimmed(key);
+    if (is_given("--rpc-auth-file")) serf.rpc_key_file = app.get_option("--rpc-auth-file")->results().back();
     if (is_given("--rpc-auth") && serf.rpc_key.empty())
         complain("--rpc-auth is empty, so the RPC needs no key");
     if (is_given("--delegate-versions")) return use_delegate_versions(options);

@@ -37,6 +37,7 @@ struct SerfOptions {
     Duration handler_grace = std::chrono::seconds(10);
     std::string rpc;      ///< HOST:PORT to serve Serf's RPC on; empty: none.
     std::string rpc_key;  ///< That its clients need; empty: none.
+    std::string rpc_key_file;
 };
 
 void add_serf(Settings& settings);

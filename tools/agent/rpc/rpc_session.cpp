@@ -5,6 +5,7 @@
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/secret.hpp"
+#include "common/saved_text.hpp"
 
 namespace memberlist::agent {
 
@@ -148,7 +149,9 @@ void RpcSession::handshake(const Request& request) {
 }
 
 void RpcSession::authorize(const Request& request) {
-    const bool is_right = is_secret(rpc::text_of(request.body, "AuthKey"), agent_.auth_key);
+    // Serf's command line sends SERF_RPC_AUTH with the blanks that the agent has removed.
+    const std::string key(rpc::text_of(request.body, "AuthKey"));
+    const bool is_right = is_secret(key, agent_.auth_key) || is_secret(tools::trimmed(key), agent_.auth_key);
     is_authorized_ = is_authorized_ || is_right;
     answer(request, {is_right ? "" : "Invalid authentication token", {}});
 }
