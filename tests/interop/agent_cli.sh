@@ -401,9 +401,10 @@ check_own_seed() {
     report "its own address does not count as a seed" "$problem"
     stop alone TERM
     start_node alone --bind "$own" --join "$own"
-    await alone '"event":"join_failed","error":"[^"]*leads back to this node'
-    report "without other seeds it says that it has found only itself" ""
+    await alone 'INFO.*its own only seed' log
     stop alone TERM
+    report "without other seeds it says that it has found only itself, and reports no failure" \
+        "$(grep -E 'join_failed|WARN|"joined"' "$dir/alone.out" "$dir/alone.log")"
 }
 
 check_forged_name() {

@@ -12,6 +12,7 @@ bounded_test(loopback "memberlist-agent, commands for a running agent" ${here}/a
 bounded_test(loopback "memberlist-agent, HTTP on TCP" ${here}/agent_http.sh ${bin})
 interop_test(loopback "memberlist-agent names the option that was given" ${here}/agent_option_names.sh ${bin})
 bounded_test(loopback "memberlist-agent --serf, commands, keys and the RPC" ${here}/agent_serf.sh ${bin})
+interop_test(loopback "memberlist-agent in the place of serf agent" ${here}/agent_serf_config.sh ${bin})
 foreach(mode plain serf)
     interop_test(loopback "memberlist-agent, leaving on signals, ${mode}" ${here}/agent_leaving.sh ${bin} ${mode})
 endforeach()

@@ -50,6 +50,20 @@ private:
 
 std::string dropped_line(LineClock::Time, std::size_t count) { return std::to_string(count) + " dropped\n"; }
 
+TEST_CASE("held lines follow the first one, which gets the earliest time", "[tools][loopback]") {
+    StalledPipe pipe;
+    LineQueue queue({.descriptor = pipe.writer(), .dropped_line = dropped_line});
+    queue.hold();
+    LineClock::Time early;
+    queue.push_now([&](LineClock::Time time) {
+        early = time;
+        return "early\n";
+    });
+    CHECK(queue.finish(1ms) == 1);
+    queue.begin_with([early](LineClock::Time time) { return time == early ? "first\n" : "out of order\n"; });
+    CHECK(pipe.read_until("early\n") == "first\nearly\n");
+}
+
 TEST_CASE("a stalled reader delays nobody, and lines that found no room are counted in their place",
           "[tools][loopback]") {
     StalledPipe pipe;

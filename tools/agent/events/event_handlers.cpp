@@ -155,8 +155,9 @@ ShellCommand shell_command_for(const serf::Event& event, const std::string& ours
 
 EventHandlers::EventHandlers(std::vector<EventHandler> handlers, Duration timeout, Logger log,
                              MetricsSink& metrics)
-    : handlers_(std::move(handlers)), timeout_(timeout), log_(std::move(log)), metrics_(metrics) {
-    if (!handlers_.empty()) thread_ = start_worker([this](const std::stop_token& stop) { run(stop); });
+    : timeout_(timeout), log_(std::move(log)), metrics_(metrics) {
+    replace(std::move(handlers));
+    thread_ = start_worker([this](const std::stop_token& stop) { run(stop); });
 }
 
 EventHandlers::~EventHandlers() {
@@ -167,6 +168,16 @@ EventHandlers::~EventHandlers() {
             "--event-handler: the agent stops before {count} of the events are handled; "
             "--event-handler-grace gives them more time",
             {{"count", waiting_.size()}});
+}
+
+void EventHandlers::replace(std::vector<EventHandler> handlers) {
+    const std::lock_guard lock(mutex_);
+    handlers_ = std::make_shared<const std::vector<EventHandler>>(std::move(handlers));
+}
+
+std::shared_ptr<const std::vector<EventHandler>> EventHandlers::current() const {
+    const std::lock_guard lock(mutex_);
+    return handlers_;
 }
 
 std::optional<serf::LamportTime> EventHandlers::stop() {
@@ -187,7 +198,7 @@ EventHandlers::Room& EventHandlers::room_for(const serf::Event& event) {
 // Others decide how many events there are, so only the first drop is logged at once.
 void EventHandlers::handle(const serf::Serf& serf, const serf::Event& event) {
     const auto wants = [&](const EventHandler& handler) { return handler.filter.wants(event); };
-    if (std::none_of(handlers_.begin(), handlers_.end(), wants)) return;
+    if (const auto handlers = current(); std::none_of(handlers->begin(), handlers->end(), wants)) return;
     const std::size_t bytes = sizeof(Waiting) + bytes_held_by(event);
     std::unique_lock lock(mutex_);
     Room& room = room_for(event);
@@ -252,7 +263,8 @@ bool EventHandlers::run_all(Waiting& next, const std::stop_token& stop) const {
     // More than any answer may have, so that a long one is refused instead of cut.
     if (std::holds_alternative<serf::Query>(next.event)) command.output_bytes_kept = 65'536;
     const std::string subject = event_subject(next.event);
-    for (const EventHandler& handler : handlers_) {
+    const auto handlers = current();
+    for (const EventHandler& handler : *handlers) {
         command.command = handler.command;
         for (std::size_t runs = handler.filter.matches(subject); runs > 0; --runs) {
             if (stop.stop_requested() || !run_one(command, next, stop)) return false;

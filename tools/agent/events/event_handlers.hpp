@@ -6,6 +6,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -28,6 +29,10 @@ public:
     ~EventHandlers();
     EventHandlers(const EventHandlers&) = delete;
     EventHandlers& operator=(const EventHandlers&) = delete;
+
+    // A command that runs goes on. Events that wait get the new handlers.
+    void replace(std::vector<EventHandler> handlers);
+    std::shared_ptr<const std::vector<EventHandler>> current() const;
 
     // Runs the commands for `event`, later, on a thread of its own. If too many events wait, drops
     // this one and says so.
@@ -57,11 +62,11 @@ private:
     bool run_one(const ShellCommand& command, Waiting& next, const std::stop_token& stop) const;
     void log_drops();
 
-    const std::vector<EventHandler> handlers_;
     const Duration timeout_;
     const Logger log_;
     MetricsSink& metrics_;
-    std::mutex mutex_;  // guards the members below
+    mutable std::mutex mutex_;  // guards the members below
+    std::shared_ptr<const std::vector<EventHandler>> handlers_;
     std::condition_variable_any changed_;
     std::deque<Waiting> waiting_;  // the first one is being handled
     Room members_{"member events"};

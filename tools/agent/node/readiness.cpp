@@ -17,13 +17,13 @@ std::string Readiness::obstacle() const {
     return has_joined_ ? "" : "the agent has not joined any of its seeds yet";
 }
 
-// The first node of a cluster often finds only itself among the seeds.
-bool Readiness::is_complete(const JoinSummary& summary) {
+bool has_found_only_itself(const JoinSummary& summary) {
     const auto failures = summary.failures();
     const auto is_ourselves = [](const SeedFailure& failure) {
         return failure.error.code == Errc::own_address;
     };
-    return summary.joined > 0 || std::all_of(failures.begin(), failures.end(), is_ourselves);
+    return summary.joined == 0 && !failures.empty() &&
+           std::all_of(failures.begin(), failures.end(), is_ourselves);
 }
 
 void report_ready() {

@@ -10,6 +10,9 @@
 
 namespace memberlist::agent {
 
+// The first node of a cluster often finds only itself among the seeds.
+bool has_found_only_itself(const JoinSummary& summary);
+
 // Whether the node takes part in its cluster: from the start if it has no seeds, otherwise once it
 // has joined one or is its own only seed, and no longer while it leaves. Thread-safe.
 class Readiness {
@@ -28,7 +31,9 @@ public:
     std::string obstacle() const;
 
 private:
-    static bool is_complete(const JoinSummary& summary);
+    static bool is_complete(const JoinSummary& summary) {
+        return summary.joined > 0 || has_found_only_itself(summary);
+    }
 
     std::atomic<bool> has_joined_;
     std::atomic<bool> is_leaving_{false};

@@ -2,15 +2,13 @@
 
 #include <toml++/toml.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <filesystem>
 #include <numeric>
-#include <optional>
 #include <tuple>
 #include <vector>
 
 #include "common/saved_text.hpp"
-#include "common/small_file.hpp"
 #include "common/text_codec.hpp"
 
 namespace memberlist::agent {
@@ -32,26 +30,9 @@ std::size_t distance(std::string_view a, std::string_view b) {
     return row.back();
 }
 
-// Prefers a near miss, then an option that is a part of the key, as `join` is of Serf's
-// `retry_join`.
-std::string closest_option(const CLI::App& app, std::string_view key) {
-    constexpr std::size_t near_miss = 2;
-    std::string wanted = tools::in_lower_case(key);
-    std::replace(wanted.begin(), wanted.end(), '_', '-');
-    std::vector<std::tuple<int, std::size_t, std::string>> ranking;
-    for (const CLI::Option* option : app.get_options()) {
-        const std::string& name = option->get_single_name();
-        const std::size_t changes = distance(name, wanted);
-        const bool is_part = ("-" + wanted + "-").find("-" + name + "-") != std::string::npos;
-        ranking.emplace_back(changes <= near_miss ? 0 : is_part ? 1 : 2, changes, name);
-    }
-    return std::get<std::string>(*std::min_element(ranking.begin(), ranking.end()));
-}
-
-// Errors repeat only such words from the file. Others may be secrets, or endless.
-bool is_like_a_name(std::string_view word) {
-    const bool is_plain = word.find_first_not_of("abcdefghijklmnopqrstuvwxyz_-") == word.npos;
-    return word.size() <= (is_plain ? 40 : 15);
+std::string with_dashes(std::string name) {
+    std::replace(name.begin(), name.end(), '_', '-');
+    return name;
 }
 
 // toml++ quotes what it saw: a character or a keyword, a whole number, or a key that is repeated.
@@ -83,12 +64,12 @@ void check_nesting(std::string_view text) {
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] == '\n' || text[i] == ',') dots = 0;
         if (text[i] == '.' && ++dots > dots_max)
-            throw CLI::ConfigError("--config: " + tools::line_at(text, i) + ": the key has too many parts");
+            throw CLI::ConfigError(tools::line_at(text, i) + ": the key has too many parts");
     }
 }
 
 CLI::ConfigError error_at(const toml::source_region& place, const std::string& text) {
-    return CLI::ConfigError("--config: line " + std::to_string(place.begin.line) + ": " + text);
+    return CLI::ConfigError("line " + std::to_string(place.begin.line) + ": " + text);
 }
 
 // Returns the value as it would be written on the command line.
@@ -99,98 +80,91 @@ std::string text_of(const toml::node& value) {
     throw error_at(value.source(), "the value must be a quoted string, an integer, true or false");
 }
 
-// CLI11's own reader cuts a text at a '#' and does not know escapes.
-class TomlReader final : public CLI::ConfigTOML {
-public:
-    explicit TomlReader(const CLI::App& app) : app_(app) {}
-
-    // CLI11 asks several times, but a pipe can be read only once. It then opens the returned path,
-    // which must not be a pipe whose writer has gone.
-    std::string load(const std::string& path) {
-        if (path_ != path) {
-            auto text = tools::read_text_file(path);
-            if (!text) throw CLI::ValidationError(text.error().message());
-            text_ = std::move(*text);
-            path_ = path;
-        }
-        std::error_code ignored;
-        return std::filesystem::is_regular_file(path, ignored) ? path : "/dev/null";
+const CLI::Option& option_for(const CLI::App& app, const toml::key& key, const toml::node& value) {
+    const std::string name(key.str());
+    if (!is_like_a_name(name)) throw error_at(key.source(), "this is not the name of an option");
+    if (value.is_table() || value.is_array_of_tables())
+        throw error_at(key.source(),
+                       "remove the section '" + name + "'; all options belong to the top level");
+    const CLI::Option* const option = app.get_option_no_throw("--" + with_dashes(name));
+    if (option != nullptr && option->get_configurable()) return *option;
+    if (option != nullptr) throw error_at(key.source(), "'" + name + "' works only on the command line");
+    std::vector<std::string> names;
+    for (const CLI::Option* other : app.get_options()) {
+        if (other->get_configurable()) names.push_back(other->get_single_name());
     }
+    throw error_at(key.source(),
+                   "there is no option '" + name + "'; did you mean '" + closest_name(names, name) + "'?");
+}
 
-    std::string path_if_it_sets(const std::string& name) const {
-        const auto options = read_items();
-        const auto is_it = [&](const CLI::ConfigItem& item) { return item.name == name; };
-        return std::any_of(options.begin(), options.end(), is_it) ? path_.value_or("") : "";
+std::vector<std::string> values_for(const CLI::Option& option, const toml::key& key,
+                                    const toml::node& value) {
+    std::vector<std::string> values;
+    if (const toml::array* const list = value.as_array()) {
+        for (const toml::node& entry : *list) values.push_back(text_of(entry));
+    } else {
+        values.push_back(text_of(value));
     }
+    if (option.get_expected_min() > 0 || values.empty()) return values;
+    // CLI11 would count a flag that is false as given, and refuse the options that it excludes.
+    bool is_set = false;
+    if (values.size() > 1 || !CLI::detail::lexical_cast(values.front(), is_set))
+        throw error_at(value.source(), "'" + std::string(key.str()) + "' must be true or false");
+    return std::vector<std::string>(is_set ? 1 : 0, "true");
+}
 
-    std::vector<CLI::ConfigItem> from_config(std::istream&) const override { return read_items(); }
-
-private:
-    std::vector<CLI::ConfigItem> read_items() const {
-        check_nesting(text_);
-        std::vector<CLI::ConfigItem> options;
-        try {
-            for (const auto& [key, value] : toml::parse(text_)) options.push_back(item(key, value));
-        } catch (const toml::parse_error& error) {
-            const bool is_bare = has_bare_value(text_, error.source().begin.line);
-            throw error_at(error.source(), without_values(error.description()) +
-                                               (is_bare ? "; put the value in quotes" : ""));
+ConfigEntries toml_entries(const CLI::App& app, const std::string& text, const std::string& path) {
+    check_nesting(text);
+    ConfigEntries entries;
+    std::map<const CLI::Option*, std::string> keys;
+    try {
+        for (const auto& [key, value] : toml::parse(text)) {
+            const CLI::Option& option = option_for(app, key, value);
+            if (const auto [other, is_new] = keys.try_emplace(&option, key.str()); !is_new)
+                throw error_at(key.source(),
+                               "'" + other->second + "' sets the same option; remove one of them");
+            if (auto values = values_for(option, key, value); !values.empty())
+                entries.push_back({option.get_name(), std::move(values), key_in_file(key.str(), path)});
         }
-        std::erase_if(options, [](const CLI::ConfigItem& item) { return item.inputs.empty(); });
-        // CLI11 parses each option at once, and `consul` changes the default port of the others.
-        std::stable_partition(options.begin(), options.end(),
-                              [](const CLI::ConfigItem& item) { return item.name == "consul"; });
-        return options;
+    } catch (const toml::parse_error& error) {
+        const bool is_bare = has_bare_value(text, error.source().begin.line);
+        throw error_at(error.source(),
+                       without_values(error.description()) + (is_bare ? "; put the value in quotes" : ""));
     }
-
-    CLI::ConfigItem item(const toml::key& key, const toml::node& value) const {
-        const std::string name(key.str());
-        if (!is_like_a_name(name)) throw error_at(key.source(), "this is not the name of an option");
-        if (value.is_table() || value.is_array_of_tables())
-            throw error_at(key.source(),
-                           "remove the section '" + name + "'; all options belong to the top level");
-        const CLI::Option* const option = app_.get_option_no_throw("--" + name);
-        if (option == nullptr)
-            throw error_at(key.source(), "there is no option '" + name + "'; did you mean '" +
-                                             closest_option(app_, name) + "'?");
-        CLI::ConfigItem item{.parents = {}, .name = name, .inputs = {}};
-        if (const toml::array* const list = value.as_array()) {
-            for (const toml::node& entry : *list) item.inputs.push_back(text_of(entry));
-        } else {
-            item.inputs.push_back(text_of(value));
-        }
-        // CLI11 would count a flag that is false as given, and refuse the options that it excludes.
-        const bool is_flag = option->get_expected_min() == 0;
-        if (is_flag && item.inputs.size() == 1) {
-            bool is_set = false;
-            if (!CLI::detail::lexical_cast(item.inputs.front(), is_set))
-                throw error_at(value.source(), "'" + name + "' must be true or false");
-            if (!is_set) item.inputs.clear();
-        }
-        return item;
-    }
-
-    const CLI::App& app_;
-    std::optional<std::string> path_;
-    std::string text_;
-};
+    return entries;
+}
 
 }  // namespace
 
-void add_config_file(CLI::App& app) {
-    const auto reader = std::make_shared<TomlReader>(app);
-    app.set_config(
-           "--config", "",
-           "Read options from this TOML file, such as join = [\"10.0.0.5\", \"10.0.0.6\"]. Options on the "
-           "command line replace those in the file")
-        ->type_name("FILE")
-        ->transform([reader](const std::string& path) { return reader->load(path); });
-    app.config_formatter(reader);
+// CLI11's own reader cuts a text at a '#' and does not know escapes.
+Result<ConfigEntries> read_toml(const CLI::App& app, const std::string& text, const std::string& path) {
+    try {
+        return toml_entries(app, text, path);
+    } catch (const CLI::ConfigError& error) {
+        return Error{Errc::invalid_argument, path + ": " + error.what()};
+    }
 }
 
-std::string config_file_with(const CLI::App& app, const CLI::Option& option) {
-    const auto reader = std::dynamic_pointer_cast<TomlReader>(app.get_config_formatter());
-    return reader ? reader->path_if_it_sets(option.get_single_name()) : "";
+std::string key_in_file(std::string_view key, const std::string& path) {
+    return "'" + std::string(key) + "' in " + path;
+}
+
+bool is_like_a_name(std::string_view word) {
+    const bool is_plain = word.find_first_not_of("abcdefghijklmnopqrstuvwxyz_-") == word.npos;
+    return word.size() <= (is_plain ? 40 : 15);
+}
+
+// Prefers a near miss, then a name that is a part of the key, as `join` is of Serf's `retry_join`.
+std::string closest_name(const std::vector<std::string>& names, std::string_view key) {
+    constexpr std::size_t near_miss = 2;
+    const std::string wanted = with_dashes(tools::in_lower_case(key));
+    std::vector<std::tuple<int, std::size_t, std::string>> ranking;
+    for (const std::string& name : names) {
+        const std::size_t changes = distance(with_dashes(name), wanted);
+        const bool is_part = ("-" + wanted + "-").find("-" + with_dashes(name) + "-") != std::string::npos;
+        ranking.emplace_back(changes <= near_miss ? 0 : is_part ? 1 : 2, changes, name);
+    }
+    return std::get<std::string>(*std::min_element(ranking.begin(), ranking.end()));
 }
 
 }  // namespace memberlist::agent

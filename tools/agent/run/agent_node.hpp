@@ -14,11 +14,13 @@
 #include "agent/node/peer_observations.hpp"
 #include "agent/node/readiness.hpp"
 #include "agent/options/options.hpp"
+#include "base/logger.hpp"
 
 namespace memberlist::agent {
 
 // Thread-safe.
-struct AgentProcess {
+class AgentProcess {
+public:
     // Create it before the first thread starts, because it blocks signals. Sets the log, the
     // metrics and the admission policy in `options.config`.
     explicit AgentProcess(Options& options);
@@ -26,9 +28,10 @@ struct AgentProcess {
     // For memberlist's events and Serf's. `members`: how many this node lists after the event.
     template <class AnyEvent>
     void report(const AnyEvent& event, std::size_t members) {
+        readiness.on_event(event, members);
+        if (is_own_seed(std::get_if<SeedsTried>(&event))) return;
         events.print(event, members);
         feed.on_event(event, members);
-        readiness.on_event(event, members);
         peers->on_event(event);
     }
     // Returns what the commands need of any node.
@@ -42,9 +45,16 @@ struct AgentProcess {
     Readiness readiness;
     const std::shared_ptr<PeerObservations> peers = std::make_shared<PeerObservations>();
     PeerList peer_list;
+
+private:
+    // Whether the seeds have led only to this node, which is no failure. Says so once in the log.
+    bool is_own_seed(const SeedsTried* tried);
+
+    const Logger log_;
+    std::atomic<bool> has_noted_own_seed_ = false;
 };
 
-// The functions are called in this order; reload() on another thread, any number of times.
+// The functions are called in this order; those for SIGHUP on another thread, any number of times.
 class AgentNode {
 public:
     virtual ~AgentNode() = default;
@@ -53,7 +63,9 @@ public:
     // Begins the work that only this kind of node has, and returns its threads.
     virtual std::vector<std::jthread> serve(const Controlled& node) = 0;
     // Rereads the files that only this kind of node has.
-    virtual void reload() = 0;
+    virtual void reload(const Controlled& node) = 0;
+    // Takes over the tags and handlers of `fresh`. After an error, nothing has changed.
+    virtual Result<void> reconfigure(const Controlled& /*node*/, const Options& /*fresh*/) { return {}; }
     virtual Result<void> leave() = 0;
     // Returns `failure` if the node had to stop.
     virtual ExitCode shut_down() = 0;

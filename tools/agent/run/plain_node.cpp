@@ -88,7 +88,7 @@ public:
     }
 
     // If the file cannot be used, the previous metadata stays.
-    void reload() override {
+    void reload(const Controlled& /*node*/) override {
         if (options_.meta_file.empty()) return;
         if (const auto updated = update_meta(); !updated && updated.error().code != Errc::shutting_down)
             complain("--meta-file " + options_.meta_file + ": " + updated.error().message());

@@ -4,6 +4,7 @@
 
 #include "agent/node/test_traffic.hpp"
 #include "agent/options/keys_file.hpp"
+#include "agent/options/option_sources.hpp"
 #include "agent/run/agent_node.hpp"
 #include "agent/run/servers.hpp"
 #include "agent/system/user_signals.hpp"
@@ -64,7 +65,7 @@ std::string explain_refusal(const Error& error, const Options& options) {
 }
 
 ExitCode refuse(const Error& error, const Options& options) {
-    complain(explain_refusal(error, options), LogLevel::error);
+    complain(options.sources.as_written(explain_refusal(error, options)), LogLevel::error);
     const bool is_bad_input = error.code == Errc::invalid_argument || error.code == Errc::bind_failed;
     return is_bad_input ? ExitCode::bad_input : ExitCode::failure;
 }
@@ -75,6 +76,9 @@ std::shared_ptr<StopRequest> start_log_and_signals(Options& options, const std::
         [&level, print = error_log(options.log_format, options.config.name)](const LogRecord& record) {
             if (record.level >= level) print(record);
         };
+    // SIGHUP may lower the level, and that of a node is fixed. It logs nothing below debug.
+    if (!options.sources.paths.empty())
+        options.config.log_level = std::min(options.config.log_level, LogLevel::debug);
     block_stop_signals();
     auto stop_request = std::make_shared<StopRequest>();
     // The engine keeps the leave timeout, and the engine itself may have stalled.
@@ -93,13 +97,28 @@ void reread_keys(const Options& options, EventPrinter& events) {
     }
 }
 
-void reload(AgentNode& node, const Options& options, AgentProcess& process) {
-    if (!options.serf.keyring_file.empty()) {
+void reload_config(AgentNode& node, const Controlled& controlled, const Options& options,
+                   AgentProcess& process) {
+    const auto fresh = reread_config(options.sources);
+    if (const auto used = fresh ? node.reconfigure(controlled, *fresh) : fresh.error(); !used)
+        return complain("SIGHUP: keeping the previous configuration: " + used.error().message(),
+                        LogLevel::error);
+    process.log_level = fresh->config.log_level;
+    Logger(options.config.log, LogLevel::info, options.config.name)
+        .info(options.serf.is_on ? "SIGHUP: reloaded the tags, the handlers and the log level"
+                                 : "SIGHUP: reloaded the log level");
+}
+
+void reload(AgentNode& node, const Controlled& controlled, const Options& options, AgentProcess& process) {
+    if (!options.sources.paths.empty()) {
+        reload_config(node, controlled, options, process);
+    } else if (!options.serf.keyring_file.empty()) {
         complain("SIGHUP: --keyring-file is not read again; change the keys with the command keys");
-    } else if (options.meta_file.empty() && options.keys_file.empty()) {
-        complain("SIGHUP: there is nothing to read again without --meta-file or --keys-file");
+    } else if (options.meta_file.empty() && options.keys_file.empty() && options.serf.tags_file.empty()) {
+        complain(std::string("SIGHUP: there is nothing to read again without --config, ") +
+                 (options.serf.is_on ? "--tags-file" : "--meta-file") + " or --keys-file");
     }
-    node.reload();
+    node.reload(controlled);
     if (!options.keys_file.empty()) reread_keys(options, process.events);
 }
 
@@ -117,7 +136,7 @@ ExitCode serve_until_stopped(AgentNode& node, const Controlled& controlled, cons
     report_ready();
     workers.push_back(start_worker([&](const std::stop_token& stop) {
         follow_user_signals(
-            stop, [&] { reload(node, options, process); }, print_report);
+            stop, [&] { reload(node, controlled, options, process); }, print_report);
     }));
     if (const auto every = options.stats_every)
         workers.push_back(start_worker([&, pause = *every](const std::stop_token& stop) {
@@ -143,7 +162,8 @@ ExitCode run_node(Options& options) {
     const auto control = open_control(options, *controlled);
     const auto http = control ? open_http(options, *controlled) : control.error();
     if (!http) {
-        controlled->list.shutdown();  // a client of the control socket may already wait for the node
+        // A client of the control socket may already wait for the node.
+        controlled->list.shutdown();
         return refuse(http.error(), options);
     }
     const ExitCode code = serve_until_stopped(*node, *controlled, options, process);
@@ -161,15 +181,25 @@ AgentProcess::AgentProcess(Options& options)
       events({options.event_format, options.payload_bytes}),
       feed(1'000, options.payload_bytes),
       readiness(!options.config.seeds.empty()),
-      peer_list(options.config) {
+      peer_list(options.config),
+      log_(options.config.log, options.config.log_level, options.config.name) {
     events.await_listening();
     warn_about_permissions("--keys-file", options.keys_file, "keys");
     warn_about_permissions("--keyring-file", options.serf.keyring_file, "keys");
     warn_about_permissions("--http-token-file", options.http.token_file, "token");
+    warn_about_permissions("--rpc-auth-file", options.serf.rpc_key_file, "key");
+    for (const std::string& warning : options.sources.warnings) complain(warning);
     if (!options.http.address.empty()) feed.keep_history();
     options.config.metrics = metrics;
     if (!options.refuse_merge.empty())
         options.config.admission = std::make_shared<RefuseAll>(options.config.name, options.refuse_merge);
+}
+
+bool AgentProcess::is_own_seed(const SeedsTried* tried) {
+    if (tried == nullptr || !has_found_only_itself(tried->summary)) return false;
+    if (!has_noted_own_seed_.exchange(true))
+        log_.info("this node is its own only seed, and waits for others to join it");
+    return true;
 }
 
 Controlled AgentProcess::control(const Memberlist& list, const Options& options) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_handlers.hpp"
 #include "agent/events/log_history.hpp"
 #include "agent/node/consul_watch.hpp"
@@ -12,6 +13,7 @@
 #include "agent/rpc/rpc_server.hpp"
 #include "agent/run/agent_node.hpp"
 #include "agent/system/worker.hpp"
+#include "serf/consul.hpp"
 
 namespace memberlist::agent {
 
@@ -92,7 +94,7 @@ public:
         node.serf = *serf_;
         node.tags_file = options_.serf.tags_file;
         node.is_in_consul = options_.serf.consul.is_on;
-        node.handlers = options_.serf.handlers;
+        node.handlers = [this] { return *handlers_.current(); };
         node.log = &log_;
         return node;
     }
@@ -108,7 +110,25 @@ public:
         return workers;
     }
 
-    void reload() override {}
+    // Go would replace the tags of the file by those of the configuration, which are none.
+    void reload(const Controlled& node) override {
+        if (node.tags_file.empty()) return;
+        const auto tags = read_tags_file(node.tags_file);
+        if (const auto replaced = tags ? replace_tags(node, *tags) : tags.error(); !replaced)
+            complain("--tags-file " + node.tags_file + ": " + replaced.error().message());
+    }
+
+    // Go drops the tags that commands have set (command.go handleReload). Without Serf's defaults,
+    // they stay until the configured tags change, because SIGHUP also serves to rotate keys.
+    Result<void> reconfigure(const Controlled& node, const Options& fresh) override {
+        const serf::Tags tags = with_consul_tags(fresh.serf.tags);
+        if (node.tags_file.empty() && (options_.sources.has_serf_defaults || tags != configured_tags_)) {
+            if (auto replaced = replace_tags(node, tags); !replaced) return replaced;
+            configured_tags_ = tags;
+        }
+        handlers_.replace(fresh.serf.handlers);
+        return {};
+    }
 
     Result<void> leave() override { return has_lost_name_ || has_left_ ? Result<void>() : serf_->leave(); }
 
@@ -126,6 +146,25 @@ public:
     }
 
 private:
+    serf::Tags with_consul_tags(serf::Tags tags) const {
+        if (!options_.serf.consul.is_on) return tags;
+        auto preset = serf::consul_config(options_.serf.consul.client);
+        if (preset) tags.merge(preset->tags);
+        return tags;
+    }
+
+    // Tags that were not gossiped in time are set all the same.
+    Result<void> replace_tags(Controlled node, const serf::Tags& configured) const {
+        const serf::Tags tags = with_consul_tags(configured);
+        const serf::Tags before = serf_->tags();
+        if (tags == before) return {};
+        std::vector<std::string> names;
+        for (const auto& tag : before) names.push_back(tag.first);
+        const auto changed = change_tags(node, names, {tags.begin(), tags.end()});
+        if (changed || changed.error().code == Errc::timed_out) return {};
+        return changed.error();
+    }
+
     // Serf does not say who suspects whom, but memberlist's own events do.
     void show_suspicion(const Memberlist& list, const Event& event) {
         const bool is_suspicion = std::holds_alternative<NodeSuspected>(event) ||
@@ -156,6 +195,7 @@ private:
     LogHistory log_;
     EventHandlers handlers_;
     ReachabilityAnswers reachability_;
+    serf::Tags configured_tags_ = options_.serf.tags;
     std::atomic<bool> has_lost_name_{false};
     std::atomic<bool> has_left_{false};
     std::unique_ptr<RpcServer> rpc_;
@@ -171,8 +211,9 @@ std::unique_ptr<AgentNode> make_serf_node(Options& options, AgentProcess& proces
 // Serf's leave, memberlist's, the time in which this node still answers, and that of the handlers.
 Duration serf_stop_timeout(const Options& options) {
     const serf::Config config = serf_config(options);
+    const bool may_have_handlers = !options.serf.handlers.empty() || !options.sources.paths.empty();
     return 2 * config.broadcast_timeout + config.leave_propagate_delay +
-           (options.serf.handlers.empty() ? Duration::zero() : options.serf.handler_grace);
+           (may_have_handlers ? options.serf.handler_grace : Duration::zero());
 }
 
 }  // namespace memberlist::agent

@@ -1,0 +1,143 @@
+// Reads one of Serf's configuration files. Go: config.go DecodeConfig.
+#include <algorithm>
+#include <cmath>
+
+#include "agent/events/event_filter.hpp"
+#include "agent/options/flag_values.hpp"
+#include "agent/options/serf_config.hpp"
+#include "common/json_input.hpp"
+#include "common/saved_text.hpp"
+#include "common/text_codec.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+using SettingValues = std::vector<std::string>;
+
+Error bad_json(std::string text) { return {Errc::invalid_argument, std::move(text)}; }
+
+// Serf's files have two levels. Each further one would cost the parser 64 times its size.
+Result<void> check_json_depth(std::string_view text) {
+    constexpr int depth_max = 16;
+    int depth = 0;
+    bool is_in_string = false;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const char c = text[i];
+        if (c == '"') is_in_string = !is_in_string;
+        if (c == '\\') ++i;
+        if (is_in_string) continue;
+        if (c == '}' || c == ']') --depth;
+        if ((c == '{' || c == '[') && ++depth > depth_max)
+            return bad_json(tools::line_at(text, i) + ": the JSON is nested too deeply");
+    }
+    return {};
+}
+
+Result<SettingValues> tags_in(const nlohmann::json& object) {
+    const Error wrong = bad_json(R"(must be an object with strings, such as {"role": "web", "rack": "7"})");
+    if (!object.is_object()) return wrong;
+    SettingValues tags;
+    for (const auto& [name, value] : object.items()) {
+        if (!value.is_string() && !value.is_null()) return wrong;
+        if (name.empty() || name.find('=') != name.npos)
+            return bad_json("the name of a tag must not be empty or contain '='");
+        tags.push_back(name + '=' + (value.is_null() ? "" : value.get<std::string>()));
+    }
+    return tags;
+}
+
+// Checks the items now, because the lists of all files become one.
+Result<SettingValues> items_in(const SerfSetting& setting, const nlohmann::json& list) {
+    const Error wrong = bad_json(R"(must be a list of strings, such as ["a", "b"])");
+    if (!list.is_array()) return wrong;
+    SettingValues items;
+    for (const nlohmann::json& item : list) {
+        if (item.is_null()) continue;
+        if (!item.is_string()) return wrong;
+        const auto& text = item.get_ref<const std::string&>();
+        if (text.empty()) continue;
+        if (setting.option == "--join") {
+            if (const auto seed = parse_seed(text); !seed) return seed.error();
+        } else if (const auto handler = parse_event_handler(text); !handler) {
+            return handler.error();
+        }
+        items.push_back(text);
+    }
+    return items;
+}
+
+// Returns the value as it would be written on the command line.
+Result<std::string> scalar_in(const SerfSetting& setting, const nlohmann::json& value) {
+    using Kind = SerfSetting::Kind;
+    if (setting.kind == Kind::flag) {
+        if (!value.is_boolean()) return bad_json("must be true or false, without quotes");
+        return value.dump();
+    }
+    if (setting.kind == Kind::object) {
+        if (!value.is_object()) return bad_json("must be an object");
+        return std::string(value.empty() ? "" : "true");
+    }
+    if (setting.kind == Kind::number) {
+        if (!value.is_number()) return bad_json("must be a number, without quotes");
+        // As in Go, a fraction is cut off.
+        return std::to_string(static_cast<std::int64_t>(std::clamp(value.get<double>(), -1e15, 1e15)));
+    }
+    if (value.is_string()) return value.get<std::string>();
+    return bad_json(setting.kind == Kind::duration ? R"(must be a duration in quotes, such as "30s")"
+                                                   : "must be a string in quotes");
+}
+
+Result<SettingValues> values_in(const SerfSetting& setting, const nlohmann::json& value) {
+    using Kind = SerfSetting::Kind;
+    if (value.is_null()) return SettingValues();
+    if (setting.kind == Kind::tags) return tags_in(value);
+    if (setting.kind == Kind::list) return items_in(setting, value);
+    const auto text = scalar_in(setting, value);
+    if (!text) return text.error();
+    if (setting.is_unset_by(*text)) return SettingValues();
+    if (setting.option.empty()) return SettingValues(setting.text.empty() ? 0 : 1, std::string(setting.key));
+    if (setting.kind == Kind::flag) return SettingValues{std::string(setting.text)};
+    return SettingValues{setting.kind == Kind::role ? "role=" + *text : *text};
+}
+
+// Go refuses it, too. It may be a misspelled `encrypt_key`.
+Error unknown_serf_key(const std::string& key, const std::string& path) {
+    if (!is_like_a_name(key)) return bad_json(path + ": one of the keys is not a setting of Serf");
+    std::vector<std::string> keys;
+    for (const SerfSetting& setting : serf_settings()) {
+        if (!setting.key.empty()) keys.emplace_back(setting.key);
+    }
+    return bad_json(path + ": Serf has no setting '" + key + "'; did you mean '" + closest_name(keys, key) +
+                    "'?");
+}
+
+}  // namespace
+
+Result<ConfigEntries> read_serf_json(const std::string& text, const std::string& path) {
+    const auto is_flat = check_json_depth(text);
+    const auto object = is_flat ? tools::parse_json_text(text) : is_flat.error();
+    if (!object) return bad_json(path + ": " + object.error().message());
+    if (!object->is_object() && !object->is_null()) return bad_json(path + ": must contain a JSON object");
+    const auto settings = serf_settings();
+    ConfigEntries entries;
+    for (const auto& [key, value] : object->items()) {
+        const auto setting = std::find_if(settings.begin(), settings.end(),
+                                          [lower = tools::in_lower_case(key)](const SerfSetting& row) {
+                                              return !lower.empty() && row.key == lower;
+                                          });
+        if (setting == settings.end()) return unknown_serf_key(key, path);
+        const std::string origin = key_in_file(key, path);
+        auto values = values_in(*setting, value);
+        if (!values) return bad_json(origin + ": " + values.error().message());
+        if (values->empty()) continue;
+        entries.push_back(
+            {.option = setting->option.empty() ? unsupported_option : std::string(setting->option),
+             .values = std::move(*values),
+             .origin = origin,
+             .comes_last = setting->kind == SerfSetting::Kind::role});
+    }
+    return entries;
+}
+
+}  // namespace memberlist::agent

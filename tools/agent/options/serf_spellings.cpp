@@ -1,0 +1,114 @@
+// Reads the command line of `serf agent`, by the rules of Go's package flag.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <optional>
+
+#include "agent/options/options.hpp"
+#include "agent/options/serf_config.hpp"
+#include "common/text_codec.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+// "-name=value", with one dash or two, and with or without the value.
+struct SpelledFlag {
+    explicit SpelledFlag(const std::string& argument) : has_two_dashes(argument.starts_with("--")) {
+        const std::size_t start = has_two_dashes ? 2 : 1;
+        const std::size_t equals = argument.find('=');
+        name = argument.substr(start, equals - start);
+        if (equals != argument.npos) value = argument.substr(equals + 1);
+    }
+
+    bool has_two_dashes;
+    std::string name;
+    std::optional<std::string> value;
+};
+
+const SerfSetting* serf_flag_named(std::string_view name) {
+    for (const SerfSetting& setting : serf_settings()) {
+        if (!name.empty() && setting.flag == name) return &setting;
+    }
+    return nullptr;
+}
+
+// Go: strconv.ParseBool. Returns other text as it is.
+std::string as_true_or_false(const std::string& text) {
+    const std::string lower = tools::in_lower_case(text);
+    if (lower == "1" || lower == "t" || lower == "true") return "true";
+    return lower == "0" || lower == "f" || lower == "false" ? "false" : text;
+}
+
+// Collects our options for Serf's flags.
+class TranslatedFlags {
+public:
+    std::vector<std::string> arguments;
+
+    // An absent value is left for the parser to complain about.
+    void add(const SerfSetting& setting, const std::optional<std::string>& given) {
+        using Kind = SerfSetting::Kind;
+        const std::string option = setting.option.empty() ? unsupported_option : std::string(setting.option);
+        const bool is_flag = setting.kind == Kind::flag;
+        if (!given && !is_flag)
+            return arguments.push_back(setting.option.empty() ? "--" + std::string(setting.flag) : option);
+        const std::string value = is_flag ? as_true_or_false(given.value_or("true")) : given.value_or("");
+        if (setting.kind == Kind::role) {
+            role_ = value;
+        } else if (setting.kind == Kind::list || setting.kind == Kind::tags) {
+            // An empty path must not pass for a configuration without keys.
+            if (!value.empty() || setting.key.empty()) arguments.push_back(option + '=' + value);
+        } else if (setting.option.empty()) {
+            if (!setting.is_unset_by(value)) arguments.push_back(option + '=' + std::string(setting.flag));
+        } else {
+            // The last one counts.
+            std::erase_if(arguments,
+                          [&](const std::string& other) { return other.starts_with(option + '='); });
+            if (setting.is_unset_by(value)) return;
+            arguments.push_back(option + '=' +
+                                (is_flag && value == "true" ? std::string(setting.text) : value));
+        }
+    }
+
+    // The role replaces a tag of that name. `rest` stays as it is.
+    std::vector<std::string> finish(std::span<const std::string> rest) && {
+        if (!role_.empty()) arguments.push_back("--tag=role=" + role_);
+        arguments.insert(arguments.end(), rest.begin(), rest.end());
+        return std::move(arguments);
+    }
+
+private:
+    std::string role_;
+};
+
+}  // namespace
+
+std::vector<std::string> translate_serf_arguments(const std::vector<std::string>& arguments) {
+    const bool is_agent = arguments.size() > 1 && arguments[1] == "agent";
+    if (!is_agent && (arguments.size() < 2 || !arguments[1].starts_with('-'))) return arguments;
+    CLI::App ours;
+    add_agent_options(ours);
+    TranslatedFlags translated;
+    translated.arguments.push_back(arguments.front());
+    if (is_agent) translated.arguments.emplace_back(serf_defaults_option);
+    auto next = arguments.begin() + (is_agent ? 2 : 1);
+    // The flags end at a command, at "--", or at a mistake.
+    while (next != arguments.end() && next->starts_with('-') && next->size() > 2) {
+        const std::string& argument = *next++;
+        SpelledFlag flag(argument);
+        const CLI::Option* const option = ours.get_option_no_throw("--" + flag.name);
+        const bool has_next = !flag.value && next != arguments.end();
+        const SerfSetting* const setting = serf_flag_named(flag.name);
+        if (setting != nullptr && !(flag.has_two_dashes && option != nullptr)) {
+            if (has_next && setting->kind != SerfSetting::Kind::flag) flag.value = *next++;
+            translated.add(*setting, flag.value);
+            continue;
+        }
+        const bool needs_dash = !flag.has_two_dashes && (is_agent || option != nullptr);
+        translated.arguments.push_back(needs_dash ? '-' + argument : argument);
+        if (has_next && option != nullptr && option->get_expected_min() > 0)
+            translated.arguments.push_back(*next++);
+    }
+    return std::move(translated).finish({next, arguments.end()});
+}
+
+}  // namespace memberlist::agent
