@@ -145,8 +145,10 @@ TEST_CASE("a request may have 1 MiB once its client is accepted", "[tools]") {
 
 TEST_CASE("stats has every field that Go has", "[tools]") {
     ForeignClient client;
-    client.agent.node.handlers = {parse_event_handler("member-join,user:deploy=a").value(),
-                                  parse_event_handler("*=b").value()};
+    client.agent.node.handlers = [] {
+        return std::vector{parse_event_handler("member-join,user:deploy=a").value(),
+                           parse_event_handler("*=b").value()};
+    };
     REQUIRE(client.call("stats", nullptr).empty());
     const Value& stats = client.body;
     for (const char* const name : {"os", "arch", "version"}) CHECK(stats.at("runtime").contains(name));

@@ -61,16 +61,18 @@ tools::Manual agent_manual() {
             "'--control PATH'. With "
             "'--json', they print the answer as JSON. 'memberlist-agent COMMAND --help' describes each of "
             "them.",
-        .sections = {{"SIGNALS",
-                      "  SIGHUP           reads --meta-file and --keys-file again\n"
-                      "  SIGUSR1          prints all members and the counters\n"
-                      "  SIGINT, SIGTERM  leave the cluster and exit; a second signal exits at once"},
-                     {"FILES",
-                      "The systemd unit uses:\n"
-                      "  /etc/memberlist-agent.toml     the agent's options\n"
-                      "  /etc/default/memberlist-agent  MEMBERLIST_ENCRYPT, the key of an encrypted cluster\n"
-                      "  /run/memberlist                the control socket; commands find it by themselves\n"
-                      "  /var/lib/memberlist            the agent's own files, such as key files"}},
+        .sections =
+            {{"SIGNALS",
+              "  SIGHUP           reads --meta-file, --keys-file and --tags-file again, and the tags,\n"
+              "                   handlers and log level of --config\n"
+              "  SIGUSR1          prints all members and the counters\n"
+              "  SIGINT, SIGTERM  leave the cluster and exit; a second signal exits at once"},
+             {"FILES",
+              "The systemd unit uses:\n"
+              "  /etc/memberlist-agent.toml     the agent's options\n"
+              "  /etc/default/memberlist-agent  MEMBERLIST_ENCRYPT, the key of an encrypted cluster\n"
+              "  /run/memberlist                the control socket; commands find it by themselves\n"
+              "  /var/lib/memberlist            the agent's own files, such as key files"}},
         .exit_status = {"0  left the cluster after SIGINT, SIGTERM or the command leave",
                         "1  stopped by a second signal, could not leave in time, or failed while running",
                         "2  invalid options, or an address that cannot be bound"},

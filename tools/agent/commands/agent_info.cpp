@@ -80,7 +80,7 @@ std::map<std::string, std::map<std::string, std::string>> agent_info(const Contr
             {"runtime", runtime()},
             {"serf", counters(*node.serf, node.keyring != nullptr)},
             {"tags", Section(tags.begin(), tags.end())},
-            {"event_handlers", handlers_of(node.handlers)}};
+            {"event_handlers", handlers_of(node.handlers())}};
 }
 
 }  // namespace memberlist::agent

@@ -26,17 +26,18 @@ using Json = nlohmann::ordered_json;
 // The node that the commands control, and what belongs to it.
 struct Controlled {
     Memberlist list;
-    std::shared_ptr<Keyring> keyring;         ///< Null without encryption.
-    std::optional<serf::Serf> serf = {};      ///< With --serf.
-    std::string tags_file = {};               ///< With --tags-file.
-    bool is_in_consul = false;                ///< With --consul.
-    std::vector<EventHandler> handlers = {};  ///< With --event-handler.
-    LogHistory* log = nullptr;                ///< With --serf.
-    EventFeed* events = nullptr;              ///< For clients that follow events.
-    PeerObservations* peers = nullptr;        ///< For the command `details`.
-    PeerList* peer_list = nullptr;            ///< For the command `compare`.
-    CollectedMetrics* metrics = nullptr;      ///< For GET /metrics, besides those of `list`.
-    std::string metrics_prefix = {};          ///< With --metrics-prefix.
+    std::shared_ptr<Keyring> keyring;     ///< Null without encryption.
+    std::optional<serf::Serf> serf = {};  ///< With --serf.
+    std::string tags_file = {};           ///< With --tags-file.
+    bool is_in_consul = false;            ///< With --consul.
+    /// Returns the handlers of --event-handler, which SIGHUP may change.
+    std::function<std::vector<EventHandler>()> handlers = [] { return std::vector<EventHandler>(); };
+    LogHistory* log = nullptr;            ///< With --serf.
+    EventFeed* events = nullptr;          ///< For clients that follow events.
+    PeerObservations* peers = nullptr;    ///< For the command `details`.
+    PeerList* peer_list = nullptr;        ///< For the command `compare`.
+    CollectedMetrics* metrics = nullptr;  ///< For GET /metrics, besides those of `list`.
+    std::string metrics_prefix = {};      ///< With --metrics-prefix.
     /// Returns why the node does not take part in its cluster, or an empty text. Null: it does.
     std::function<std::string()> why_not_ready = {};
     /// Returns why the node sends nothing on topics, or an empty text. Null: it may send.

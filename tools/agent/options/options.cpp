@@ -7,7 +7,6 @@
 #include <array>
 #include <sstream>
 
-#include "agent/options/config_file.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/meta_file.hpp"
 #include "agent/options/option_sources.hpp"
@@ -305,6 +304,7 @@ void add_relay(Settings& settings) {
 }
 
 void add_all(Settings& settings) {
+    add_config_file(settings.app);
     add_addresses(settings);
     add_encryption(settings);
     add_metadata(settings);
@@ -315,7 +315,6 @@ void add_all(Settings& settings) {
     add_leaving(settings);
     add_output(settings);
     add_http(settings);
-    add_config_file(settings.app);
     add_test_traffic(settings);
     add_serf(settings);
     add_relay(settings);
@@ -355,6 +354,7 @@ Result<Options> complete(Settings& settings) {
     if (const std::string* seed = nameless_seed(options.config))
         return Error{Errc::invalid_argument, "--join " + *seed + ": --require-node-names requires NAME/HOST"};
     if (auto checked = complete_serf(settings.app, options); !checked) return checked.error();
+    if (auto checked = complete_sources(settings.app, options); !checked) return checked.error();
     return options;
 }
 

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/options/config_file.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/options/http_options.hpp"
 #include "agent/options/serf_options.hpp"
@@ -40,6 +41,7 @@ struct Options {
     bool leaves_on_terminate = true;
     bool leaves_on_interrupt = true;
     SerfOptions serf;
+    ConfigSources sources;
 
     bool leaves_after(StopCause cause) const {
         if (cause == StopCause::command) return true;
