@@ -94,6 +94,12 @@ expect "a client's SERF_RPC_AUTH works with them" 0 '^c ' env SERF_RPC_AUTH=$'se
 echo '{}' >"$dir/serf/20-host.json"
 expect "a port in use names its key" 2 "'rpc_addr' in $dir/serf/10-base.json: .*in use" \
     "$program" agent -config-dir "$dir/serf"
+for _ in {1..20}; do
+    "$program" --name ghost --bind 127.0.0.1:0 --join "${address[plain]}" --http "$own_net.1:7373" \
+        >>"$dir/ghost.out" 2>&1 || true
+done
+report "an agent that cannot serve HTTP joins nobody" "$(grep ghost "$dir/plain.out")"
+expect "it says why" 0 '^20$' grep -c -e '--http .*in use' "$dir/ghost.out"
 stop a TERM
 report "SIGTERM does not leave, as in Go" "$(grep -x leave "$dir/snapshot")"
 await b '"event":"(suspect|failed)","node":"a"'

@@ -2,7 +2,9 @@
 
 #include "agent/system/control_socket.hpp"
 #include "agent/system/error_output.hpp"
+#include "agent/system/tcp_listener.hpp"
 #include "base/logger.hpp"
+#include "common/endpoints.hpp"
 
 namespace memberlist::agent {
 
@@ -13,6 +15,10 @@ void report_no_control(const Config& config) {
         .info(
             "there is no control socket, because neither RUNTIME_DIRECTORY nor XDG_RUNTIME_DIR is set; "
             "--control PATH creates one");
+}
+
+Error http_refused(const Options& options, const Error& why) {
+    return {Errc::invalid_argument, "--http " + options.http.address + ": " + why.message()};
 }
 
 }  // namespace
@@ -31,12 +37,18 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
     return std::unique_ptr<ControlServer>();
 }
 
+Result<void> check_http(const Options& options) {
+    if (options.http.address.empty()) return {};
+    asio::io_context io;
+    const auto resolved = tools::resolve(io, options.http.address);
+    const auto socket = resolved ? listen_on(resolved->front()) : resolved.error();
+    return socket ? Result<void>() : http_refused(options, socket.error());
+}
+
 Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node) {
     if (options.http.address.empty()) return std::unique_ptr<HttpServer>();
     auto server = HttpServer::open(options.http, std::move(node));
-    if (!server)
-        return Error{Errc::invalid_argument,
-                     "--http " + options.http.address + ": " + server.error().message()};
+    if (!server) return http_refused(options, server.error());
     const Config& config = options.config;
     Logger(config.log, config.log_level, config.name)
         .info("serving HTTP on {address}", {{"address", (*server)->address().to_string()}});
