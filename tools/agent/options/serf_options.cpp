@@ -118,7 +118,21 @@ void add_size(Settings& settings, const char* name, std::optional<std::size_t> S
             std::to_string(most) + " (default " + std::to_string(usual) + ")");
 }
 
+template <class Value, class Parse>
+void add_serf_field(Settings& settings, const char* name, Value serf::Config::*field, Parse parse) {
+    const auto use = [field](Options& to, Value value) {
+        to.serf.changes.emplace_back([field, value](serf::Config& config) { config.*field = value; });
+    };
+    add_setting(settings, name, "VALUE", parse, use, "With --serf: the field of this name in serf::Config");
+}
+
 void add_sizes(Settings& settings) {
+    add_serf_field(settings, "--reconnect-interval", &serf::Config::reconnect_interval,
+                   tools::parse_duration);
+    add_serf_field(settings, "--reconnect-timeout", &serf::Config::reconnect_timeout, tools::parse_duration);
+    add_serf_field(settings, "--tombstone-timeout", &serf::Config::tombstone_timeout, tools::parse_duration);
+    add_serf_field(settings, "--broadcast-timeout", &serf::Config::broadcast_timeout, tools::parse_duration);
+    add_serf_field(settings, "--resolves-name-conflicts", &serf::Config::resolves_name_conflicts, parse_bool);
     add_size(settings, "--user-event-size", &SerfOptions::user_event_bytes, 9'216, "user event", 512);
     add_size(settings, "--query-size", &SerfOptions::query_bytes, 9'216, "query", 1'024);
     add_size(settings, "--query-response-size", &SerfOptions::query_response_bytes, 65'000, "answer", 1'024);

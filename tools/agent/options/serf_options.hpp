@@ -7,7 +7,7 @@
 
 #include "agent/events/event_filter.hpp"
 #include "agent/options/consul_options.hpp"
-#include "serf/member.hpp"
+#include "serf/config.hpp"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): not ours
 class App;
@@ -31,6 +31,7 @@ struct SerfOptions {
     std::optional<std::size_t> user_event_bytes;
     std::optional<std::size_t> query_bytes;
     std::optional<std::size_t> query_response_bytes;
+    std::vector<std::function<void(serf::Config&)>> changes;
     ConsulOptions consul;
     std::vector<EventHandler> handlers;
     Duration handler_timeout = std::chrono::seconds(60);

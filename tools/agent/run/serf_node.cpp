@@ -32,6 +32,7 @@ serf::Config serf_config(const Options& options) {
         options.serf.query_response_bytes.value_or(config.query_response_bytes_max);
     config.replays_events = options.serf.replays;
     config.coalesce_period = std::chrono::seconds(3);
+    for (const auto& change : options.serf.changes) change(config);
     config.snapshot = options.serf.snapshot;
     config.rejoins_after_leave = options.serf.rejoins;
     if (!options.serf.keyring_file.empty())
