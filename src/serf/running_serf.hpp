@@ -84,8 +84,6 @@ private:
     void merge_remote_state(BytesView state, bool join) override;
     Bytes ack_payload() override;
     void on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) override;
-    void on_event(const ::memberlist::Event& event);
-    void handle_events();
     void handle(const ::memberlist::Event& event);
 
     const CoreConfig& config() const { return core_.context().config; }   // needs no lock
@@ -118,6 +116,7 @@ private:
     const Duration probe_interval_;
     const Duration leave_propagate_delay_;
     const Logger log_;
+    std::optional<Memberlist> owner_;  // keeps the node running, which an event's handle does not
 
     Re2Matcher matcher_;        // used by the core
     mutable std::mutex mutex_;  // guards the members below
@@ -128,8 +127,7 @@ private:
     std::optional<TimePoint> due_;
     PendingCalls pending_;
     ReplayWindow replay_;
-    std::vector<::memberlist::Event> events_;  // received before `node_` was known
-    bool skips_own_join_ = false;
+    bool skips_own_join_ = true;  // attach() has reported it
 
     // The application's functions, with the handle for them. Null when the node has stopped.
     struct Callbacks {

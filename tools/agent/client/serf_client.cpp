@@ -4,6 +4,7 @@
 
 #include "agent/options/serf_options.hpp"
 #include "agent/system/error_output.hpp"
+#include "common/saved_text.hpp"
 
 namespace memberlist::agent {
 
@@ -23,9 +24,14 @@ void add_rpc_address(CLI::App& app, RpcAddress& agent) {
     app.add_option("--rpc", agent.address, "Address of the agent's RPC (default: 127.0.0.1:7373)")
         ->type_name("HOST:PORT")
         ->envname("SERF_RPC_ADDR");
-    const CLI::Option* const key = app.add_option("--rpc-auth", agent.key, "Key for the agent's RPC")
+    CLI::Option* const key = app.add_option("--rpc-auth", agent.key, "Key for the agent's RPC")
                                        ->type_name("KEY")
                                        ->envname("SERF_RPC_AUTH");
+    // A file of variables from Windows leaves a CR in each.
+    key->transform([](const std::string& text) {
+        const char* const variable = std::getenv("SERF_RPC_AUTH");
+        return variable != nullptr && text == variable ? std::string(tools::trimmed(text)) : text;
+    });
     const auto read = [&agent, key](const std::string& path) {
         if (key->count() > 0)
             throw CLI::ValidationError(

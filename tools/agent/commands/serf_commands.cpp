@@ -139,7 +139,7 @@ std::map<std::string, Section> agent_info(const Controlled& node) {
             {"runtime", runtime()},
             {"serf", counters(serf_in(node), node.keyring != nullptr)},
             {"tags", Section(tags.begin(), tags.end())},
-            {"event_handlers", handlers_of(node.handlers)}};
+            {"event_handlers", handlers_of(node.handlers())}};
 }
 
 Result<Json> show_info(Controlled& node, const Json&) { return Json(agent_info(node)); }

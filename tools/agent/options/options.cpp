@@ -7,7 +7,6 @@
 #include <array>
 #include <sstream>
 
-#include "agent/options/config_file.hpp"
 #include "agent/options/option_row.hpp"
 #include "agent/options/option_sources.hpp"
 #include "agent/system/error_output.hpp"
@@ -17,8 +16,6 @@
 namespace memberlist::agent {
 
 namespace {
-
-constexpr const char* common_group = "Common options";
 
 // What the options have set so far. CLI11 reads those in the file first, so no row may depend on
 // the order.
@@ -105,7 +102,7 @@ ExitCode print_text(const std::string& text) {
     return ExitCode::success;
 }
 
-Result<Options> complete(ParsedOptions& parsed) {
+Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
     Options options = std::move(parsed.options);
     if (!options.is_given("name")) options.config.name = host_name();
     if (!options.is_given("bind_host")) options.config.bind_port = gossip_port(options.serf.consul.is_on);
@@ -114,6 +111,7 @@ Result<Options> complete(ParsedOptions& parsed) {
     if (!options.serf.is_on && !parsed.for_serf.empty())
         return Error{Errc::invalid_argument, parsed.for_serf + " requires --serf"};
     if (auto checked = complete_serf(options); !checked) return checked.error();
+    if (auto checked = complete_sources(app, options); !checked) return checked.error();
     return options;
 }
 
@@ -128,15 +126,14 @@ std::function<Result<Options>()> add_agent_options(CLI::App& app) {
                                    http_options(),        serf_options(), setting_options(),
                                    consul_options(),      test_options()};
     const auto parsed = std::make_shared<ParsedOptions>();
+    add_config_file(app);  // first, because it sets the others
     for (const OptionRows& rows : subjects) {
         for (const OptionRow& row : rows) add_row(app, row, parsed);
     }
     for (const OptionRows& rows : subjects) {
         for (const OptionRow& row : rows) add_rules(app, row);
     }
-    add_config_file(app);
-    app.get_config_ptr()->group(common_group);
-    return [parsed] { return complete(*parsed); };
+    return [&app, parsed] { return complete(app, *parsed); };
 }
 
 std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* const* argv) {

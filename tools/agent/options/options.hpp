@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/options/config_file.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/options/http_options.hpp"
 #include "agent/options/serf_options.hpp"
@@ -16,6 +17,9 @@
 #include "memberlist/text.hpp"
 
 namespace memberlist::agent {
+
+// The group of the options that --help shows.
+inline constexpr const char* common_group = "Common options";
 
 struct Options {
     Config config;
@@ -41,6 +45,7 @@ struct Options {
     bool leaves_on_terminate = true;
     bool leaves_on_interrupt = true;
     SerfOptions serf;
+    ConfigSources sources;
     /// The options that were given, by the flag_of() of their field: "--metadata" leads to "--meta"
     /// or "--meta-file PATH".
     std::map<std::string, std::string> given;

@@ -116,7 +116,8 @@ OptionRows serf_options() {
         {"Serf", "--rpc-auth", takes("KEY", parse_path, &SerfOptions::rpc_key),
          "The key that clients of --rpc must know. Other users of this host can see it on the command line, "
          "but not in the environment variable SERF_RPC_AUTH or with --rpc-auth-file", {.needs = "--rpc"}},
-        {"Serf", "--rpc-auth-file", takes("FILE", read_rpc_key, &SerfOptions::rpc_key),
+        {"Serf", "--rpc-auth-file",
+         takes_file(read_rpc_key, &SerfOptions::rpc_key, &SerfOptions::rpc_key_file),
          "Read the key for --rpc from this file", {.needs = "--rpc", .excludes = {"--rpc-auth"}}},
     };
     // clang-format on
@@ -130,7 +131,7 @@ Result<void> complete_serf(Options& options) {
     }
     // Serf's command line takes the key from there as well.
     if (const char* const key = std::getenv("SERF_RPC_AUTH"); key != nullptr && serf.rpc_key.empty())
-        serf.rpc_key = key;
+        serf.rpc_key = tools::trimmed(key);
     if (options.is_given("rpc-auth") && serf.rpc_key.empty())
         complain("--rpc-auth is empty, so the RPC needs no key");
     if (options.is_given("delegate-versions")) return use_delegate_versions(options);

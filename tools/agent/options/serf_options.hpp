@@ -25,6 +25,7 @@ struct SerfOptions : serf::Config {
     Duration handler_grace = std::chrono::seconds(10);
     std::string rpc;      ///< HOST:PORT to serve Serf's RPC on; empty: none.
     std::string rpc_key;  ///< That its clients need; empty: none.
+    std::string rpc_key_file;
 };
 
 // Reads the key of the RPC from a file: its only line, without white space around it.

@@ -1,0 +1,208 @@
+// The node of an agent with --serf or --consul.
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "agent/commands/serf_commands.hpp"
+#include "agent/events/event_handlers.hpp"
+#include "agent/events/log_history.hpp"
+#include "agent/node/consul_watch.hpp"
+#include "agent/node/reachability_answers.hpp"
+#include "agent/options/json_files.hpp"
+#include "agent/rpc/rpc_server.hpp"
+#include "agent/run/agent_node.hpp"
+#include "agent/system/worker.hpp"
+#include "serf/consul.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+serf::Config serf_config(const Options& options) {
+    const serf::Config& settings = options.serf;
+    serf::Config config = settings;
+    config.node = options.config;
+    if (!options.serf.keyring_file.empty())
+        config.save_keys = [path = options.serf.keyring_file](const std::vector<Bytes>& keys) {
+            return write_keyring_file(path, keys);
+        };
+    return config;
+}
+
+// Clients may want to see more of the log than standard error does.
+Logger keep_log(LogHistory& log, Config& config) {
+    config.log_level = std::min(config.log_level, LogLevel::debug);
+    config.log = log.keep(std::move(config.log));
+    log.note("agent: Serf agent starting");
+    return {config.log, config.log_level, config.name};
+}
+
+// Returns null without --rpc.
+Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options) {
+    if (options.rpc.empty()) return std::unique_ptr<RpcServer>();
+    rlimit files{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+    ::getrlimit(RLIMIT_NOFILE, &files);  // the node's streams may take half of them
+    const auto clients = std::min<rlim_t>(RpcServer::usual_clients_max, files.rlim_cur / 4);
+    auto server = RpcServer::open(options.rpc, !options.rpc_key.empty(), clients);
+    if (!server)
+        return Error{Errc::invalid_argument, "--rpc " + options.rpc + ": " + server.error().message()};
+    return server;
+}
+
+// The snapshot counts an event as seen once it is queued. A snapshot's last clock holds, so with
+// this line the next run gets the events from `time` on from the other members.
+void rewind_snapshot(const std::string& path, serf::LamportTime time) {
+    std::ofstream file(path, std::ios::app);
+    file << "event-clock: " << std::max<serf::LamportTime>(time, 1) - 1 << '\n' << std::flush;
+    if (!file) complain("--snapshot " + path + ": cannot note the events that were not handled");
+}
+
+class SerfNode final : public AgentNode {
+public:
+    SerfNode(Options& options, AgentProcess& process)
+        : options_(options),
+          process_(process),
+          handlers_(options.serf.handlers, options.serf.handler_timeout, keep_log(log_, options.config),
+                    *process.metrics) {}
+    // The RPC holds the node, which calls the other members.
+    ~SerfNode() override {
+        if (serf_) Memberlist(serf_->memberlist()).shutdown();
+    }
+
+    Result<Controlled> start() override {
+        if (auto saved = save_node_id(options_.serf.consul); !saved) return saved.error();
+        auto rpc = open_rpc(options_.serf);
+        if (!rpc) return rpc.error();
+        rpc_ = std::move(*rpc);
+        serf::Config config = serf_config(options_);
+        config.node.on_event = [this](Memberlist& list, const Event& event) { show_suspicion(list, event); };
+        config.on_event = [this](serf::Serf& serf, const serf::Event& event) { on_event(serf, event); };
+        serf_ = serf::Serf::create(std::move(config));
+        if (!serf_) return serf_.error();
+        Controlled node = process_.control(serf_->memberlist(), options_);
+        node.serf = *serf_;
+        node.tags_file = options_.serf.tags_file;
+        node.is_in_consul = options_.serf.consul.is_on;
+        node.handlers = [this] { return *handlers_.current(); };
+        node.log = &log_;
+        return node;
+    }
+
+    std::vector<std::jthread> serve(const Controlled& node) override {
+        if (rpc_ != nullptr)
+            rpc_->serve({node, options_.serf.rpc_key, [this] { stop_because(has_left_); },
+                         address_form_for(options_.config)});
+        std::vector<std::jthread> workers;
+        if (node.is_in_consul)
+            workers.push_back(start_worker(
+                [this](const std::stop_token& stop) { watch_consul(stop, *serf_, process_.events); }));
+        return workers;
+    }
+
+    // Go would replace the tags of the file by those of the configuration, which are none.
+    void reload(const Controlled& node) override {
+        if (node.tags_file.empty()) return;
+        const auto tags = read_tags_file(node.tags_file);
+        if (const auto replaced = tags ? replace_tags(node, *tags) : tags.error(); !replaced)
+            complain("--tags-file " + node.tags_file + ": " + replaced.error().message());
+    }
+
+    // Go drops the tags that commands have set (command.go handleReload). Without Serf's defaults,
+    // they stay until the configured tags change, because SIGHUP also serves to rotate keys.
+    Result<void> reconfigure(const Controlled& node, const Options& fresh) override {
+        const serf::Tags tags = with_consul_tags(fresh.serf.tags);
+        if (node.tags_file.empty() && (options_.sources.has_serf_defaults || tags != configured_tags_)) {
+            if (auto replaced = replace_tags(node, tags); !replaced) return replaced;
+            configured_tags_ = tags;
+        }
+        handlers_.replace(fresh.serf.handlers);
+        return {};
+    }
+
+    Result<void> leave() override { return has_lost_name_ || has_left_ ? Result<void>() : serf_->leave(); }
+
+    // Handlers may need the node and its RPC, so these wait for them. The shutdown reports the
+    // events that were still being coalesced, and ends what clients and other threads wait for.
+    ExitCode shut_down() override {
+        const auto end = std::chrono::steady_clock::now() + options_.serf.handler_grace;
+        handlers_.wait_until_idle(end);
+        serf_->shutdown();
+        handlers_.wait_until_idle(end);
+        if (const auto unhandled = handlers_.stop(); unhandled && !options_.serf.snapshot.empty())
+            rewind_snapshot(options_.serf.snapshot, *unhandled);
+        rpc_.reset();
+        return has_lost_name_ ? ExitCode::failure : ExitCode::success;
+    }
+
+private:
+    serf::Tags with_consul_tags(serf::Tags tags) const {
+        if (!options_.serf.consul.is_on) return tags;
+        auto preset = serf::consul_config(options_.serf.consul.client);
+        if (preset) tags.merge(preset->tags);
+        return tags;
+    }
+
+    // Tags that were not gossiped in time are set all the same.
+    Result<void> replace_tags(Controlled node, const serf::Tags& configured) const {
+        const serf::Tags tags = with_consul_tags(configured);
+        const serf::Tags before = serf_->tags();
+        if (tags == before) return {};
+        std::vector<std::string> names;
+        for (const auto& tag : before) names.push_back(tag.first);
+        const auto changed = change_tags(node, names, {tags.begin(), tags.end()});
+        if (changed || changed.error().code == Errc::timed_out) return {};
+        return changed.error();
+    }
+
+    // Serf does not say who suspects whom, but memberlist's own events do.
+    void show_suspicion(const Memberlist& list, const Event& event) {
+        const bool is_suspicion = std::holds_alternative<NodeSuspected>(event) ||
+                                  std::holds_alternative<NodeUnreachable>(event) ||
+                                  std::holds_alternative<NodeRefuted>(event);
+        if (!is_suspicion) return;
+        const std::size_t members = list.member_count();
+        process_.events.print(event, members);
+        process_.feed.on_event(event, members);
+    }
+
+    void on_event(const serf::Serf& serf, const serf::Event& event) {
+        if (reachability_.handle(serf, event)) return;
+        process_.report(event, serf.memberlist().member_count());
+        log_.note(event);
+        handlers_.handle(serf, event);
+        if (rpc_ != nullptr) rpc_->on_event(event);
+        if (std::holds_alternative<serf::NameLost>(event)) stop_because(has_lost_name_);
+    }
+
+    void stop_because(std::atomic<bool>& reason) {
+        reason = true;
+        process_.stop_request->on_signal();
+    }
+
+    const Options& options_;
+    AgentProcess& process_;
+    LogHistory log_;
+    EventHandlers handlers_;
+    ReachabilityAnswers reachability_;
+    serf::Tags configured_tags_ = options_.serf.tags;
+    std::atomic<bool> has_lost_name_{false};
+    std::atomic<bool> has_left_{false};
+    std::unique_ptr<RpcServer> rpc_;
+    Result<serf::Serf> serf_ = Errc::shutting_down;
+};
+
+}  // namespace
+
+std::unique_ptr<AgentNode> make_serf_node(Options& options, AgentProcess& process) {
+    return std::make_unique<SerfNode>(options, process);
+}
+
+// Serf's leave, memberlist's, the time in which this node still answers, and that of the handlers.
+Duration serf_stop_timeout(const Options& options) {
+    const bool may_have_handlers = !options.serf.handlers.empty() || !options.sources.paths.empty();
+    return 2 * options.serf.broadcast_timeout + options.serf.leave_propagate_delay +
+           (may_have_handlers ? options.serf.handler_grace : Duration::zero());
+}
+
+}  // namespace memberlist::agent
