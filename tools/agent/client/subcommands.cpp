@@ -125,10 +125,10 @@ void take_over(CLI::App& root, CLI::App& command) {
         option->envname("");
         if (option == root.get_version_ptr()) continue;
         if (option->count() > 0) {
-            CLI::Option* const own = command.get_option_no_throw(option->get_name());
+            const std::string name = "--" + option->get_single_name();  // also if it is hidden
+            CLI::Option* const own = command.get_option_no_throw(name);
             if (own == nullptr)
-                throw CLI::ValidationError("the command " + command.get_name() + " has no option " +
-                                           option->get_name());
+                throw CLI::ValidationError("the command " + command.get_name() + " has no option " + name);
             own->add_result(option->results());
             option->clear();
         }
@@ -147,8 +147,8 @@ const CLI::App* chosen_in(const CLI::App& app) {
 std::function<ExitCode()> add_subcommands(CLI::App& app) {
     const auto typed = std::make_shared<Typed>();
     app.require_subcommand(0, 1);
-    app.add_flag("--json")->group("")->each(
-        [](const std::string&) { throw CLI::ValidationError("needs a command, such as members"); });
+    const auto refuse_json = [] { throw CLI::ValidationError("--json needs a command, such as members"); };
+    app.add_flag_callback("--json", refuse_json)->group("");
     for (const Command& command : commands()) {
         CLI::App& own = add_subcommand(app, command, help_with(command.needs, command.help));
         switch (command.parser) {
