@@ -43,7 +43,7 @@ expect "a member that left is still listed" 0 "^2 members: 1 alive, 1 left$" "$p
 start_node sealed-node go-peer --encrypt "$key" --label blue
 expect "a cluster with key and label" 0 "^sealed-node " "$program" "${address[sealed-node]}" --key "$key" --label blue
 expect "without the key" 1 "encrypted.*check --key" "$program" "${address[sealed-node]}" --label blue
-expect "with another label" 1 "check --key and --label" "$program" "${address[sealed-node]}" --key "$key" --label red
+expect "with another label" 1 "check --keys-file or --encrypt, and --label" "$program" "${address[sealed-node]}" --key "$key" --label red
 closed=${address[go-node]}
 stop go-node TERM
 expect "nobody listens" 1 "$closed: Connection refused$" "$program" "$closed"

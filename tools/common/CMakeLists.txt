@@ -6,7 +6,8 @@ find_package(OpenSSL REQUIRED)
 
 # The part that memberlist-agent uses, too.
 add_library(memberlist_tools_text STATIC
-    alertmanager.cpp arguments.cpp endpoints.cpp iso_time.cpp line_queue.cpp man_page.cpp manual.cpp
+    alertmanager.cpp arguments.cpp endpoints.cpp iso_time.cpp json_input.cpp key_files.cpp line_queue.cpp
+    man_page.cpp manual.cpp
     saved_text.cpp small_file.cpp standard_streams.cpp text_codec.cpp text_fields.cpp text_table.cpp udp_drops.cpp write_back.cpp)
 target_include_directories(memberlist_tools_text
     PUBLIC ${PROJECT_SOURCE_DIR}/tools PRIVATE ${PROJECT_SOURCE_DIR}/src)

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "common/arguments.hpp"
+#include "common/key_files.hpp"
 #include "common/text_codec.hpp"
 
 namespace memberlist::tools {
@@ -32,6 +33,41 @@ const char* key_help(KeyUse use) {
            "each key is tried on what arrives (default: the environment variable MEMBERLIST_ENCRYPT, or else "
            "no "
            "encryption)";
+}
+
+void require_cipher(const char* option) {
+    if (const auto checked = security::check_cipher(); !checked)
+        throw CLI::ValidationError(option, checked.error().detail);
+}
+
+// The agent's names for the key. --key is an older name of --encrypt.
+void add_key_options(CLI::App& app, std::vector<Bytes>& keys, KeyUse use) {
+    static constexpr const char* names = "--encrypt,--key";
+    const auto add_key = [&keys, use](Bytes key) {
+        if (use == KeyUse::encrypt && !keys.empty())
+            throw CLI::ValidationError(names, "only one key can encrypt");
+        require_cipher(names);
+        keys.push_back(std::move(key));
+    };
+    add_parsed(app, names, "BASE64", parse_key, add_key, key_help(use))->envname(key_variable);
+
+    using Read = Result<std::vector<Bytes>> (*)(const std::string& path);
+    const auto add_file = [&](const char* name, Read read, const std::string& form) {
+        const auto take = [&keys, name](std::vector<Bytes> found) {
+            if (!keys.empty())
+                throw CLI::ValidationError(name,
+                                           "there is a key already; use only one of --encrypt, "
+                                           "--keys-file, --keyring-file and MEMBERLIST_ENCRYPT");
+            require_cipher(name);
+            keys = std::move(found);
+        };
+        add_parsed(app, name, "FILE", read, take,
+                   "Read the keys from this file, " + form + ", the primary key first (default: --encrypt)")
+            ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    };
+    add_file(
+        "--keys-file", [](const std::string& path) { return read_key_lines(path); }, "one per line");
+    add_file("--keyring-file", read_keyring_file, "a JSON list as Serf writes it");
 }
 
 }  // namespace
@@ -72,14 +108,7 @@ std::string NumberRange::to_string() const {
 }
 
 void add_security_options(CLI::App& app, TreeOptions& options, KeyUse use, const std::string& label_help) {
-    const auto add_key = [&options, use](Bytes key) {
-        if (use == KeyUse::encrypt && !options.keys.empty())
-            throw CLI::ValidationError("--key", "only one key can encrypt");
-        if (const auto checked = security::check_cipher(); !checked)
-            throw CLI::ValidationError("--key", checked.error().detail);
-        options.keys.push_back(std::move(key));
-    };
-    add_parsed(app, "--key", "BASE64", parse_key, add_key, key_help(use))->envname("MEMBERLIST_ENCRYPT");
+    add_key_options(app, options.keys, use);
     add_parsed(
         app, "--label", "LABEL", parse_label,
         [&options](std::string label) { options.label = std::move(label); }, label_help);

@@ -86,12 +86,14 @@ CLI::Option* add_number(CLI::App& app, const std::string& name, const std::strin
         help + "; " + range.to_string());
 }
 
-// The purpose of --key.
+// The purpose of the keys.
 enum class KeyUse { decrypt, encrypt, both };
 
-// Adds --label and --key, which is repeatable if keys decrypt. Without --key, the key comes from
-// the environment variable MEMBERLIST_ENCRYPT, as for the agent. `label_help` describes the use and
-// the default of the label.
+inline constexpr const char* key_variable = "MEMBERLIST_ENCRYPT";
+
+// Adds --label and the agent's options for keys: --encrypt, --keys-file and --keyring-file.
+// --encrypt is repeatable if keys decrypt, and its default is `key_variable` of the environment.
+// `label_help` describes the use and the default of the label.
 void add_security_options(CLI::App& app, TreeOptions& options, KeyUse use, const std::string& label_help);
 
 // The label and keys as a node's configuration, without compression. The first key encrypts.

@@ -42,7 +42,7 @@ void add_seal_fields(Slice sealed, Layer& layer) {
 }
 
 void set_plaintext(std::size_t key, const Bytes& plaintext, Layer& layer) {
-    layer.fields.push_back({"key", std::uint64_t{key}, {}, "number of the --key option, from 1"});
+    layer.fields.push_back({"key", std::uint64_t{key}, {}, "position among the given keys, from 1"});
     layer.unfolds = "plaintext";
     layer.unfolded_bytes = plaintext.size();
 }

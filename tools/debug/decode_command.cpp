@@ -109,10 +109,10 @@ Manual decode_manual() {
             {"0  the whole input could be read",
              "1  the input is broken (the output shows where), or the output could not be written",
              "2  the command line is invalid, or the input is not hexadecimal, not base64 or cannot be read"},
-        .examples = {"memberlist-debug-codec decode 0282a75061796c6f6164c0a55365714e6f2a",
-                     "memberlist-debug-codec decode --stream --key \"$OLD_KEY\" --key \"$NEW_KEY\" --json "
-                     "--file join.bin",
-                     "memberlist-debug-codec encode nack --seq-no 7 --crc | memberlist-debug-codec decode -"},
+        .examples =
+            {"memberlist-debug-codec decode 0282a75061796c6f6164c0a55365714e6f2a",
+             "memberlist-debug-codec decode --stream --keyring-file keyring.json --json --file join.bin",
+             "memberlist-debug-codec encode nack --seq-no 7 --crc | memberlist-debug-codec decode -"},
     };
 }
 

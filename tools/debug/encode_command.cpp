@@ -92,16 +92,12 @@ void add_wrapping_options(CLI::App& app, Carriers carriers, Wrapping& wrapping) 
     add_security_options(
         app, wrapping.security, KeyUse::encrypt,
         "Label to prefix, at most 255 bytes; encryption also authenticates it (default: none)");
-    const auto encrypting = "--key";
     add_parsed(
         app, "--nonce", "HEX", parse_nonce, [&envelope](Bytes nonce) { envelope.nonce = std::move(nonce); },
-        "Nonce to encrypt with, 12 bytes in hexadecimal; needs --key (default: random)")
-        ->needs(encrypting);
+        "Nonce to encrypt with, 12 bytes in hexadecimal; needs a key (default: random)");
     app.add_flag_callback(
-           "--old-encryption",
-           [&envelope] { envelope.config.encryption = security::EncryptionVersion::padded; },
-           "Use encryption version 0, as protocol version 1 does; needs --key (default: version 1)")
-        ->needs(encrypting);
+        "--old-encryption", [&envelope] { envelope.config.encryption = security::EncryptionVersion::padded; },
+        "Use encryption version 0, as protocol version 1 does; needs a key (default: version 1)");
 }
 
 ExitCode print_wrapped(BytesView message, Wrapping& wrapping) {
@@ -111,6 +107,12 @@ ExitCode print_wrapped(BytesView message, Wrapping& wrapping) {
         return ExitCode::usage;
     }
     const auto encryption = envelope.config.encryption;
+    const bool is_padded = encryption == security::EncryptionVersion::padded;
+    if (wrapping.security.keys.empty() && (!envelope.nonce.empty() || is_padded)) {
+        complain(codec_name, std::string(is_padded ? "--old-encryption" : "--nonce") +
+                                 " needs a key: --encrypt, --keys-file or --keyring-file");
+        return ExitCode::usage;
+    }
     envelope.config = frame_config(wrapping.security);
     envelope.config.encryption = encryption;
     const auto bytes = enclose(message, envelope);

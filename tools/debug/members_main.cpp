@@ -53,7 +53,7 @@ Manual members_manual() {
                         "1  the node did not answer, or the output could not be written",
                         "2  the command line is invalid, or the host name has no address"},
         .examples = {"memberlist-debug-members 10.0.0.1",
-                     "memberlist-debug-members 10.0.0.1:8301 --key \"$KEY\"",
+                     "memberlist-debug-members 10.0.0.1:8301 --keys-file keys",
                      "memberlist-debug-members 10.0.0.1 --label blue --json | jq -r 'select(.state == "
                      "\"dead\").name'"},
     };
@@ -75,7 +75,8 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
     bool is_connected = false;
     const auto fail = [&](const std::string& why) {
         // The key and the label matter only once we are connected.
-        complain(program, options.target + ": " + why + (is_connected ? "; check --key and --label" : ""));
+        complain(program, options.target + ": " + why +
+                              (is_connected ? "; check --keys-file or --encrypt, and --label" : ""));
     };
     const auto config = frame_config(options.security);
     StreamExchange::Handlers handlers;

@@ -114,7 +114,7 @@ Manual pcap_manual() {
              "1  something is broken or cut, the file is truncated, or the output could not be written",
              "2  the command line is invalid, the file is not a capture, or its link type is unsupported"},
         .examples = {"tcpdump -i any -w gossip.pcap port 7946",
-                     "memberlist-debug-codec pcap gossip.pcap --key \"$KEY\" --label blue",
+                     "memberlist-debug-codec pcap gossip.pcap --keys-file keys --label blue",
                      "memberlist-debug-codec pcap gossip.pcap --port 0 -v",
                      "memberlist-debug-codec pcap gossip.pcap --json | jq 'select(.ok | not)'"},
     };

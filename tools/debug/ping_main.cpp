@@ -69,7 +69,7 @@ Manual ping_manual() {
             "trips. It does not join the cluster.\n"
             "\n"
             "A node silently drops a ping that it cannot decrypt, that has a different label, or that is "
-            "addressed to another name. A wrong --key, --label or --node therefore looks like a dead node. "
+            "addressed to another name. A wrong key, --label or --node therefore looks like a dead node. "
             "With --indirect, a nack means that the relaying node got no answer within its own probe "
             "timeout.",
         .exit_status = {"0  at least one ping was answered",
@@ -77,7 +77,7 @@ Manual ping_manual() {
                         "2  the command line is invalid, or a host name has no address"},
         .examples =
             {"memberlist-debug-ping 10.0.0.1:7946 --count 3",
-             "memberlist-debug-ping 10.0.0.1:7946 --node db-1 --key \"$KEY\" --label blue --interval 200ms",
+             "memberlist-debug-ping 10.0.0.1:7946 --node db-1 --keys-file keys --label blue --interval 200ms",
              "memberlist-debug-ping 10.0.0.1:7946 --tcp --count 1 --timeout 500ms",
              "memberlist-debug-ping 10.0.0.1:7946 --indirect 10.0.0.2:7946"},
     };

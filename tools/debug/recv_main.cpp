@@ -75,7 +75,7 @@ Manual recv_manual() {
              "1  the output or the capture could not be written completely",
              "2  the command line is invalid, the address cannot be bound, or the capture cannot be created"},
         .examples = {"memberlist-debug-recv --bind 127.0.0.1:7946 -v",
-                     "memberlist-debug-recv --bind 0.0.0.0:7946 --key \"$KEY\" --label blue --for 10s "
+                     "memberlist-debug-recv --bind 0.0.0.0:7946 --keys-file keys --label blue --for 10s "
                      "--write gossip.pcap",
                      "memberlist-debug-recv --bind 127.0.0.1:0 --count 1 --json"},
     };
