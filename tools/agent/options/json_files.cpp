@@ -3,11 +3,10 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "common/saved_text.hpp"
+#include "common/json_input.hpp"
 #include "common/small_file.hpp"
 #include "common/write_back.hpp"
 #include "memberlist/encoding.hpp"
-#include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::agent {
@@ -22,55 +21,7 @@ Result<void> write_json(const std::string& path, const SortedJson& content) {
     return tools::write_back(path, content.dump(2, ' ', false, SortedJson::error_handler_t::replace));
 }
 
-// The library's message ends with what it has read last, which may be a key.
-std::string syntax_error(std::string_view text, const SortedJson::parse_error& error) {
-    const std::size_t at = std::min(error.byte, text.size()) - 1;
-    std::string_view why = error.what();
-    why = why.substr(0, why.find("; last read"));
-    if (const auto dash = why.find(" - "); dash != why.npos) why.remove_prefix(dash + 3);
-    std::string message = tools::line_at(text, at) + ": invalid JSON: ";
-    // They are not skipped, because writing the file back would erase them.
-    if (text[at] == '#' || text[at] == '/') return message + "it cannot have comments";
-    const bool is_closing = text[at] == '}' || text[at] == ']';
-    message += why;
-    if (is_closing && tools::trimmed(text.substr(0, at)).ends_with(','))
-        message += "; remove the comma before it";
-    return message;
-}
-
-Result<SortedJson> parse_json_text(const std::string& text) {
-    if (tools::trimmed(text).empty())
-        return Error{Errc::invalid_argument, "the file is empty, but must contain JSON"};
-    try {
-        return SortedJson::parse(text);
-    } catch (const SortedJson::parse_error& error) {
-        return Error{Errc::invalid_argument, syntax_error(text, error)};
-    } catch (const SortedJson::out_of_range&) {
-        return Error{Errc::invalid_argument, "contains a number; put the value in quotes"};
-    }
-}
-
 }  // namespace
-
-Result<std::vector<Bytes>> read_keyring_file(const std::string& path) {
-    const auto text = tools::read_text_file(path);
-    if (!text) return text.error();
-    const std::string expected = "must contain a JSON list of keys in base64";
-    if (parse_keys(*text))
-        return Error{Errc::invalid_argument, expected + "; one key per line is for --keys-file"};
-    const auto list = parse_json_text(*text);
-    if (!list) return list.error();
-    if (!list->is_array() || list->empty()) return Error{Errc::invalid_argument, expected};
-    std::vector<Bytes> keys;
-    for (const SortedJson& entry : *list) {
-        auto key = parse_key(entry.is_string() ? entry.get_ref<const std::string&>() : std::string_view());
-        if (!key)
-            return Error{Errc::invalid_argument,
-                         "key " + std::to_string(keys.size() + 1) + " " + key.error().message()};
-        keys.push_back(std::move(*key));
-    }
-    return keys;
-}
 
 Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes>& keys) {
     SortedJson list = SortedJson::array();
@@ -83,7 +34,7 @@ Result<serf::Tags> read_tags_file(const std::string& path) {
     if (!std::filesystem::exists(path, error) && !error) return serf::Tags();
     const auto text = tools::read_text_file(path);
     if (!text) return text.error();
-    const auto object = parse_json_text(*text);
+    const auto object = tools::parse_json_text(*text);
     if (!object) return object.error();
     // Go reads `null` as no tags, or as an empty value.
     if (!object->is_object() && !object->is_null())

@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
+#include "common/key_files.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "serf/member.hpp"
 
 namespace memberlist::agent {
 
-// Errors: `invalid_argument`, if the file cannot be read or holds no keys.
-Result<std::vector<Bytes>> read_keyring_file(const std::string& path);
+using tools::read_keyring_file;
 // Errors: those of tools::write_back().
 Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes>& keys);
 

@@ -2,8 +2,7 @@
 
 #include <sys/stat.h>
 
-#include "common/saved_text.hpp"
-#include "common/small_file.hpp"
+#include "common/key_files.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {
@@ -11,19 +10,9 @@ namespace memberlist::agent {
 namespace {
 
 Result<Keys> read_keys(const std::string& path, tools::Pipes pipes) {
-    auto read = tools::read_text_file(path, pipes);
-    if (!read) return read.error();
-    tools::blank_comments(*read);
-    const Wiped text(std::move(*read));
-    auto keys = parse_keys(*text);
-    if (keys) return Keys(std::move(*keys));
-    Error error = keys.error();
-    if (tools::trimmed(*text).starts_with('[')) {
-        error.detail += "; a JSON list is for --keyring-file";
-    } else if (text->find_first_of("\"'") != std::string::npos) {
-        error.detail += ", without quotes";
-    }
-    return error;
+    auto keys = tools::read_key_lines(path, pipes);
+    if (!keys) return keys.error();
+    return Keys(std::move(*keys));
 }
 
 }  // namespace

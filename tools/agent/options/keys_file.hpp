@@ -12,8 +12,7 @@ namespace memberlist::agent {
 
 using Keys = Wiped<std::vector<Bytes>>;
 
-// Reads one base64 key per line. The first key encrypts. Ignores blank lines, white space around
-// keys, and comments that begin with '#'. Errors do not repeat a key.
+// See tools::read_key_lines().
 Result<Keys> read_keys_file(const std::string& path);
 
 // Makes `ring` hold exactly the keys of the file: adds new keys, makes the first key primary and
