@@ -67,6 +67,10 @@ void StreamExchange::read() {
 void StreamExchange::on_read(BytesView bytes) {
     auto message = reader_.feed(bytes);
     while (message && !message->has_value() && reader_.has_work()) message = reader_.feed({});
+    // With a key, the reader refuses all plain text, but another program's says nothing about keys.
+    if (!message && reader_.message_type() > static_cast<std::uint8_t>(wire::MessageType::error) &&
+        message.error().code == Errc::not_encrypted)
+        return fail({Errc::unknown_message_type, "the answer is not a message of memberlist"});
     if (!message) return fail(message.error());
     if (!message->has_value()) return read();
     if (const auto* error = std::get_if<wire::ErrorReply>(&**message))

@@ -29,14 +29,19 @@ Explanation explain(const ObservedTarget& target) {
             return {node + " lists no members, so it has probably left its cluster.",
                     "Try another member, or start the node again."};
         case StreamAnswer::closed:
-            return {node + " closes the connection without an answer, as nodes with a different label do.",
-                    "Pass the label of the cluster with --label, or none if it has none."};
+            return {
+                node + " closes the connection without an answer, as nodes with a different label do.",
+                "Pass the label of the cluster with --label, or none if it has none. Or the port may belong "
+                "to another program."};
         case StreamAnswer::other_key:
-            return {node + " does not share our key: " + target.error + ".",
-                    "Pass the key of the cluster with --key or --keys-file, or none if it has none."};
+            return {
+                node + " does not share our key: " + target.error + ".",
+                "Pass the key of the cluster with --keys-file, --keyring-file or --encrypt, or none if it "
+                "has none."};
         case StreamAnswer::not_memberlist:
-            return {node + " does not answer as a memberlist node does: " + target.error + ".",
-                    "Check the port. By default, memberlist and Serf use 7946, and Consul uses 8301."};
+            return {"The program at " + target.text + " is not a memberlist node: " + target.error + ".",
+                    "Pass the port that the node gossips on. By default, memberlist and Serf use 7946, and "
+                    "Consul uses 8301."};
         case StreamAnswer::silent:
             return {
                 node + " accepts connections, but does not answer.",

@@ -9,6 +9,7 @@
 #include "common/endpoints.hpp"
 #include "common/udp_drops.hpp"
 #include "doctor/member_pinger.hpp"
+#include "doctor/other_program.hpp"
 #include "doctor/stream_question.hpp"
 
 namespace memberlist::tools {
@@ -75,10 +76,17 @@ private:
     }
 
     asio::awaitable<void> ask_target(ObservedTarget& target, std::vector<SocketAddress> addresses) {
-        const StreamReply reply =
-            co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout);
+        const StreamReply reply = co_await ask_for_members(io_, frame_, addresses, options_.timeout);
         target.answer = reply.answer;
         target.error = reply.error;
+        const bool is_listening = reply.answer != StreamAnswer::none && reply.answer != StreamAnswer::refused;
+        if (is_listening && (!reply.view || reply.view->empty())) {
+            std::string other = co_await recognize_other_program(io_, std::move(addresses), options_.timeout);
+            if (!other.empty()) {
+                target.answer = StreamAnswer::not_memberlist;
+                target.error = std::move(other);
+            }
+        }
         if (!reply.view) co_return;
         view_bytes_ = std::max(view_bytes_, reply.view_bytes);
         target.lists_members = false;

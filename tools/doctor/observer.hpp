@@ -1,7 +1,7 @@
 // observe() looks at a running cluster from outside, without joining or changing it.
 //
 // It asks the targets for their members, then all of these at once, or a sample. It ends within
-// about six times `timeout` plus `watch`. Lists of members take up to about 200 MB altogether: in
+// about seven times `timeout` plus `watch`. Lists of members take up to about 200 MB altogether: in
 // a large cluster, only some members are asked for theirs.
 #pragma once
 
