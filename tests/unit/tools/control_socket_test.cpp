@@ -26,6 +26,7 @@ public:
         REQUIRE(::mkdtemp(text.data()) != nullptr);
         path_ = text;
         ::unsetenv("RUNTIME_DIRECTORY");
+        ::setenv("MEMBERLIST_SOCKET_DIR", "", 1);
         ::setenv("XDG_RUNTIME_DIR", text.c_str(), 1);
     }
     ~RuntimeFolder() {
@@ -92,21 +93,29 @@ TEST_CASE("a control socket is named by its port, or by its address if another a
         CHECK(usual("127.0.0.2:7946") == folder.socket("agent-127.0.0.2-7946.sock"));
         CHECK(usual("[fd00::2]:7946") == folder.socket("agent-fd00::2-7946.sock"));
         CHECK(usual("127.0.0.2:7947") == folder.socket("agent-7947.sock"));
+        const Listener in_other_namespace(usual("127.0.0.2:7946"));
+        CHECK(usual("127.0.0.2:7946") ==
+              folder.socket("agent-127.0.0.2-7946-" + std::to_string(::getpid()) + ".sock"));
     }
     CHECK(usual("127.0.0.2:7946") == by_port);  // nobody listens there any more
 }
 
 TEST_CASE("commands look for agents in the user's folder and in that of the systemd unit", "[tools]") {
     const RuntimeFolder folder;
-    const std::vector<fs::path> expected{fs::path(folder.socket("")).parent_path(), "/run/memberlist"};
-    CHECK(control_folders() == expected);
+    const std::vector<fs::path> own{fs::path(folder.socket("")).parent_path()};
+    CHECK(control_folders() == own);
+    ::unsetenv("MEMBERLIST_SOCKET_DIR");
+    const std::vector<fs::path> all = control_folders();
+    REQUIRE(all.size() >= 2);
+    CHECK(all[0] == own[0]);
+    CHECK(all[1] == "/run/memberlist");
 }
 
 TEST_CASE("a command finds the only agent, whichever folder it uses", "[tools][loopback]") {
     const RuntimeFolder runtime;
     const std::vector folders{runtime.add_folder("user"), runtime.add_folder("service"), fs::path("/none")};
     const auto error = [&] { return find_agent(folders).error().message(); };
-    CHECK_THAT(error(), Catch::Contains("no running agent") && Catch::Contains("/run/memberlist"));
+    CHECK_THAT(error(), Catch::Contains("no running agent") && Catch::Contains(folders[1]));
     const std::string socket = folders[1] / "agent-7946.sock";
     const Listener service(socket);
     const Listener unrelated(folders[0] / "other.sock");

@@ -23,12 +23,54 @@ fs::path folder_from(const char* variable) {
     return fs::path(folders.substr(0, folders.find(':')));  // systemd may set several
 }
 
-// Where this user's agents put their sockets.
-std::vector<fs::path> own_folders() {
+// The folders that the service manager or the session has made for this user.
+std::vector<fs::path> runtime_folders() {
     std::vector<fs::path> all;
     if (auto own = folder_from("RUNTIME_DIRECTORY"); !own.empty()) all.push_back(std::move(own));
     if (const auto user = folder_from("XDG_RUNTIME_DIR"); !user.empty()) all.push_back(user / "memberlist");
     return all;
+}
+
+constexpr const char* system_folder = "/run/memberlist";
+constexpr const char* folder_variable = "MEMBERLIST_SOCKET_DIR";
+
+// Does not follow a link. Returns no user if the file is missing.
+uid_t owner_of(const fs::path& path) {
+    struct stat file {};
+    return ::lstat(path.c_str(), &file) == 0 ? file.st_uid : static_cast<uid_t>(-1);
+}
+
+// Whether it is a folder, not a link to one, in which only `user` and root can put files.
+bool is_folder_of(uid_t user, const fs::path& path) {
+    struct stat file {};
+    return ::lstat(path.c_str(), &file) == 0 && S_ISDIR(file.st_mode) && file.st_uid == user &&
+           (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
+// The folders for agents without a runtime folder, the best first. Another user may have been there
+// first, so check them before use.
+std::vector<fs::path> fallback_folders() {
+    if (const char* const chosen = std::getenv(folder_variable)) {
+        if (*chosen == '\0') return {};
+        return {(fs::path(chosen) / "").parent_path()};  // lstat() follows a link before a slash
+    }
+    const fs::path temporary = "/tmp/memberlist-" + std::to_string(::geteuid());
+    if (::geteuid() != 0) return {temporary};
+    return {system_folder, temporary};
+}
+
+// Creates the folder for this agent's socket. Empty if there is no usable one.
+fs::path make_control_folder() {
+    if (const auto given = runtime_folders(); !given.empty()) {
+        ::mkdir(given.front().c_str(), S_IRWXU);
+        return given.front();
+    }
+    for (const fs::path& folder : fallback_folders()) {
+        // Others may look into root's, so that their commands can say that they need root.
+        ::mkdir(folder.c_str(), folder == system_folder ? 0755 : S_IRWXU);
+        if (is_folder_of(::geteuid(), folder) && ::access(folder.c_str(), W_OK) == 0) return folder;
+    }
+    return {};
 }
 
 // 0 if a process accepts connections there; otherwise why not. Does not wait for it.
@@ -49,6 +91,7 @@ int try_to_connect(const std::string& path) {
 struct Sockets {
     std::set<std::string> open;
     std::set<std::string> forbidden;
+    std::set<std::string> foreign;  // another user has put them there; not tried
 };
 
 Sockets sockets_in(const std::vector<fs::path>& folders) {
@@ -59,6 +102,11 @@ Sockets sockets_in(const std::vector<fs::path>& folders) {
              entry.increment(error)) {
             const std::string name = entry->path().filename();
             if (!name.starts_with("agent-") || !name.ends_with(".sock")) continue;
+            const uid_t owner = owner_of(entry->path());
+            if (owner != ::geteuid() && owner != 0 && owner != owner_of(folder / ".")) {
+                found.foreign.insert(entry->path());
+                continue;
+            }
             const int refused = try_to_connect(entry->path());
             if (refused == 0) found.open.insert(entry->path());
             if (refused == EACCES) found.forbidden.insert(entry->path());
@@ -82,20 +130,25 @@ std::pair<std::uint64_t, std::uint64_t> identity_of(const std::string& path) {
 }  // namespace
 
 std::string usual_control_path(const SocketAddress& bound) {
-    const auto all = own_folders();
-    if (all.empty()) return {};
-    std::error_code ignored;
-    if (fs::create_directory(all.front(), ignored))
-        fs::permissions(all.front(), fs::perms::owner_all, ignored);
-    const std::string name = std::to_string(bound.port) + ".sock";
-    std::string path = all.front() / ("agent-" + name);
-    if (try_to_connect(path) != 0) return path;
-    return all.front() / ("agent-" + bound.ip.to_string() + "-" + name);
+    const fs::path folder = make_control_folder();
+    if (folder.empty()) return {};
+    const std::string port = std::to_string(bound.port);
+    const std::string address = bound.ip.to_string() + "-" + port;
+    for (const std::string& name : {port, address}) {
+        std::string path = folder / ("agent-" + name + ".sock");
+        if (try_to_connect(path) != 0) return path;
+    }
+    return folder / ("agent-" + address + "-" + std::to_string(::getpid()) + ".sock");
 }
 
 std::vector<fs::path> control_folders() {
-    auto all = own_folders();
-    all.emplace_back("/run/memberlist");
+    auto all = runtime_folders();
+    // It may belong to the user of the systemd unit, if only root can have created it.
+    const bool is_from_root = is_folder_of(0, "/run") || owner_of(system_folder) == 0;
+    if (std::getenv(folder_variable) == nullptr && is_from_root) all.emplace_back(system_folder);
+    for (const fs::path& folder : fallback_folders()) {
+        if (is_folder_of(::geteuid(), folder)) all.push_back(folder);
+    }
     return all;
 }
 
@@ -108,9 +161,12 @@ Result<std::string> find_agent(const std::vector<fs::path>& folders) {
     if (!found.forbidden.empty())
         return fail("permission denied for the socket of the running agent (" + joined(found.forbidden) +
                     "). Run the command as root or as the agent's user");
-    return fail(
-        "no running agent found in $RUNTIME_DIRECTORY, $XDG_RUNTIME_DIR/memberlist or /run/memberlist. If "
-        "neither variable is set, start the agent with --control PATH, and repeat that option here");
+    if (!found.foreign.empty())
+        return fail("found only sockets of other users (" + joined(found.foreign) +
+                    "). If you trust one, choose it with --control PATH");
+    const std::string places = joined(std::set<std::string>(folders.begin(), folders.end()));
+    return fail("no running agent found" + (places.empty() ? "" : " in " + places) +
+                ". If the agent was started with --control PATH, repeat that option here");
 }
 
 // Another agent may take its place at once.

@@ -14,17 +14,24 @@
 
 namespace memberlist::agent {
 
-// The usual path for an agent at this address: agent-PORT.sock in $RUNTIME_DIRECTORY, which systemd
-// sets, or else in $XDG_RUNTIME_DIR/memberlist, which is created. If another agent listens there,
-// on the same port of another IP address, agent-IP-PORT.sock. Empty if neither variable is set.
+// The usual path for an agent at this address: agent-PORT.sock in the first of these folders, which
+// is created. Empty if there is none.
+// - $RUNTIME_DIRECTORY, which systemd sets, or $XDG_RUNTIME_DIR/memberlist.
+// - For root, /run/memberlist; then /tmp/memberlist-UID. They count only if they are no links, and
+//   if this user owns them and is the only one who can write there. $MEMBERLIST_SOCKET_DIR replaces
+//   both; if it is empty, there is no such folder.
+//
+// If another agent listens on that socket, the name is agent-IP-PORT.sock, and if that is taken,
+// too, from another network namespace, agent-IP-PORT-PID.sock.
 std::string usual_control_path(const SocketAddress& bound);
 
-// The folders in which commands look for sockets: the two above, if the variables are set, and
-// /run/memberlist, which the systemd unit uses.
+// The folders in which commands look for sockets: those above, and for every user /run/memberlist,
+// which the systemd unit uses. Creates nothing.
 std::vector<std::filesystem::path> control_folders();
 
 // Returns the socket of the only agent that listens in one of these folders and that this user may
-// control. Error: `invalid_argument`, if there is none, or more than one.
+// control. It must belong to this user, to root or to the folder's owner.
+// Error: `invalid_argument`, if there is none, or more than one.
 Result<std::string> find_agent(const std::vector<std::filesystem::path>& folders);
 
 // Returns a function that says whether the agent that listens on this socket now has ended.
