@@ -5,6 +5,7 @@
 set -euo pipefail
 caller_directory=$PWD
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+export MEMBERLIST_SOCKET_DIR=   # our agents put no control sockets into /run or /tmp
 
 # help_from SCRIPT: prints the comment block under the script's first line, which is its help text.
 help_from() { (cd "$caller_directory" && sed -n '2,/^$\|^[^#]/{ s/^# \{0,1\}//p }' "$1"); }

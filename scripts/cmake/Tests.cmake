@@ -89,6 +89,8 @@ endfunction()
 function(memberlist_test label name)
     add_test(NAME "${name}" COMMAND ${ARGN})
     set_tests_properties("${name}" PROPERTIES LABELS ${label} TIMEOUT ${hang_seconds} SKIP_RETURN_CODE 77)
+    # Their agents put no control sockets into /run or /tmp, and their commands look for none there.
+    set_tests_properties("${name}" PROPERTIES ENVIRONMENT_MODIFICATION MEMBERLIST_SOCKET_DIR=set:)
     # They take longer than Catch2's cases, so they start first.
     set_tests_properties("${name}" PROPERTIES COST 10)
     if(label MATCHES "^(live|slow)$")

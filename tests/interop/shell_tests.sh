@@ -6,6 +6,7 @@
 # shellcheck disable=SC2034,SC2154  # variables of the scripts that source this file
 set -euo pipefail
 unset RUNTIME_DIRECTORY XDG_RUNTIME_DIR   # or else agents open control sockets there
+export MEMBERLIST_SOCKET_DIR=             # or in /run or /tmp, where commands would find others
 
 dir=$(mktemp -d "${TMPDIR:-/tmp}/$(basename "$0" .sh).XXXXXX")
 declare -A pid address   # of the running processes, by name

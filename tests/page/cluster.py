@@ -1,5 +1,6 @@
 """A cluster of real nodes on loopback, one of which serves the status page."""
 import json
+import os
 import pathlib
 import re
 import signal
@@ -19,6 +20,7 @@ class Node:
         self.log = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
             [program, "--name", name, "--bind", self.address, "--events", "json", *options],
+            env=os.environ | {"MEMBERLIST_SOCKET_DIR": ""},
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log)
         first = self.process.stdout.readline()
         if not first:

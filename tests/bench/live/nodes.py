@@ -15,7 +15,7 @@ BATCH = 25  # nodes that start at the same time
 NETWORKS = itertools.count(1)  # so that no cluster gets packets meant for the one before it
 # With these, an agent would listen for commands.
 SOCKET_FOLDERS = ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")
-ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in SOCKET_FOLDERS}
+ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in SOCKET_FOLDERS} | {"MEMBERLIST_SOCKET_DIR": ""}
 
 
 class Failed(Exception):

@@ -67,6 +67,7 @@ class Shell:
         for program in programs.glob("example_*"):
             os.symlink(program, f"{self.folder}/{program.name.removeprefix('example_')}")
         environment = {name: value for name, value in os.environ.items() if name not in ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")}
+        environment["MEMBERLIST_SOCKET_DIR"] = ""
         environment["PATH"] = f"{programs}:{environment['PATH']}"
         self.process = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
                                         cwd=self.folder, env=environment, start_new_session=True)

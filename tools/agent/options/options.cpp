@@ -252,7 +252,8 @@ void add_output(Settings& settings) {
     add_setting(
         settings, "--control", "PATH", parse_path, [](Options& to, auto& path) { to.control = path; },
         "Unix socket for the agent's commands; an empty path disables it. The default is agent-PORT.sock in "
-        "$RUNTIME_DIRECTORY or $XDG_RUNTIME_DIR/memberlist, or no socket if neither variable is set. If "
+        "$RUNTIME_DIRECTORY or $XDG_RUNTIME_DIR/memberlist, or else in /run/memberlist (for root) or "
+        "/tmp/memberlist-UID; $MEMBERLIST_SOCKET_DIR replaces the last two, and disables them if empty. If "
         "another agent uses the same port on a different IP address, the name is agent-IP-PORT.sock");
 }
 

@@ -55,7 +55,7 @@ std::shared_ptr<StopRequest> start_log_and_signals(Options& options, Duration st
 void report_no_control(const Config& config) {
     Logger(config.log, config.log_level, config.name)
         .info(
-            "there is no control socket, because neither RUNTIME_DIRECTORY nor XDG_RUNTIME_DIR is set; "
+            "there is no control socket, because the agent has no folder of its own for it; "
             "--control PATH creates one");
 }
 
@@ -82,7 +82,8 @@ AgentProcess::AgentProcess(Options& options, Duration stop_limit)
 }
 
 Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node) {
-    const std::string path = options.control.value_or(usual_control_path(node.list.bound_address()));
+    const std::string path =
+        options.control ? *options.control : usual_control_path(node.list.bound_address());
     if (path.empty()) {
         if (!options.control) report_no_control(options.config);
         return std::unique_ptr<ControlServer>();
