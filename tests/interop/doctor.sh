@@ -158,7 +158,7 @@ check_targets() {
     finds "no label" 2 "target" "closes the connection" --key "$key" "${address[sealed]}"
     finds_nothing "with both, there is nothing to find" --key "$key" --label blue "${address[sealed]}"
     finds "nobody listens" 2 "target" "Connection refused" 127.0.0.1:1
-    refuses "no target" "TARGET" "required" doctor
+    refuses "no target" "TARGET" "no running agent" doctor
     refuses "a port that does not exist" "TARGET" "from 1 to 65535, not \"127.0.0.1:99999\"" doctor 127.0.0.1:99999
     refuses "a sample of nothing" "--sample" "from 1" doctor --sample 0 "${address[b]}"
     expect "lost output is an error" 2 "cannot write" \

@@ -1,8 +1,12 @@
 #include "agent/client/doctor_command.hpp"
 
+#include <cstdlib>
+
 #include "agent/client/agent_questions.hpp"
+#include "agent/client/http_client.hpp"
+#include "agent/commands/cluster_access.hpp"
 #include "agent/options/flag_values.hpp"
-#include "agent/options/keys_file.hpp"
+#include "agent/system/control_socket.hpp"
 #include "common/command_line.hpp"
 #include "common/text_codec.hpp"
 #include "doctor/observer.hpp"
@@ -18,6 +22,8 @@ constexpr const char* program = "memberlist-agent doctor";
 struct DoctorOptions {
     tools::ObserveOptions observe;
     tools::TreeOptions security;
+    std::optional<std::size_t> packet_bytes;
+    std::string control;          // empty: not given
     std::uint16_t http_port = 0;  // 0: remote agents are not asked
     bool as_json = false;
 };
@@ -25,7 +31,7 @@ struct DoctorOptions {
 tools::Manual doctor_manual() {
     return {
         .summary = "find out what is wrong with a running cluster",
-        .arguments = "[OPTIONS] TARGET...",
+        .arguments = "[OPTIONS] [TARGET...]",
         .description =
             "Asks one node of a cluster for the list of members, checks each of them, and says what is wrong "
             "and what to do. It finds members that do not answer, packets that get lost in one direction or "
@@ -35,11 +41,14 @@ tools::Manual doctor_manual() {
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
             "does not join the cluster or change anything in it. If the cluster may have split, pass one "
-            "member from each side.",
+            "member from each side.\n"
+            "\n"
+            "Without TARGET, it starts at the agent that runs on this host, and uses that agent's keys, "
+            "label and packet size unless options name others. --control does the same for a TARGET.",
         .exit_status =
             {"0  no problems were found", "1  there are warnings",
              "2  there are errors, the command line is invalid, or the output could not be written"},
-        .examples = {"memberlist-agent doctor 10.0.0.1",
+        .examples = {"memberlist-agent doctor", "memberlist-agent doctor 10.0.0.1",
                      "memberlist-agent doctor 10.0.0.1:7946 --keys-file gossip.keys --label blue",
                      "memberlist-agent doctor 10.0.0.1 --json | jq -r '.findings[].problem'"},
     };
@@ -55,15 +64,19 @@ std::string check_target(const std::string& text) {
 void add_options(CLI::App& app, DoctorOptions& options) {
     using namespace tools;
     app.add_option("TARGET", options.observe.targets,
-                   "HOST[:PORT] of any member of the cluster (required); the default port is 7946")
-        ->required()
+                   "HOST[:PORT] of any member of the cluster (default: the running agent); the default port "
+                   "is 7946")
         ->check(check_target);
+    app.add_option(
+           "--control", options.control,
+           "Control socket of the agent whose address, keys and label to use (default: without TARGET, "
+           "that of the only agent running)")
+        ->type_name("PATH");
     add_security_options(app, options.security, KeyUse::both,
                          "Label of the cluster, at most 255 bytes (default: none)");
-    add_parsed(
-        app, "--keys-file", "FILE", read_keys_file, [&](Keys keys) { options.security.keys = *keys; },
-        "Read the keys from this file, one per line; the first one encrypts")
-        ->excludes("--key");
+    // The running agent's keys come before the variable, whose key a rotation may have replaced.
+    // Besides, CLI11 would read it even for other subcommands.
+    app.get_option("--encrypt")->envname("");
     add_number(
         app, "--sample", "N", {1, 400}, [&](std::uint64_t most) { options.observe.members_max = most; },
         "Ask at most this many members, chosen at random, preferably half of them suspected or dead (default "
@@ -77,7 +90,7 @@ void add_options(CLI::App& app, DoctorOptions& options) {
         "Time to wait for each answer, in ms, s, m or h, from 1ms to 1000000h (default 2s)");
     add_parsed(
         app, "--udp-buffer-size", "BYTES", parse_packet_bytes,
-        [&](std::size_t bytes) { options.observe.packet_bytes = bytes; },
+        [&](std::size_t bytes) { options.packet_bytes = bytes; },
         "Size of the largest packets that the members send (default 1400)");
     add_number(
         app, "--http-port", "PORT", {1, 65'535},
@@ -87,7 +100,61 @@ void add_options(CLI::App& app, DoctorOptions& options) {
     app.add_flag("--json", options.as_json, "Print one JSON object (default: text)");
 }
 
-int diagnose(const DoctorOptions& options) {
+Result<ClusterAccess> ask_for_access(const std::string& control) {
+    const auto socket = control.empty() ? find_agent(control_folders()) : Result<std::string>(control);
+    if (!socket) return socket.error();
+    std::string body;
+    const auto status = ask_agent_at(*socket, "POST", cluster_access_path, "{}", [&](std::string_view part) {
+        body += part;
+        return true;
+    });
+    if (!status) return status.error();
+    if (*status == 404) return Error{Errc::remote_error, "the running agent is too old to tell its address"};
+    if (*status == 200) return parse_cluster_access(body);
+    const auto refusal = nlohmann::ordered_json::parse(body, nullptr, false);
+    const bool has_reason = refusal.contains("error") && refusal["error"].is_string();
+    return Error{Errc::remote_error, has_reason ? refusal["error"].get<std::string>() : "the agent refuses"};
+}
+
+// Takes from the running agent what the command line leaves open.
+Result<void> complete_from_agent(DoctorOptions& options) {
+    const auto access = ask_for_access(options.control);
+    if (!access)
+        return Error{
+            Errc::invalid_argument,
+            access.error().message() + ". Or pass TARGET, a member's address, with its key and label"};
+    if (options.observe.targets.empty()) options.observe.targets = {access->address};
+    if (!options.packet_bytes) options.packet_bytes = access->frame.packet_bytes_max;
+    frame::FrameConfig& frame = options.observe.frame;
+    if (!options.security.label) frame.label = access->frame.label;
+    if (frame.keyring) return {};
+    frame.keyring = access->frame.keyring;
+    frame.verify_incoming = access->frame.verify_incoming;
+    frame.verify_outgoing = access->frame.verify_outgoing;
+    return {};
+}
+
+Result<void> complete_from_environment(DoctorOptions& options) {
+    const char* const text = std::getenv(tools::key_variable);
+    if (options.observe.frame.keyring || text == nullptr || *text == '\0') return {};
+    const auto key = parse_key(text);
+    const auto ring = key ? Keyring::create(*key) : key.error();
+    const auto usable = ring ? security::check_cipher() : ring.error();
+    if (!usable)
+        return Error{Errc::invalid_argument, tools::key_variable + (": " + usable.error().message())};
+    options.observe.frame.keyring = *ring;
+    return {};
+}
+
+int diagnose(DoctorOptions& options) {
+    options.observe.frame = tools::frame_config(options.security);
+    const bool uses_agent = options.observe.targets.empty() || !options.control.empty();
+    const auto completed = uses_agent ? complete_from_agent(options) : complete_from_environment(options);
+    if (!completed) {
+        tools::complain(program, completed.error().message());
+        return 2;
+    }
+    options.observe.packet_bytes = options.packet_bytes.value_or(options.observe.packet_bytes);
     tools::Observations seen = tools::observe(options.observe);
     if (options.http_port != 0) ask_agents(options.http_port, options.observe.timeout, seen.members);
     const auto findings = tools::diagnose(seen);
@@ -104,22 +171,15 @@ int diagnose(const DoctorOptions& options) {
 
 }  // namespace
 
-bool is_doctor_command(int argc, const char* const* argv) {
-    return argc > 1 && std::string_view(argv[1]) == "doctor";
-}
-
-int run_doctor(int argc, const char* const* argv) {
-    const int code = tools::run_tool(program, [&] {
-        CLI::App app("", program);
-        tools::set_manual(app, doctor_manual());
-        DoctorOptions options;
-        add_options(app, options);
-        if (const auto done = tools::parse_arguments(app, argc - 1, argv + 1)) return *done;
-        options.observe.frame = tools::frame_config(options.security);
-        return static_cast<tools::ExitCode>(diagnose(options));
-    });
-    constexpr int error = 2;
-    return tools::output_error() ? error : code;
+std::function<int()> add_doctor_command(CLI::App& subcommand) {
+    const auto options = std::make_shared<DoctorOptions>();
+    tools::set_manual(subcommand, doctor_manual());
+    add_options(subcommand, *options);
+    return [options] {
+        const int code =
+            tools::run_tool(program, [&] { return static_cast<tools::ExitCode>(diagnose(*options)); });
+        return tools::output_error() ? 2 : code;
+    };
 }
 
 }  // namespace memberlist::agent

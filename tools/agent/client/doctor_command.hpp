@@ -1,12 +1,17 @@
 // memberlist-agent doctor: looks for faults in a running cluster (tools/doctor) and prints them.
 #pragma once
 
+#include <functional>
+
+namespace CLI {  // NOLINT(readability-identifier-naming): not ours
+class App;
+}  // namespace CLI
+
 namespace memberlist::agent {
 
-bool is_doctor_command(int argc, const char* const* argv);
-
-// Returns the exit code: 0 without findings, 1 if there are only warnings, 2 if there are errors,
-// the command line is invalid or the output was lost.
-int run_doctor(int argc, const char* const* argv);
+// Adds the doctor's options and manual to `subcommand`. If the parser chooses it, call the result
+// while the parser still exists. That returns the exit code: 0 without findings, 1 if there are
+// only warnings, 2 if there are errors, no agent answers or the output was lost.
+std::function<int()> add_doctor_command(CLI::App& subcommand);
 
 }  // namespace memberlist::agent

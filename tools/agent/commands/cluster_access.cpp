@@ -1,0 +1,66 @@
+#include "agent/commands/cluster_access.hpp"
+
+#include <sys/stat.h>
+
+#include "agent/system/wiped.hpp"
+#include "memberlist/encoding.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+bool is_only_for_owner(const std::string& socket) {
+    struct stat file {};
+    return ::lstat(socket.c_str(), &file) == 0 && (file.st_mode & (S_IRWXG | S_IRWXO)) == 0;
+}
+
+}  // namespace
+
+std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Memberlist& list,
+                                                                     const Config& config,
+                                                                     const std::string& socket) {
+    const nlohmann::ordered_json settings{{"label", to_base64(as_bytes(config.label))},
+                                          {"verify_incoming", config.gossip_verify_incoming},
+                                          {"verify_outgoing", config.gossip_verify_outgoing},
+                                          {"udp_buffer_size", config.udp_buffer_size}};
+    return [list, settings, socket, ring = config.keyring]() -> Result<nlohmann::ordered_json> {
+        const Wiped keys(ring ? ring->keys() : std::vector<Bytes>());
+        if (!keys->empty() && !is_only_for_owner(socket))
+            return Error{Errc::invalid_argument,
+                         "the agent keeps its keys to itself, because other users may open " + socket};
+        nlohmann::ordered_json answer = settings;
+        const SocketAddress bound = list.bound_address();
+        answer["address"] = (bound.ip.is_unspecified() ? list.local_node().address : bound).to_string();
+        answer["keys"] = nlohmann::ordered_json::array();
+        for (const Bytes& key : *keys) answer["keys"].push_back(to_base64(key));
+        return answer;
+    };
+}
+
+Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
+    const Error unusable{Errc::remote_error, "the agent did not tell its address, key and label"};
+    try {
+        const auto fields = nlohmann::ordered_json::parse(answer);
+        const auto label = parse_base64(fields.at("label").get<std::string>());
+        if (!label || label->size() > wire::Limits{}.label_bytes) return unusable;
+        ClusterAccess access{.address = fields.at("address").get<std::string>(), .frame = {}};
+        access.frame.label = as_text(*label);
+        // The doctor must understand the agent as well as its peers, and be understood by both.
+        const bool incoming = fields.at("verify_incoming").get<bool>();
+        const bool outgoing = fields.at("verify_outgoing").get<bool>();
+        access.frame.verify_incoming = incoming && outgoing;
+        access.frame.verify_outgoing = incoming || outgoing;
+        access.frame.packet_bytes_max = fields.at("udp_buffer_size").get<std::uint16_t>();
+        const auto ring = std::make_shared<Keyring>();
+        for (const auto& text : fields.at("keys")) {
+            const auto key = parse_key(text.get<std::string>());
+            if (!key || !ring->add(*key)) return unusable;
+        }
+        if (!ring->empty()) access.frame.keyring = ring;
+        return access;
+    } catch (const nlohmann::ordered_json::exception&) {  // its text may quote a key
+        return unusable;
+    }
+}
+
+}  // namespace memberlist::agent
