@@ -19,6 +19,7 @@
 #include "agent/system/process_settings.hpp"
 #include "agent/system/user_signals.hpp"
 #include "agent/system/worker.hpp"
+#include "common/command_line.hpp"
 #include "common/standard_streams.hpp"
 
 namespace memberlist::agent {
@@ -166,7 +167,12 @@ ExitCode run_with_memory(Options options) {
 int main(int argc, char** argv) {
     using namespace memberlist::agent;
     memberlist::tools::open_missing_streams();
-    if (is_doctor_command(argc, argv)) return run_doctor(argc, argv);
+    if (argc > 1 && std::string_view(argv[1]) == "doctor") {
+        CLI::App app("", "memberlist-agent doctor");
+        const auto run_doctor = add_doctor_command(app);
+        const auto done = memberlist::tools::parse_arguments(app, argc - 1, argv + 1);
+        return done ? static_cast<int>(*done) : run_doctor();
+    }
     if (is_serf_command(argc, argv)) return run_serf_client(argc, argv);
     if (is_client_command(argc, argv)) return run_client(argc, argv);
     apply_process_settings();

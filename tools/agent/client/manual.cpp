@@ -36,9 +36,9 @@ std::vector<std::pair<std::string, std::string>> command_list() {
     list.emplace_back("monitor [--level LEVEL]",
                       "With --serf: print the latest log lines, then follow the log");
     list.emplace_back("keygen", "Print a new random key; needs no running agent");
-    list.emplace_back("doctor HOST[:PORT]...",
+    list.emplace_back("doctor [HOST[:PORT]...]",
                       "Find out what is wrong with a running cluster; see 'memberlist-agent doctor --help'. "
-                      "Needs no running agent");
+                      "With an address, it needs no running agent");
     list.emplace_back("serf COMMAND",
                       "Control any Serf agent, even Go's, over its RPC; see 'memberlist-agent serf --help'");
     return list;

@@ -41,6 +41,8 @@ struct Controlled {
     std::function<std::string()> why_not_ready = {};
     /// Returns why the node sends nothing on topics, or an empty text. Null: it may send.
     std::function<std::string()> why_no_topics = {};
+    /// Answers `doctor`, see cluster_access.hpp. Null except on the control socket.
+    std::function<Result<Json>()> cluster_access = {};
 };
 
 // Joins the cluster of these nodes, given as for --join. `with_replay`: see serf::Serf::join(). The

@@ -7,6 +7,7 @@
 #include <memory>
 #include <new>
 
+#include "agent/commands/cluster_access.hpp"
 #include "agent/http/http_connection.hpp"
 #include "agent/http/http_writer.hpp"
 #include "agent/options/metrics_prefix.hpp"
@@ -235,6 +236,10 @@ void Routes::add_commands() {
     // The same under the names of what they create.
     add(*find_command("event"), "/v1/events");
     add(*find_command("query"), "/v1/queries");
+    if (!node_.cluster_access) return;
+    posters_[cluster_access_path] = [this](const HttpRequest&, HttpResponse& response) {
+        reply(response, node_.cluster_access());
+    };
 }
 
 void Routes::add_streams() {

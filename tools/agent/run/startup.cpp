@@ -1,5 +1,6 @@
 #include "agent/run/startup.hpp"
 
+#include "agent/commands/cluster_access.hpp"
 #include "agent/node/agent_delegate.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/system/control_socket.hpp"
@@ -89,6 +90,7 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
         return std::unique_ptr<ControlServer>();
     }
     node.metrics_prefix = options.http.metrics_prefix;
+    node.cluster_access = offer_cluster_access(node.list, options.config, path);
     auto server = ControlServer::open(path, std::move(node));
     if (server) return server;
     const std::string text = path + ": " + server.error().message();
