@@ -10,6 +10,7 @@
 #include "agent/node/peer_observations.hpp"
 #include "common/iso_time.hpp"
 #include "memberlist/encoding.hpp"
+#include "memberlist/version.hpp"
 #include "status/name_text.hpp"
 
 namespace memberlist::agent {
@@ -89,7 +90,13 @@ Json serf_details(const Controlled& node) {
 }
 
 Result<Json> show_details(Controlled& node, const Json&) {
+    const auto frame = node.peer_list != nullptr ? node.peer_list->frame() : frame::FrameConfig();
+    const bool has_key = frame.keyring && !frame.keyring->empty();
+    const bool is_enforced = frame.verify_incoming && frame.verify_outgoing;
     return Json{{"node", status::name_text(node.list.local_node().name)},
+                {"label", status::name_text(frame.label)},
+                {"encryption", has_key ? (is_enforced ? "on" : "partial") : "off"},
+                {"version", MEMBERLIST_VERSION},
                 {"members", node.serf ? serf_details(node) : plain_details(node)}};
 }
 

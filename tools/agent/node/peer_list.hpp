@@ -23,6 +23,9 @@ public:
     // - `timed_out`: there is no usable answer.
     Result<std::set<std::string>> ask(const SocketAddress& address);
 
+    // The label and the keys of this node.
+    const frame::FrameConfig& frame() const { return frame_; }
+
 private:
     const frame::FrameConfig frame_;
     const Duration timeout_;
