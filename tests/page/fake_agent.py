@@ -63,7 +63,8 @@ class Cluster:
         return {"name": member["name"], "position": position, "height": 1e-4, "adjustment": 0}
 
     def details(self):
-        return {"node": self.members[0]["name"], "members": self.members}
+        return {"node": self.members[0]["name"], "label": "production", "encryption": "on", "version": "1.2.3",
+                "members": self.members}
 
     def stats(self):
         for name, rate in {"datagrams_received": 40, "datagrams_sent": 43, "alive_messages": 1}.items():

@@ -15,6 +15,7 @@ import pathlib
 import random
 import signal
 import socket
+import subprocess
 import sys
 import time
 import urllib.parse
@@ -24,6 +25,7 @@ from browser import Browser, find_chromium
 from cluster import LIMIT, Cluster
 
 HOSTILE_NAME = "<img src=x onerror=document.title='attacked'>"
+KEY = "AAECAwQFBgcICQoLDA0ODw=="
 FOLLOWERS_MAX = 64  # of an agent's events
 SHOWN_ROWS = ".view .row:not([hidden])"
 
@@ -37,6 +39,44 @@ def row(name):
 def shows(browser, what, condition):
     browser.wait_for(what, condition)
     print(f"ok: {what}", flush=True)
+
+
+def leads_with(browser, text, group):
+    shows(browser, f"the page leads with '{text}'",
+          f"(h1 => h1.textContent === {json.dumps(text)} && h1.dataset.group === '{group}')(document.querySelector('h1'))"
+          f" && document.title.startsWith({json.dumps(text)})")
+
+
+def describes_the_agent(browser, program, label, encryption):
+    version = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout.split()[-1]
+    facts = json.dumps([label, encryption, f"version {version}"])
+    shows(browser, "it shows label, encryption and version",
+          f"[...document.querySelectorAll('.facts li')].slice(1).map(item => item.innerText).join() === {facts}.join()")
+    shows(browser, "only this node is marked",
+          f"[...document.querySelectorAll('{SHOWN_ROWS} .name')]"
+          ".filter(name => getComputedStyle(name, '::after').content.includes('this node'))"
+          ".map(name => name.textContent).join() === 'cpp-1'")
+
+
+def every_state_has_its_sentence(browser):
+    for alive, suspect, failed, expected in [
+            (5, 0, 0, "alive: All 5 members are alive"), (2, 0, 0, "alive: Both members are alive"),
+            (1, 0, 0, "alive: 1 member is alive"), (0, 0, 0, "left: This node has left the cluster"),
+            (4, 1, 0, "suspect: 1 of 5 members is suspected"), (3, 2, 0, "suspect: 2 of 5 members are suspected"),
+            (4, 0, 1, "failed: 1 of 5 members failed"), (997, 1, 2, "failed: 2 of 1,000 members failed, 1 is suspected")]:
+        counts = json.dumps({"alive": alive, "suspect": suspect, "failed": failed, "left": 3})
+        said = browser.evaluate(f"import('./summary.js').then(({{clusterState}}) => clusterState(name => ({counts})[name]))")
+        assert f"{said['group']}: {said['text']}" == expected, f"{counts} is {said}"
+    print("ok: every state of a cluster has its sentence", flush=True)
+
+
+def a_phone_shows_what_matters(browser):
+    browser.show(390, 664)
+    shows(browser, "a phone shows the state, the latest event and a member without scrolling",
+          f"['h1', '#feed li', '{SHOWN_ROWS}[aria-rowindex=\"2\"]'].every(part => "
+          "(box => box.height > 0 && box.top >= 0 && box.bottom + scrollY <= 664)"
+          "(document.querySelector(part).getBoundingClientRect())) && document.documentElement.scrollWidth <= 390")
+    browser.show(1440, 900)
 
 
 def random_network():
@@ -138,6 +178,7 @@ def the_page_says_what_it_gets(browser, cluster):
           "document.querySelector('#connection').textContent === 'live'")
     cluster.stop("cpp-1")
     shows(browser, "it says when the agent has gone", "document.querySelector('#connection').textContent === 'offline'")
+    leads_with(browser, "The agent does not answer", "left")
 
 
 def take_images(browser, folder):
@@ -158,9 +199,13 @@ def test_cluster(options, browser):
             cluster.start(f"go-{number}", "--meta", "role=db", is_go=True)
             cluster.start(f"cpp-{number + 1}", "--meta", "role=web")
         members_appear(browser, cluster)
+        leads_with(browser, "All 7 members are alive", "alive")
+        describes_the_agent(browser, options.bin / "memberlist-agent", "no label", "not encrypted")
         cluster.stop("cpp-4", signal.SIGTERM)
         shows(browser, "a node that left is listed as left", f"/left/.test({row('cpp-4')})")
         a_failure_shows_everywhere(browser, cluster)
+        leads_with(browser, "1 of 6 members failed", "failed")
+        a_phone_shows_what_matters(browser)
         if options.images:
             take_images(browser, options.images)
         text_is_never_markup(browser, cluster)
@@ -170,7 +215,7 @@ def test_cluster(options, browser):
 
 
 def test_serf(options, browser):
-    with Cluster(options.bin, random_network(), "--serf") as cluster:
+    with Cluster(options.bin, random_network(), "--serf", "--label", HOSTILE_NAME, "--encrypt", KEY) as cluster:
         for number in (2, 3):
             cluster.start(f"cpp-{number}", "--tag", f"role={HOSTILE_NAME}")
         browser.open(cluster.url)
@@ -179,7 +224,12 @@ def test_serf(options, browser):
         browser.open(cluster.url)  # coordinates are asked for once a minute
         shows(browser, "round-trip times between all members are known",
               "/^Between all members/.test(document.querySelector('.caption').textContent)")
+        leads_with(browser, "All 3 members are alive", "alive")
+        describes_the_agent(browser, options.bin / "memberlist-agent", f"label {HOSTILE_NAME}", "encrypted")
+        assert browser.evaluate("document.querySelectorAll('img').length") == 0
         cluster.stop("cpp-3")
+        leads_with(browser, "1 of 3 members failed", "failed")
+        a_phone_shows_what_matters(browser)
         shows(browser, "a killed node fails", f"/failed/.test({row('cpp-3')})")
         shows(browser, "the events say so, too", "/cpp-3 failed/.test(document.querySelector('#feed').innerText)")
         shows(browser, "they say who suspected it", "/cpp-3 is suspected by /.test(document.querySelector('#feed').innerText)")
@@ -236,6 +286,9 @@ def test_sizes(options, browser):
         browser.open("http://{}:{}/".format(*server.server_address))
         all_members_can_be_reached(browser, size)
         the_legend_shows_the_whole_scale(browser)
+        a_phone_shows_what_matters(browser)
+        if size == 3:
+            every_state_has_its_sentence(browser)
         if size > 8:
             all_changes_can_be_reached(browser)
         for width, height, theme in [(1280, 860, "light"), (1280, 860, "dark"), (390, 780, "light")]:

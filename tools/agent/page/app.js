@@ -10,6 +10,7 @@ import {showMember} from "./member_details.js";
 import {MembersTable} from "./members_table.js";
 import {Roster} from "./roster.js";
 import {StateFilter} from "./state_filter.js";
+import {agentFacts, clusterState} from "./summary.js";
 import {offerThemes} from "./theme.js";
 import {Timeline} from "./timeline.js";
 
@@ -27,6 +28,17 @@ const feed = new Feed(place("feed"));
 const charts = new Charts(place("charts"));
 const heatMap = new HeatMap(place("heat-map"));
 let coordinatesDue = 0;
+let isAgentLost = false;
+
+// Without the agent, the list of members says nothing about the present.
+function showSummary() {
+    if (!isAgentLost && roster.members.length === 0) return;
+    const {group, text} = isAgentLost
+        ? {group: "left", text: "The agent does not answer"} : clusterState(name => roster.countOf(name));
+    place("summary").dataset.group = group;
+    setText(place("summary"), text);
+    document.title = `${text} – ${roster.ownName || "memberlist"}`;
+}
 
 function openMember(name) {
     const member = roster.members.find(member => member.name === name) ??
@@ -75,17 +87,20 @@ async function refreshHeatMap(members) {
     if (!members.some(({tags}) => tags)) return heatMap.update(members, null);
     if (performance.now() < coordinatesDue) return;
     const {coordinates} = await ask("coordinates");
-    coordinatesDue = performance.now() + coordinatesMilliseconds;
+    // A new agent knows only its own.
+    if (coordinates.length > 1) coordinatesDue = performance.now() + coordinatesMilliseconds;
     heatMap.update(members, coordinates);
 }
 
 const refreshMembers = repeat(async () => {
-    const {node, members} = await ask("details");
-    roster.replace(members);
+    const details = await ask("details");
+    const {node, members} = details;
+    roster.replace(members, node);
     const own = members.find(member => member.name === node);
     setText(place("node-name"), node);
     setText(place("node-address"), own?.address ?? "");
-    document.title = `${node} – memberlist`;
+    for (const [id, text] of Object.entries(agentFacts(details))) setText(place(id), text);
+    showSummary();
     table.update();
     states.update();
     timeline.learn(members, own?.changedAt ?? 0);
@@ -107,9 +122,13 @@ repeat(async () => {
     try {
         charts.add(await ask("stats"));
         showConnection({answers: true});
+        isAgentLost = false;
     } catch (error) {
         showConnection({answers: false});
+        isAgentLost = true;
         throw error;
+    } finally {
+        showSummary();
     }
 }, statsMilliseconds);
 

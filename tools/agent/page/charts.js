@@ -13,7 +13,7 @@ const perSecond = (...names) => (now, before, seconds) =>
 
 // A chart has one line or two. `least` is the lowest value that its top stands for.
 const charts = [
-    {title: "Health score", note: "0 is healthy", least: 2, lines: [{value: now => now.health_score}]},
+    {title: "This node's health score", note: "0 is best", least: 2, lines: [{value: now => now.health_score}]},
     {
         title: "Packets", note: "per second", least: 10,
         lines: [{name: "in", value: perSecond("datagrams_received")}, {name: "out", value: perSecond("datagrams_sent")}],

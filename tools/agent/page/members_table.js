@@ -69,6 +69,7 @@ export class MembersTable {
         setText(this.#headings.at(-1).firstElementChild, hasTags ? "Tags" : "Metadata");
         const size = this.#roster.shown.length;
         this.grid.setAttribute("aria-rowcount", size + 1);
+        this.grid.style.setProperty("--members", this.#roster.members.length);
         this.#room.style.height = `${size * this.#rowHeight}px`;
         this.#empty.hidden = size > 0 || this.#roster.members.length === 0;
         this.#active = Math.max(0, Math.min(this.#active, size - 1));
@@ -122,6 +123,7 @@ export class MembersTable {
         node.style.transform = `translateY(${index * this.#rowHeight}px)`;
         node.setAttribute("aria-rowindex", index + 2);
         node.dataset.group = member.group;
+        node.classList.toggle("own", member.name === this.#roster.ownName);
         node.classList.toggle("active", index === this.#active);
         columns.forEach(({text}, column) => setText(texts[column], text(member, now)));
     }

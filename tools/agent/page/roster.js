@@ -26,6 +26,7 @@ const numbers = {
 export class Roster {
     members = [];
     shown = [];
+    ownName = "";
     #texts = {name: new TextOrder(), address: new TextOrder(), description: new TextOrder()};
     #words = [];
     #group = null;
@@ -33,7 +34,8 @@ export class Roster {
     #isDescending = false;
 
     // Takes over the members of an answer to `details`.
-    replace(members) {
+    replace(members, ownName) {
+        this.ownName = ownName;
         this.members = members;
         for (const member of members) {
             member.group = groupOf(member.state);
