@@ -126,7 +126,7 @@ check_agent() {
     ok "its unit runs the agent as a user of its own, who can change no file of the system"
 
     local file files
-    mapfile -t files < <(inside memberlist-agent --help | sed -n '/^FILES$/,/^$/ s/^  *\(\/[^ ]*\).*/\1/p')
+    mapfile -t files < <(inside memberlist-agent --help-all | sed -n '/^FILES$/,/^$/ s/^  *\(\/[^ ]*\).*/\1/p')
     ((${#files[@]} > 0)) || fail "its manual names no files"
     for file in "${files[@]}"; do inside test -e "$file" || fail "there is no $file, which its manual names"; done
     ok "the files that its manual names exist: ${files[*]}"

@@ -58,8 +58,10 @@ expect "a path that is very long" 0 "no member is called" \
     curl -sS --unix-socket "$socket" "http://localhost/v1/members/$(printf 'x%.0s' {1..8000})"
 expect "an unknown path" 0 'there is no such command' curl -sS --unix-socket "$socket" http://localhost/v1/nothing
 expect "--version" 0 '^memberlist-agent [0-9.]+$' "$program" --version
-expect "--help says what signals do" 0 'SIGHUP +reads --meta-file' "$program" --help
-expect "--help says what 0.0.0.0 is" 0 '0\.0\.0\.0' "$program" --help
+expect "--help-all says what signals do" 0 'SIGHUP +reads --meta-file' "$program" --help-all
+expect "--help-all says what 0.0.0.0 is" 0 '0\.0\.0\.0' "$program" --help-all
+expect "--help has the common options and the commands" 0 '--join .*members, .*--help-all' "$program" --help
+expect "--help fits in 60 lines of 100 columns" 0 '^0$' awk 'NR > 60 || length > 100 { bad++ } END { print bad + 0 }' <("$program" --help)
 
 # ---- keys ----
 

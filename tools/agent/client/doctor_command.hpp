@@ -1,14 +1,17 @@
 // memberlist-agent doctor: looks for faults in a running cluster (tools/doctor) and prints them.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <functional>
+
+namespace CLI {  // NOLINT(readability-identifier-naming): not ours
+class App;
+}  // namespace CLI
 
 namespace memberlist::agent {
 
-// Adds the options and the manual. Call the result if the subcommand was chosen. It returns the
-// exit code: 0 without findings, 1 if there are only warnings, 2 if there are errors or the output
-// was lost.
+// Adds the doctor's options and manual to `subcommand`. If the parser chooses it, call the result
+// while the parser still exists. That returns the exit code: 0 without findings, 1 if there are
+// only warnings, 2 if there are errors, no agent answers or the output was lost.
 std::function<int()> add_doctor_command(CLI::App& subcommand);
 
 }  // namespace memberlist::agent

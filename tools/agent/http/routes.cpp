@@ -6,6 +6,7 @@
 #include <memory>
 #include <new>
 
+#include "agent/commands/cluster_access.hpp"
 #include "agent/http/http_connection.hpp"
 #include "agent/http/http_writer.hpp"
 #include "agent/options/metrics_prefix.hpp"
@@ -216,6 +217,10 @@ void Routes::add_commands() {
                 };
         }
     }
+    if (!node_.cluster_access) return;
+    posters_[cluster_access_path] = [this](const HttpRequest&, HttpResponse& response) {
+        reply(response, node_.cluster_access());
+    };
 }
 
 void Routes::add_monitoring() {

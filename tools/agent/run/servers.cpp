@@ -1,5 +1,6 @@
 #include "agent/run/servers.hpp"
 
+#include "agent/commands/cluster_access.hpp"
 #include "agent/system/control_socket.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/tcp_listener.hpp"
@@ -13,7 +14,7 @@ namespace {
 void report_no_control(const Config& config) {
     Logger(config.log, config.log_level, config.name)
         .info(
-            "there is no control socket, because neither RUNTIME_DIRECTORY nor XDG_RUNTIME_DIR is set; "
+            "there is no control socket, because the agent has no folder of its own for it; "
             "--control PATH creates one");
 }
 
@@ -24,11 +25,12 @@ Error http_refused(const Options& options, const Error& why) {
 }  // namespace
 
 Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node) {
-    const std::string path = options.control.value_or(usual_control_path(node.list.bound_address()));
+    const std::string path = options.control ? *options.control : usual_control_path(node.list.bound_address());
     if (path.empty()) {
         if (!options.control) report_no_control(options.config);
         return std::unique_ptr<ControlServer>();
     }
+    node.cluster_access = offer_cluster_access(node.list, options.config, path);
     auto server = ControlServer::open(path, std::move(node));
     if (server) return server;
     const std::string text = path + ": " + server.error().message();
