@@ -5,9 +5,11 @@
 
 #include <thread>
 
+#include "agent/options/flag_values.hpp"
 #include "agent/options/json_files.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/meta_file.hpp"
+#include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
 #include "common/descriptor.hpp"
