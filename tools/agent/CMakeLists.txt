@@ -19,6 +19,9 @@ target_link_libraries(memberlist_tools_agent
     PRIVATE memberlist_tools_doctor memberlist_tools_exchange memberlist_warnings memberlist_status CLI11::CLI11
         Asio::Asio Boost::headers OpenSSL::Crypto Re2::Re2)
 
+# The only file with Boost's Asio, which is slow to compile and is kept apart from standalone Asio.
+set_source_files_properties(http/web_server.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 # In joined files, clang takes another file's private names for shadowed ones.
 if(MEMBERLIST_JOIN_SOURCES AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
     target_compile_options(memberlist_tools_agent PRIVATE -Wno-error=shadow)

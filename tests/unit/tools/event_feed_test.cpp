@@ -3,6 +3,7 @@
 #include "agent/commands/streams.hpp"
 #include "support/catch.hpp"
 #include "support/failing_allocations.hpp"
+#include "virtual_client.hpp"
 
 namespace memberlist::agent {
 
@@ -24,7 +25,7 @@ struct History {
     std::string all(std::uint64_t after) {
         const NextMessages next = messages_for(feed.follow(std::nullopt, after));
         std::string text;
-        for (std::string more; (more = next()) != ":\n\n";) text += more;
+        for (std::string more; !(more = next()).empty();) text += more;
         return text;
     }
     // The id in the last message of `text`.
@@ -49,6 +50,40 @@ TEST_CASE("an event for a client that does not read is counted, but not formatte
     CHECK(follower->messages.dropped() == 2);
 }
 
+TEST_CASE("a lack of memory costs one follower its connection, and the next is served", "[tools][loopback]") {
+    History history;
+    history.report("one");
+    const std::string request = "GET / HTTP/1.1\r\nContent-Length: 1\r\n\r\nx";
+    const std::size_t failures = memberlist::test::fail_each_allocation([&](auto& allocations) {
+        test::VirtualServer server([&](const HttpRequest&) {
+            return HttpResponse{.next = messages_for(history.feed.follow(std::nullopt, 0))};
+        });
+        serf::rpc::Socket first = server.connect();
+        REQUIRE(first.send(as_bytes(request)));
+        allocations.suffice_for([&] {
+            server.web.poll();
+            server.web.wake();
+            server.web.poll();
+        });
+        first.close();
+        server.run_for(std::chrono::milliseconds(250));
+        CHECK_THAT(test::VirtualClient(server, request).read_all(), Contains(R"("topic":"one")"));
+    });
+    CHECK(failures > 5);
+}
+
+TEST_CASE("watchers hear of an event only while there are followers", "[tools]") {
+    History history;
+    int calls = 0;
+    history.feed.watch([&] { ++calls; }, &calls);
+    history.report("one");
+    const auto follower = history.feed.follow(std::nullopt);
+    history.report("two");
+    history.feed.watch(nullptr, &calls);
+    history.report("three");
+    CHECK(calls == 1);
+}
+
 TEST_CASE("a client that names the last event that it has seen gets those that followed", "[tools]") {
     History history;
     history.report("one");
@@ -58,8 +93,8 @@ TEST_CASE("a client that names the last event that it has seen gets those that f
     history.report("three");
     const std::string rest = history.next(History::last_id(first));
     CHECK_THAT(rest, !Contains("one") && Contains("two") && Contains("three") && !Contains("dropped"));
-    CHECK(history.next(History::last_id(rest)) == ":\n\n");
-    CHECK(history.next(std::nullopt) == ":\n\n");
+    CHECK(history.next(History::last_id(rest)).empty());
+    CHECK(history.next(std::nullopt).empty());
 }
 
 TEST_CASE("a client is told how many events are no longer held", "[tools]") {

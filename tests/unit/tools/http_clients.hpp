@@ -11,7 +11,7 @@
 
 #include "agent/commands/commands.hpp"
 #include "agent/events/event_feed.hpp"
-#include "agent/http/http_connection.hpp"
+#include "agent/http/web_server.hpp"
 #include "common/endpoints.hpp"
 #include "memberlist/testing.hpp"
 #include "support/catch.hpp"
@@ -19,8 +19,7 @@
 
 namespace memberlist::agent::test {
 
-using memberlist::test::eventually;
-using memberlist::test::patience;
+using namespace memberlist::test;  // which this namespace hides from files in the same batch
 
 // A starved client is not cut off. http_connection_test.cpp tests the limits, in virtual time.
 inline constexpr HttpPatience patient{.head = patience, .request = patience, .linger = patience};

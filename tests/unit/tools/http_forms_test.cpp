@@ -27,11 +27,10 @@ struct CheckedAgent : test::AgentNode {
     }
     std::string status_for(const std::string& head) const { return ask(head + "\r\n\r\n").substr(9, 3); }
     // Asks in virtual time.
-    std::string serve(test::VirtualClient& client) const {
-        HttpConnection connection(client, {});
-        Routes(node, {}).answer(connection);
-        client.read_all();
-        return client.answer();
+    std::string serve(const std::string& request) const {
+        Routes routes(node, {});
+        test::VirtualServer server([&](const HttpRequest& asked) { return routes.answer(asked); });
+        return test::VirtualClient(server, request).read_all();
     }
 };
 
@@ -90,10 +89,7 @@ TEST_CASE("the client's own mistakes get a status of 4xx that says what is allow
     config.node.name = "serf";
     config.node.log = nullptr;
     agent.node.serf = serf::create_in(agent.network, std::move(config)).value();
-    const auto answer_to = [&](const std::string& request) {
-        test::VirtualClient client(request);
-        return agent.serve(client);
-    };
+    const auto answer_to = [&](const std::string& request) { return agent.serve(request); };
     CHECK_THAT(answer_to(post_request("/v1/respond", R"({"id":"7-1","answer":"x"})")),
                StartsWith("HTTP/1.1 404"));
     CHECK_THAT(answer_to(post_request("/v1/event", R"({"name":")" + std::string(600, 'x') + R"("})")),
@@ -107,24 +103,15 @@ TEST_CASE("the client's own mistakes get a status of 4xx that says what is allow
                StartsWith("HTTP/1.1 431") && Contains("at most 32768 bytes"));
 }
 
-TEST_CASE("a stream has no chunks for a client of HTTP/1.0", "[tools]") {
+TEST_CASE("a stream has no chunks for a client of HTTP/1.0", "[tools][loopback]") {
     CheckedAgent agent;
     agent.feed.keep_history();
     for (int i = 0; i < 1'000; ++i) agent.feed.on_message(agent.message);
-    Routes routes(agent.node, {});
-    test::VirtualClient client("GET /v1/events?after=0 HTTP/1.0\r\n\r\n");
-    client.every(1s, [&] {
-        client.read_all();
-        routes.end_streams();
-    });
-    HttpConnection connection(client, {});
-    routes.answer(connection);
-    client.read_all();
-    const std::size_t body = client.answer().find("\r\n\r\n") + 4;
-    CHECK_THAT(client.answer().substr(0, body),
-               !Contains("Transfer-Encoding") && !Contains("Content-Length"));
-    CHECK(client.answer().substr(body, 4) == "id: ");
-    CHECK(client.answer().find('\r', body) == std::string::npos);
+    const std::string answer = agent.serve("GET /v1/events?after=0 HTTP/1.0\r\n\r\n");
+    const std::size_t body = answer.find("\r\n\r\n") + 4;
+    CHECK_THAT(answer.substr(0, body), !Contains("Transfer-Encoding") && !Contains("Content-Length"));
+    CHECK(answer.substr(body, 4) == "id: ");
+    CHECK(answer.find('\r', body) == std::string::npos);
 }
 
 TEST_CASE("a client that expects 100-continue is invited only if its body will be read",
@@ -135,50 +122,17 @@ TEST_CASE("a client that expects 100-continue is invited only if its body will b
         return "POST /v1/broadcast HTTP/" + version + "\r\nHost: localhost\r\nExpect: " + expected +
                "\r\nContent-Length: " + std::to_string(bytes) + "\r\n\r\n";
     };
-    test::VirtualClient client(head("1.1", "100-Continue", body.size()));
-    client.every(1s, [&] {
-        client.read_all();
-        if (!client.answer().empty()) client.say(body);
-    });
-    CHECK_THAT(agent.serve(client), StartsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200"));
+    Routes routes(agent.node, {});
+    test::VirtualServer server([&](const HttpRequest& request) { return routes.answer(request); });
+    test::VirtualClient client(server, head("1.1", "100-Continue", body.size()));
+    CHECK(client.read_all() == "HTTP/1.1 100 Continue\r\n\r\n");
+    client.say(body);
+    CHECK_THAT(client.read_all(), StartsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200"));
     CHECK_THAT(agent.ask(head("1.1", "100-continue", 2'000'000)), StartsWith("HTTP/1.1 413"));
     CHECK_THAT(agent.ask(head("1.1", "100-continue", 5), {.token = "0123456789abcdef"}),
                StartsWith("HTTP/1.1 401"));
     CHECK_THAT(agent.ask(head("1.1", "a-miracle", 5)), StartsWith("HTTP/1.1 417"));
     CHECK_THAT(agent.ask(head("1.0", "100-continue", body.size()) + body), StartsWith("HTTP/1.1 200"));
-}
-
-TEST_CASE("the lines of a head may end with LF alone, and the body stays as it is", "[tools]") {
-    for (const std::size_t size : {std::size_t{1}, std::size_t{4096}}) {
-        std::string rest = "POST /x HTTP/1.1\nHost: a\r\nContent-Length: 3\n\n\nb\n";
-        RequestReader reader([&](std::string& text) {
-            const std::string part = rest.substr(0, size);
-            rest.erase(0, size);
-            text += part;
-            return !part.empty();
-        });
-        CHECK(reader.read_head().value_or(HttpRequest()).field("Host") == "a");
-        std::string body;
-        CHECK(reader.read_body(body) == 200);
-        CHECK(body == "\nb\n");
-    }
-}
-
-TEST_CASE("a client may pause for a minute in a long answer, unless others need its place", "[tools]") {
-    const std::string answer(100'000, 'x');
-    test::VirtualClient client;
-    SECTION("it goes on") {
-        client.every(50s, [&] { client.read_all(); });
-        CHECK(HttpConnection(client, {}).send_whole(answer));
-    }
-    SECTION("it does not") {
-        CHECK_FALSE(HttpConnection(client, {}).send_whole(answer));
-        CHECK(client.time() == 1min);
-    }
-    SECTION("others wait") {
-        CHECK_FALSE(HttpConnection(client, {}, {}, [] { return true; }).send_whole(answer));
-        CHECK(client.time() == 250ms);
-    }
 }
 
 TEST_CASE("64 clients may follow events, and the next is told which option allows more",
@@ -204,7 +158,7 @@ TEST_CASE("a metric with colons has Go's name, and one with underscores", "[tool
     CHECK(agent.metrics.total("serf.events.consul:new-leader") == 3);
 }
 
-TEST_CASE("the prefix stands before the name of every metric", "[tools]") {
+TEST_CASE("the prefix stands before the name of every metric", "[tools][loopback]") {
     CHECK(parse_metrics_prefix("").value().empty());
     CHECK(parse_metrics_prefix("consul_").value() == "consul_");
     CHECK(parse_metrics_prefix("serf-agent").value() == "serf_agent_");
@@ -213,8 +167,7 @@ TEST_CASE("the prefix stands before the name of every metric", "[tools]") {
           "# HELP c_a b\n# TYPE c_a summary\nc_a{quantile=\"0.5\"} 1\nc_a_sum 2\n");
     CheckedAgent agent;
     agent.node.metrics_prefix = parse_metrics_prefix("consul").value();
-    test::VirtualClient client("GET /metrics HTTP/1.0\r\n\r\n");
-    CHECK_THAT(agent.serve(client),
+    CHECK_THAT(agent.serve("GET /metrics HTTP/1.0\r\n\r\n"),
                Contains("\nconsul_memberlist_health_score 0\n") && !Contains("\nmemberlist_"));
 }
 

@@ -1,41 +1,37 @@
-#include "agent/http/http_reader.hpp"
+// How the server reads requests.
+#include <optional>
 
-#include <algorithm>
-
-#include "agent/http/http_writer.hpp"
 #include "support/catch.hpp"
+#include "virtual_client.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-// `text` arrives in parts of this size.
-ReceiveHttp parts_of(std::string text, std::size_t size) {
-    return [text = std::move(text), size, sent = std::size_t{0}](std::string& to) mutable {
-        const std::string part = text.substr(sent, size);
-        sent += part.size();
-        to += part;
-        return !part.empty();
-    };
+// The request that the server answers if `text` arrives in parts of this size.
+HttpRequest read_request(const std::string& text, std::size_t size = 4096) {
+    std::optional<HttpRequest> read;
+    test::VirtualServer server([&](const HttpRequest& request) {
+        read = request;
+        return HttpResponse();
+    });
+    test::VirtualClient client(server);
+    client.say(text, size);
+    client.say_no_more();
+    REQUIRE(read);
+    return read.value_or(HttpRequest());
 }
 
-std::optional<HttpRequest> read_head(const std::string& text) {
-    return RequestReader(parts_of(text, 4096)).read_head();
-}
+int status_for(const HttpRequest& request) { return request.fault ? request.fault->status : 200; }
 
 // Returns the body that follows a head with these fields, or the status of HTTP for what is wrong.
 // Checks that it does not matter how the bytes arrive.
 std::string read_body(const std::string& fields, const std::string& text) {
-    const auto read = [&](std::size_t size) -> std::string {
-        RequestReader reader(parts_of("POST / HTTP/1.1\r\n" + fields + "\r\n" + text, size));
-        const auto request = reader.read_head();
-        REQUIRE(request);
-        if (request->method.empty()) return "400";
-        std::string body;
-        const int status = reader.read_body(body);
-        return status == 200 ? body : std::to_string(status);
+    const auto read = [&](std::size_t size) {
+        const HttpRequest request = read_request("POST / HTTP/1.1\r\n" + fields + "\r\n" + text, size);
+        return request.fault ? std::to_string(status_for(request)) : request.body;
     };
-    const std::string body = read(4096);
+    std::string body = read(4096);
     CHECK(read(1) == body);
     return body;
 }
@@ -47,31 +43,20 @@ std::string fields_of(std::size_t bytes) {
     return fields;
 }
 
-// Returns the status and the body, or nothing if the answer is not complete.
-std::optional<std::string> read_whole_answer(const std::string& text, std::size_t size) {
-    std::string body;
-    const auto status = read_answer(parts_of(text, size), [&](std::string_view part) {
-        body += part;
-        return true;
-    });
-    return status ? std::optional(std::to_string(*status) + " " + body) : std::nullopt;
-}
-
 }  // namespace
 
-TEST_CASE("a request has a method, a path and fields", "[tools]") {
-    const auto request = read_head("GET /v1/members?name=a HTTP/1.1\r\nHOST: a\r\nX:  y z \r\n\r\n");
-    REQUIRE(request);
-    CHECK(request->method == "GET");
-    CHECK(request->path == "/v1/members");
-    CHECK(request->parameter("name") == "a");
-    CHECK(request->field("host") == "a");
-    CHECK(request->field("x") == "y z");
+TEST_CASE("a request has a method, a path and fields", "[tools][loopback]") {
+    const auto request = read_request("GET /v1/members?name=a HTTP/1.1\r\nHOST: a\r\nX:  y z \r\n\r\n");
+    CHECK(request.method == "GET");
+    CHECK(request.path == "/v1/members");
+    CHECK(request.parameter("name") == "a");
+    CHECK(request.field("host") == "a");
+    CHECK(request.field("x") == "y z");
 }
 
-TEST_CASE("a malformed request has no method", "[tools]") {
+TEST_CASE("a malformed request has no method", "[tools][loopback]") {
     const std::vector<std::string> heads{
-        "\r\n",
+        "\x16\x03\x01",  // TLS
         "GET /\r\n\r\n",
         "GET / HTTP/2\r\n\r\n",
         "GET /a b HTTP/1.1\r\n\r\n",
@@ -83,28 +68,25 @@ TEST_CASE("a malformed request has no method", "[tools]") {
     };
     for (const std::string& head : heads) {
         INFO(head.substr(0, 100));
-        const auto request = read_head(head);
-        REQUIRE(request);
-        CHECK(request->method.empty());
+        const auto request = read_request(head);
+        CHECK(request.fault);
+        CHECK(request.method.empty());
     }
 }
 
-TEST_CASE("a request with more than 32 KiB before its body is not read, however it arrives", "[tools]") {
+TEST_CASE("a request with more than 32 KiB before its body is not read, however it arrives",
+          "[tools][loopback]") {
     const std::string line = "GET / HTTP/1.1\r\n";
-    CHECK_FALSE(read_head(line + fields_of(32'000) + "\r\n").value().fault);
-    CHECK(read_head(line + fields_of(40'000) + "\r\n").value().fault.value().status == 431);
+    CHECK(status_for(read_request(line + fields_of(32'000) + "\r\n")) == 200);
+    CHECK(status_for(read_request(line + fields_of(40'000) + "\r\n")) == 431);
     // Each part ends with a field, so that the parser can consume it at once.
-    std::size_t sent = 0;
-    const auto endless = [&](std::string& text) {
-        text += sent == 0 ? line : fields_of(100);
-        sent = std::max(line.size(), sent + fields_of(100).size());
-        return sent < 1'000'000;
-    };
-    CHECK(RequestReader(endless).read_head().value().fault.value().status == 431);
-    CHECK(sent < 40'000);
+    test::VirtualServer server;
+    test::VirtualClient client(server, line);
+    for (int i = 0; i < 399; ++i) client.say(fields_of(100));
+    CHECK_THAT(client.read_all(), Catch::StartsWith("HTTP/1.1 431"));
 }
 
-TEST_CASE("a body ends where its length or its last chunk says", "[tools]") {
+TEST_CASE("a body ends where its length or its last chunk says", "[tools][loopback]") {
     CHECK(read_body("", "hello").empty());
     CHECK(read_body("Content-Length: 5\r\n", "hello, world") == "hello");
     CHECK(read_body("transfer-encoding: Chunked\r\n",
@@ -112,7 +94,7 @@ TEST_CASE("a body ends where its length or its last chunk says", "[tools]") {
     CHECK(read_body("Transfer-Encoding: chunked\r\n", "0\r\n\r\n").empty());
 }
 
-TEST_CASE("a body that ends too early, or whose length is unclear, is refused", "[tools]") {
+TEST_CASE("a body that ends too early, or whose length is unclear, is refused", "[tools][loopback]") {
     CHECK(read_body("Content-Length: 5\r\n", "hell") == "400");
     CHECK(read_body("Content-Length: -5\r\n", "hello") == "400");
     CHECK(read_body("Content-Length: 99999999999999999999\r\n", "hello") == "400");
@@ -125,14 +107,12 @@ TEST_CASE("a body that ends too early, or whose length is unclear, is refused", 
         CHECK(read_body("Transfer-Encoding: chunked\r\n", chunks) == "400");
 }
 
-TEST_CASE("a body may have 1 MiB", "[tools]") {
+TEST_CASE("a body may have 1 MiB", "[tools][loopback]") {
     constexpr std::size_t limit = 1024 * 1024;
     const auto read = [](const std::string& fields, const std::string& text) {
-        RequestReader reader(parts_of("POST / HTTP/1.1\r\n" + fields + "\r\n" + text, 4096));
-        CHECK(reader.read_head()->method == "POST");  // so that its sender can be refused first
-        std::string body;
-        const int status = reader.read_body(body);
-        return std::pair(status, body.size());
+        const auto request = read_request("POST / HTTP/1.1\r\n" + fields + "\r\n" + text);
+        CHECK(request.method == "POST");  // so that its sender can be refused first
+        return std::pair(status_for(request), request.body.size());
     };
     const std::string largest(limit, 'x');
     CHECK(read("Content-Length: 1048576\r\n", largest) == std::pair(200, limit));
@@ -142,25 +122,19 @@ TEST_CASE("a body may have 1 MiB", "[tools]") {
     CHECK(read("Transfer-Encoding: chunked\r\n", body_chunk(largest) + body_chunk("x")).first == 413);
 }
 
-TEST_CASE("what the agent writes, its client can read", "[tools]") {
-    const std::string with_length = answer_head(404, {{"Content-Length", "5"}}) + "hello";
-    CHECK(with_length == "HTTP/1.1 404 Not Found\r\nContent-Length: 5\r\n\r\nhello");
-    const std::string in_chunks =
-        answer_head(200, {{"Transfer-Encoding", "chunked"}}) + body_chunk("hello, ") + body_chunk("world");
+TEST_CASE("the lines of a head may end with LF alone, and the body stays as it is", "[tools][loopback]") {
     for (const std::size_t size : {std::size_t{1}, std::size_t{4096}}) {
-        CHECK(read_whole_answer(with_length, size) == "404 hello");
-        CHECK(read_whole_answer(in_chunks + body_chunk(""), size) == "200 hello, world");
-        CHECK(read_whole_answer(answer_head(200, {}) + "hello", size) == "200 hello");
-        CHECK_FALSE(read_whole_answer(in_chunks, size));
-        CHECK_FALSE(read_whole_answer("hello", size));
-        CHECK_FALSE(read_whole_answer("", size));
+        const auto request = read_request("POST /x HTTP/1.1\nHost: a\r\nContent-Length: 3\n\n\nb\n", size);
+        CHECK(status_for(request) == 200);
+        CHECK(request.field("Host") == "a");
+        CHECK(request.body == "\nb\n");
     }
-    const auto request = read_head(request_head("POST", "/v1/leave?x=%20", {{"Host", "localhost"}}));
-    REQUIRE(request);
-    CHECK(request->method == "POST");
-    CHECK(request->path == "/v1/leave");
-    CHECK(request->parameter("x") == " ");
-    CHECK(request->field("Host") == "localhost");
+}
+
+TEST_CASE("empty lines before a request are ignored, up to the limit on its head", "[tools][loopback]") {
+    for (const std::size_t size : {std::size_t{1}, std::size_t{4096}})
+        CHECK(read_request("\r\n\n\r\nGET /x HTTP/1.1\r\n\r\n", size).path == "/x");
+    CHECK(status_for(read_request(std::string(40'000, '\n'))) == 431);
 }
 
 }  // namespace memberlist::agent

@@ -1,5 +1,7 @@
 #include "agent/http/http_server.hpp"
 
+#include <atomic>
+#include <future>
 #include <memory>
 #include <vector>
 
@@ -106,6 +108,35 @@ TEST_CASE("clients that wait for lists of members cannot take all threads", "[to
     }));
     CHECK_THAT(answers, Contains("HTTP/1.1 200") && Contains("too many clients"));
     CHECK_THAT(agent.get("/v1/members"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_CASE("commands that block delay neither monitoring nor other commands, and are answered at the end",
+          "[tools][loopback]") {
+    HttpAgent agent;
+    std::atomic<std::size_t> blocked = 0;
+    std::promise<void> release;
+    agent.node.why_no_topics = [&blocked, released = release.get_future().share()] {
+        ++blocked;
+        released.wait();
+        return std::string();
+    };
+    agent.server = HttpServer::open({.address = "127.0.0.1:0"}, agent.node, test::patient).value();
+    const int follower = agent.connect();
+    test::send_text(follower, "GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    REQUIRE(test::is_answered(follower));
+    std::vector<int> clients(40);
+    for (int& client : clients) {
+        client = agent.connect();
+        test::send_text(client, "POST /v1/broadcast HTTP/1.0\r\nContent-Length: 31\r\n\r\n" + broadcast);
+    }
+    CHECK(test::eventually([&] { return blocked == clients.size(); }));
+    for (const char* const path : {"/healthz", "/readyz", "/metrics", "/v1/stats"})
+        CHECK_THAT(agent.get(path), StartsWith("HTTP/1.1 200"));
+
+    const std::jthread stopping([&] { agent.server.reset(); });
+    CHECK_THAT(test::read_answer(follower), Catch::EndsWith("\r\n0\r\n\r\n"));
+    release.set_value();
+    for (const int client : clients) CHECK_THAT(test::read_answer(client), Contains(R"("queued":true)"));
 }
 
 TEST_CASE("commands need the token before their body is read", "[tools][loopback]") {

@@ -8,8 +8,25 @@ namespace {
 
 constexpr std::string_view own_host = "10.0.0.5:8080";
 
+struct RequestFields {
+    bool is_command = false;
+    std::string_view path = {};
+    std::string_view host = {};
+    std::string_view origin = {};
+    std::string_view authorization = {};
+    std::string_view fetch_site = {};
+    std::string_view fetch_destination = {};
+};
+
 int status_of(const AccessRules& rules, const RequestFields& request) {
-    const auto refusal = check_request(rules, request);
+    const auto refusal =
+        check_request(rules, {.method = request.is_command ? "POST" : "GET",
+                              .authority = std::string(request.host),
+                              .path = std::string(request.path),
+                              .fields = {{"Origin", std::string(request.origin)},
+                                         {"Authorization", std::string(request.authorization)},
+                                         {"Sec-Fetch-Site", std::string(request.fetch_site)},
+                                         {"Sec-Fetch-Dest", std::string(request.fetch_destination)}}});
     return refusal ? refusal->status : 200;
 }
 

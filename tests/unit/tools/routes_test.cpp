@@ -1,7 +1,6 @@
 // Clients that follow events and pause, in virtual time.
 #include "agent/http/routes.hpp"
 
-#include "agent/http/http_connection.hpp"
 #include "http_clients.hpp"
 #include "virtual_client.hpp"
 
@@ -13,6 +12,7 @@ using namespace std::chrono_literals;
 using Catch::Contains;
 using Catch::StartsWith;
 using test::VirtualClient;
+using test::VirtualServer;
 
 // Asks for all events since the agent started.
 const std::string follow_all = "GET /v1/events?after=0 HTTP/1.1\r\nHost: localhost\r\n\r\n";
@@ -28,34 +28,32 @@ struct BusyAgent : test::AgentNode {
 }  // namespace
 
 TEST_CASE("a client that reads once a minute can follow events, and is told that it has missed some",
-          "[tools]") {
+          "[tools][loopback]") {
     BusyAgent agent;
     Routes routes(agent.node, {});
-    VirtualClient client(follow_all);
-    client.every(1min, [&] {
+    VirtualServer server([&](const HttpRequest& request) { return routes.answer(request); });
+    VirtualClient client(server, follow_all);
+    const VirtualClient waiting(server);
+    server.every(1min, [&] {
         agent.report_many();
         client.read_all();
     });
-    client.every(10min, [&] { routes.end_streams(); });
-    HttpConnection connection(client, {}, {}, [] { return true; });
-    routes.answer(connection);
-    CHECK(client.time() == 10min);
-    CHECK_THAT(client.answer(), StartsWith("HTTP/1.1 200") && Contains(R"("event":"dropped")"));
+    server.every(10min, [&] { server.web.stop(); });
+    CHECK(client.await_disconnection() == 10min);
+    CHECK_THAT(client.read_all(), StartsWith("HTTP/1.1 200") && Contains(R"("event":"dropped")"));
 }
 
-TEST_CASE("a client that goes away while it pauses makes room for another", "[tools]") {
+TEST_CASE("a client that goes away while it pauses makes room for another", "[tools][loopback]") {
     BusyAgent agent;
     Routes routes(agent.node, {.followers_max = 1});
+    VirtualServer server([&](const HttpRequest& request) { return routes.answer(request); });
     for (int i = 0; i < 3; ++i) {
-        VirtualClient client(follow_all);
-        client.every(1min, [&] {
-            client.read_all();
-            client.leave();
-        });
-        HttpConnection connection(client, {});
-        routes.answer(connection);
-        CHECK(client.time() == 1min);
-        CHECK_THAT(client.answer(), StartsWith("HTTP/1.1 200"));
+        VirtualClient client(server, follow_all);
+        server.run_for(1min);
+        CHECK_FALSE(client.is_disconnected());
+        CHECK_THAT(client.read_all(), StartsWith("HTTP/1.1 200"));
+        client.leave();
+        server.run_for(250ms);
     }
 }
 

@@ -1,6 +1,10 @@
-// VirtualClient: a client of the agent's HTTP interface in virtual time, which passes only while
-// the agent waits for the client.
+// A WebServer without a thread and its clients, in virtual time. They use Unix sockets, which
+// deliver at once, so every run is the same.
 #pragma once
+
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 #include <algorithm>
 #include <functional>
@@ -8,81 +12,128 @@
 #include <utility>
 #include <vector>
 
-#include "agent/http/client_channel.hpp"
+#include "agent/http/web_server.hpp"
+#include "support/catch.hpp"
+#include "support/eventually.hpp"
 
 namespace memberlist::agent::test {
 
-class VirtualClient final : public ClientChannel {
+using namespace memberlist::test;  // which this namespace hides from files in the same batch
+
+class VirtualServer {
 public:
-    // Sends `request` at once.
-    explicit VirtualClient(std::string request = "") : request_(std::move(request)) {}
+    using Answer = std::function<HttpResponse(const HttpRequest&)>;
 
-    // ---- what the client does -------------------------------------------------------------------
+    // It has one place, so a second client waits.
+    explicit VirtualServer(Answer answer)
+        : web(listen(),
+              {.answer = std::move(answer), .now = [this] { return WebServer::Clock::time_point(time_); }}) {}
+    // Answers each request with this body, and with the status of its fault.
+    explicit VirtualServer(const std::string& body = "")
+        : VirtualServer([body](const HttpRequest& request) {
+              return HttpResponse{.status = request.fault ? request.fault->status : 200, .body = body};
+          }) {}
 
+    serf::rpc::Socket connect() const {
+        serf::rpc::Socket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0));
+        REQUIRE(::connect(socket.descriptor(), reinterpret_cast<const sockaddr*>(&address_), size_) == 0);
+        return socket;
+    }
     // Calls `action` each time that this period has passed.
     void every(std::chrono::milliseconds period, std::function<void()> action) {
         habits_.push_back({period, std::move(action)});
     }
-    void say(std::string_view text) { request_ += text; }
-    void read(std::size_t bytes_max) {
-        const std::size_t bytes = std::min(bytes_max, unread_.size());
-        answer_.append(unread_, 0, bytes);
-        unread_.erase(0, bytes);
+    // Lets time pass until `condition` holds, at most an hour. Returns the time since the start.
+    std::chrono::milliseconds run_until(const std::function<bool()>& condition) {
+        for (web.poll(); !condition() && time_ < std::chrono::hours(1); web.poll()) {
+            time_ += std::chrono::milliseconds(10);
+            for (const Habit& habit : habits_)
+                if ((time_ % habit.period).count() == 0) habit.action();
+        }
+        return time_;
     }
-    void read_all() { read(unread_.size()); }
-    void leave() { has_left_ = true; }
-
-    // How much time has passed.
-    std::chrono::milliseconds time() const { return time_; }
-    // The part of the answer that the client has read so far.
-    const std::string& answer() const { return answer_; }
-    bool is_answer_complete() const { return is_answer_complete_; }
-
-    // ---- what the agent sees --------------------------------------------------------------------
-
-    Clock::time_point now() const override { return Clock::time_point(time_); }
-    Outcome wait_for(Event event, std::chrono::milliseconds limit) override {
-        for (const auto end = time_ + limit; !has_happened(event); pass_a_millisecond())
-            if (time_ >= end) return Outcome::timed_out;
-        return Outcome::happened;
+    void run_for(std::chrono::milliseconds period) {
+        run_until([this, end = time_ + period] { return time_ >= end; });
     }
-    std::size_t receive(std::span<char> part) override {
-        const std::size_t size = request_.copy(part.data(), part.size());
-        request_.erase(0, size);
-        return size;
-    }
-    std::optional<std::size_t> send(std::string_view text) override {
-        if (has_left_) return std::nullopt;
-        const std::string_view taken = text.substr(0, unread_bytes_max - unread_.size());
-        unread_ += taken;
-        return taken.size();
-    }
-    void end_answer() override { is_answer_complete_ = true; }
 
 private:
     struct Habit {
         std::chrono::milliseconds period;
         std::function<void()> action;
     };
-    static constexpr std::size_t unread_bytes_max = 64 * 1024;  // as if in the system's buffers
 
-    bool has_happened(Event event) const {
-        const bool has_room = unread_.size() < unread_bytes_max;
-        return has_left_ || (event == Event::readable ? !request_.empty() : has_room);
-    }
-    void pass_a_millisecond() {
-        ++time_;
-        for (const Habit& habit : habits_)
-            if (time_ % habit.period == std::chrono::milliseconds(0)) habit.action();
+    // The system chooses an abstract address.
+    serf::rpc::Socket listen() {
+        serf::rpc::Socket socket(::socket(AF_UNIX, SOCK_STREAM, 0));
+        address_.sun_family = AF_UNIX;
+        auto* const address = reinterpret_cast<sockaddr*>(&address_);
+        REQUIRE(::bind(socket.descriptor(), address, sizeof address_.sun_family) == 0);
+        REQUIRE(::listen(socket.descriptor(), SOMAXCONN) == 0);
+        REQUIRE(::getsockname(socket.descriptor(), address, &size_) == 0);
+        return socket;
     }
 
+    sockaddr_un address_{};
+    socklen_t size_ = sizeof address_;
     std::chrono::milliseconds time_{0};
     std::vector<Habit> habits_;
-    std::string request_;  // the part that the agent has not received yet
-    std::string unread_;   // the part of the answer that the client has not read yet
+
+public:
+    WebServer web;
+};
+
+class VirtualClient {
+public:
+    explicit VirtualClient(VirtualServer& server, std::string_view request = "")
+        : server_(server), socket_(server.connect()) {
+        say(request);
+    }
+
+    // Lets the server read each part. Stops if the server takes no more.
+    void say(std::string_view text, std::size_t part_bytes = 4096) {
+        while (!text.empty()) {
+            const ssize_t sent =
+                ::send(socket_.descriptor(), text.data(), std::min(text.size(), part_bytes), MSG_NOSIGNAL);
+            if (sent <= 0) return;
+            text.remove_prefix(static_cast<std::size_t>(sent));
+            server_.web.poll();
+        }
+    }
+    void say_no_more() {
+        ::shutdown(socket_.descriptor(), SHUT_WR);
+        server_.web.poll();
+    }
+    // Returns whether there was anything to read.
+    bool read(std::size_t bytes_max) {
+        std::string part(bytes_max, ' ');
+        const ssize_t size = ::recv(socket_.descriptor(), part.data(), part.size(), 0);
+        if (size > 0) answer_.append(part, 0, static_cast<std::size_t>(size));
+        return size > 0;
+    }
+    // Reads all that the server sends while no time passes. Returns the whole answer so far.
+    const std::string& read_all() {
+        for (server_.web.poll(); read(64 * 1024);) server_.web.poll();
+        return answer_;
+    }
+    void leave() { socket_.close(); }
+
+    // Both let time pass, and return the time since the start.
+    std::chrono::milliseconds await_end_of_answer() { return await(POLLRDHUP); }
+    std::chrono::milliseconds await_disconnection() { return await(POLLHUP); }
+    bool is_disconnected() const { return has(POLLHUP); }
+
+private:
+    bool has(short event) const {
+        pollfd client{.fd = socket_.descriptor(), .events = event, .revents = 0};
+        return ::poll(&client, 1, 0) == 1 && (client.revents & event) != 0;
+    }
+    std::chrono::milliseconds await(short event) {
+        return server_.run_until([&] { return has(event); });
+    }
+
+    VirtualServer& server_;
+    serf::rpc::Socket socket_;
     std::string answer_;
-    bool has_left_ = false;
-    bool is_answer_complete_ = false;
 };
 
 }  // namespace memberlist::agent::test

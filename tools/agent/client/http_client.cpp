@@ -5,10 +5,13 @@
 #include <sys/un.h>
 
 #include <array>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/basic_dynamic_body.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <cerrno>
+#include <limits>
+#include <optional>
 
-#include "agent/http/http_reader.hpp"
-#include "agent/http/http_writer.hpp"
 #include "serf/rpc/socket.hpp"
 
 namespace memberlist::agent {
@@ -40,6 +43,23 @@ bool receive(const serf::rpc::Socket& socket, std::string& text) {
     return size > 0;
 }
 
+// Returns the status. nullopt: the answer is malformed or ends early, or `on_part` returned false.
+std::optional<int> read_answer(const serf::rpc::Socket& socket, FunctionRef<bool(std::string_view)> on_part) {
+    namespace http = boost::beast::http;
+    http::response_parser<http::basic_dynamic_body<boost::beast::flat_buffer>> parser;
+    parser.body_limit(std::numeric_limits<std::uint64_t>::max());  // Beast 1.74 takes none for 0
+    auto& body = parser.get().body();
+    for (std::string held; !parser.is_done(); body.clear()) {
+        boost::beast::error_code error = http::error::need_more;
+        if (!held.empty()) held.erase(0, parser.put(boost::asio::buffer(held), error));
+        if (error == http::error::need_more && receive(socket, held)) continue;
+        if (error == http::error::need_more && parser.is_header_done()) parser.put_eof(error);
+        const std::string_view part(static_cast<const char*>(body.data().data()), body.size());
+        if (error || (!part.empty() && !on_part(part))) return std::nullopt;
+    }
+    return static_cast<int>(parser.get().result_int());
+}
+
 }  // namespace
 
 Result<int> ask_agent_at(const std::string& socket, std::string_view method, std::string_view target,
@@ -47,14 +67,14 @@ Result<int> ask_agent_at(const std::string& socket, std::string_view method, std
     const serf::rpc::Socket agent = connect_to(socket);
     if (!agent.is_open())
         return Error{Errc::stream_closed, "cannot connect to " + socket + "; is the agent running?"};
-    std::vector<HttpField> fields{{"Host", "localhost"}};
-    if (!body.empty()) {
-        fields.push_back({"Content-Type", "application/json"});
-        fields.push_back({"Content-Length", std::to_string(body.size())});
-    }
+    std::string request =
+        std::string(method) + " " + std::string(target) + " HTTP/1.1\r\nHost: localhost\r\n";
+    if (!body.empty())
+        request +=
+            "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
     // If this fails, there may be an answer that says why.
-    agent.send(as_bytes(request_head(method, target, fields) + std::string(body)));
-    const auto status = read_answer([&](std::string& text) { return receive(agent, text); }, on_part);
+    agent.send(as_bytes(request + "\r\n" + std::string(body)));
+    const auto status = read_answer(agent, on_part);
     if (!status)
         return Error{Errc::stream_closed, socket + ": the agent did not answer in time, or has stopped"};
     return *status;

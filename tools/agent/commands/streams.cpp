@@ -11,13 +11,6 @@ namespace memberlist::agent {
 
 namespace {
 
-// How long it takes to notice that a reader has gone, or that the agent ends.
-constexpr std::chrono::milliseconds stream_pause{250};
-
-// Sent when there is nothing else to send, because only a failed write shows that the reader has
-// gone.
-constexpr const char* idle_comment = ":\n\n";
-
 // Events are sent together up to this size, because a message costs more than an event.
 constexpr std::size_t usual_message_bytes = 16 * 1024;
 
@@ -45,7 +38,7 @@ private:
     std::string next_live() {
         std::string text;
         ClientOutput& messages = follower_->messages;
-        auto message = messages.take_waiting(stream_pause);
+        auto message = messages.take_waiting();
         if (!message) {
             follower_->feed->report_dropped();
             message = messages.take_waiting();
@@ -69,10 +62,7 @@ private:
 }  // namespace
 
 NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower) {
-    return [reader = EventReader(std::move(follower))]() mutable {
-        const std::string text = reader.next();
-        return text.empty() ? idle_comment : text;
-    };
+    return [reader = EventReader(std::move(follower))]() mutable { return reader.next(); };
 }
 
 Result<NextMessages> follow_events(Controlled& node, const std::string& kinds,
@@ -93,8 +83,8 @@ Result<NextMessages> follow_log(Controlled& node, const std::string& level) {
     if (!reader) return reader.error();
     return NextMessages([reader = *reader]() mutable {
         std::string text;
-        for (const std::string& line : reader.next(stream_pause)) text += as_messages(line);
-        return text.empty() ? idle_comment : text;
+        for (const std::string& line : reader.next()) text += as_messages(line);
+        return text;
     });
 }
 

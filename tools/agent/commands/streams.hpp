@@ -11,8 +11,8 @@
 
 namespace memberlist::agent {
 
-// Returns the next server-sent events, each with one line of data. If there are none within a
-// quarter of a second, returns a comment.
+// Returns the next server-sent events, each with one line of data. Never blocks: if there are none,
+// returns an empty text. EventFeed::watch() and LogHistory::watch() say when to ask again.
 using NextMessages = std::function<std::string()>;
 
 // Reads the events of a follower, those from before it came first. Its feed outlives

@@ -106,7 +106,11 @@ bool EventFeed::is_flooded(std::size_t payload_bytes) {
 
 void EventFeed::report_dropped() {
     const std::lock_guard lock(mutex_);
+    const auto now = std::chrono::steady_clock::now();
+    if (dropped_ == 0 || now < next_report_) return;
+    next_report_ = now + std::chrono::milliseconds(250);
     pass_on_dropped();
+    watchers_.notify();
 }
 
 // With the lock.
@@ -152,6 +156,7 @@ void EventFeed::pass_on(const std::string& subject, std::optional<std::size_t> p
         follower->messages.record(made);
     }
     if (!history_ && made.empty()) ++next_id_;  // clients that come back will have missed it
+    if (!followers_.empty()) watchers_.notify();
 }
 
 void EventFeed::on_event(const Event& event, std::size_t members) {

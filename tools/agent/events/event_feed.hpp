@@ -16,6 +16,7 @@
 
 #include "agent/events/event_filter.hpp"
 #include "agent/events/event_history.hpp"
+#include "agent/events/watchers.hpp"
 #include "agent/system/client_output.hpp"
 #include "memberlist/text.hpp"
 #include "memberlist/topic.hpp"
@@ -48,8 +49,14 @@ public:
     void on_event(const Event& event, std::size_t members);
     void on_event(const serf::Event& event, std::size_t members);
     void on_message(const TopicMessage& message);
-    // Tells the followers of messages that were dropped, without waiting for the next event.
+    // Tells the followers of messages that were dropped, without waiting for the next event. Does
+    // so at most four times per second.
     void report_dropped();
+    // Registers `on_event`, which is called when a follower has a new event and must not call this
+    // object. Null unregisters the function of this owner.
+    void watch(std::function<void()> on_event, const void* owner) {
+        watchers_.set(owner, std::move(on_event));
+    }
 
 private:
     template <class Lines>
@@ -59,6 +66,7 @@ private:
     std::string record(RecordedEvent event, const std::string& lines);
     void catch_up(Follower& follower, std::uint64_t after) const;
 
+    Watchers watchers_;
     std::mutex mutex_;  // guards the members below
     std::vector<std::weak_ptr<Follower>> followers_;
     std::optional<EventHistory> history_;
@@ -69,6 +77,7 @@ private:
     std::chrono::steady_clock::time_point second_began_{};
     std::size_t messages_in_second_ = 0;
     std::size_t dropped_ = 0;  // since the last event that was passed on
+    std::chrono::steady_clock::time_point next_report_{};
 };
 
 }  // namespace memberlist::agent

@@ -89,22 +89,14 @@ void LogHistory::add(LogLevel level, std::string line) {
         lines_.push_back({++last_, level, std::move(line)});
         if (lines_.size() > lines_max) lines_.pop_front();
     }
-    changed_.notify_all();
-    const std::lock_guard lock(watch_mutex_);
-    if (on_line_) on_line_();
+    watchers_.notify();
 }
 
-std::vector<LogHistory::Line> LogHistory::after(std::uint64_t number, std::chrono::milliseconds limit) const {
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, limit, [&] { return !lines_.empty() && lines_.back().number > number; });
+std::vector<LogHistory::Line> LogHistory::after(std::uint64_t number) const {
+    const std::lock_guard lock(mutex_);
     const auto first =
         std::find_if(lines_.begin(), lines_.end(), [&](const Line& line) { return line.number > number; });
     return {first, lines_.end()};
-}
-
-void LogHistory::watch(std::function<void()> on_line) {
-    const std::lock_guard lock(watch_mutex_);
-    on_line_ = std::move(on_line);
 }
 
 Result<LogReader> LogReader::create(const LogHistory& log, std::string level) {
@@ -117,9 +109,9 @@ Result<LogReader> LogReader::create(const LogHistory& log, std::string level) {
     return Error{Errc::invalid_argument, "Unknown log level: " + level};
 }
 
-std::vector<std::string> LogReader::next(std::chrono::milliseconds limit) {
+std::vector<std::string> LogReader::next() {
     std::vector<std::string> lines;
-    for (LogHistory::Line& line : log_->after(last_line_, limit)) {
+    for (LogHistory::Line& line : log_->after(last_line_)) {
         const std::uint64_t lost = line.number - last_line_ - 1;
         if (last_line_ != 0 && lost != 0) lines.push_back(lost_line(lost));
         last_line_ = line.number;

@@ -4,13 +4,13 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <mutex>
 #include <string>
 #include <vector>
 
+#include "agent/events/watchers.hpp"
 #include "memberlist/log.hpp"
 #include "memberlist/result.hpp"
 #include "serf/event.hpp"
@@ -32,11 +32,13 @@ public:
     // `text` is printable and begins with Go's prefix, such as "agent: ".
     void note(const std::string& text);
     void note(const serf::Event& event);
-    // Returns the stored lines after line `number`. If there are none, waits up to `limit` for the
-    // next one.
-    std::vector<Line> after(std::uint64_t number, std::chrono::milliseconds limit) const;
-    // Registers `on_line`, which is called after each line and must not log. Null unregisters it.
-    void watch(std::function<void()> on_line);
+    // Returns the stored lines after line `number`.
+    std::vector<Line> after(std::uint64_t number) const;
+    // Registers `on_line`, which is called after each line and must not log. Null unregisters the
+    // function of this owner.
+    void watch(std::function<void()> on_line, const void* owner = nullptr) {
+        watchers_.set(owner, std::move(on_line));
+    }
 
 private:
     struct Quota {
@@ -48,14 +50,12 @@ private:
     void add(LogLevel level, std::string line);
     bool admit(Quota& quota, std::chrono::system_clock::time_point time);
 
-    mutable std::mutex mutex_;  // guards the members up to `changed_`
+    Watchers watchers_;
+    mutable std::mutex mutex_;  // guards the members below
     std::deque<Line> lines_;
     std::uint64_t last_ = 0;  // the number of the last line, stored or not
     Quota debug_lines_{256};
     Quota notes_{1'024};
-    mutable std::condition_variable changed_;
-    std::mutex watch_mutex_;  // guards on_line_, also while it is called
-    std::function<void()> on_line_;
 };
 
 // LogReader: reads the log for one client. Returns each line once, if it has at least the client's
@@ -65,9 +65,9 @@ public:
     // `level` is a name such as "info" or "INFO". Error: `invalid_argument`, with the same text as
     // Serf's.
     static Result<LogReader> create(const LogHistory& log, std::string level);
-    // Returns the lines since the last call, possibly none. Waits up to `limit` for the first. If
-    // lines were lost meanwhile, one line in their place says how many.
-    std::vector<std::string> next(std::chrono::milliseconds limit = {});
+    // Returns the lines since the last call, possibly none. If lines were lost meanwhile, one line
+    // in their place says how many.
+    std::vector<std::string> next();
 
 private:
     LogReader(const LogHistory& log, LogLevel level) : log_(&log), level_(level) {}

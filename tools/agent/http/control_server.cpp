@@ -6,10 +6,6 @@
 
 #include <cerrno>
 
-#include "agent/http/http_listener.hpp"
-#include "agent/http/routes.hpp"
-#include "agent/system/control_socket.hpp"
-
 namespace memberlist::agent {
 
 namespace {
@@ -36,29 +32,15 @@ Result<serf::rpc::Socket> listen_on(const std::string& path) {
 
 }  // namespace
 
-struct ControlServer::State {
-    // Each follower holds a thread, so some are left for commands.
-    State(const std::string& path, serf::rpc::Socket socket, Controlled node, HttpPatience patience,
-          int threads)
-        : routes(std::move(node), {.followers_max = threads * 2 / 3}),
-          listener(std::move(socket), static_cast<std::size_t>(threads), routes, patience),
-          file(path) {}
-
-    Routes routes;
-    HttpListener listener;
-    SocketFile file;
-};
-
 Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& path, Controlled node,
-                                                           HttpPatience patience, int threads) {
+                                                           HttpPatience patience, int clients) {
     auto socket = listen_on(path);
     if (!socket) return socket.error();
-    return std::unique_ptr<ControlServer>(new ControlServer(
-        std::make_unique<State>(path, std::move(*socket), std::move(node), patience, threads)));
+    // Followers keep their places, so some are left for commands.
+    auto server = HttpServer::serve(std::move(*socket), std::move(node), {.followers_max = clients * 2 / 3},
+                                    {.clients_max = clients, .patience = patience});
+    if (!server) return server.error();
+    return std::unique_ptr<ControlServer>(new ControlServer(std::move(*server), path));
 }
-
-ControlServer::ControlServer(std::unique_ptr<State> state) : state_(std::move(state)) {}
-
-ControlServer::~ControlServer() = default;
 
 }  // namespace memberlist::agent

@@ -1,34 +1,32 @@
 // ControlServer: serves the agent's HTTP interface (http/routes.hpp) on a Unix socket.
 //
-// Only the user who runs the agent can use the socket (mode 0600). The server has threads of its
-// own, so a slow client delays neither the node nor other clients.
+// Only the user who runs the agent can use the socket (mode 0600). A slow client delays neither
+// the node nor other clients.
 #pragma once
 
 #include <memory>
 #include <string>
 
-#include "agent/commands/commands.hpp"
-#include "agent/http/http_connection.hpp"
+#include "agent/http/http_server.hpp"
+#include "agent/system/control_socket.hpp"
 
 namespace memberlist::agent {
 
+// Its destructor removes the socket, ends all streams, and completes the answers under way.
 class ControlServer {
 public:
     // Listens on `path`.
     // Errors:
     // - `bind_failed`: the path is too long, in use or not writable.
     static Result<std::unique_ptr<ControlServer>> open(const std::string& path, Controlled node,
-                                                       HttpPatience patience = {}, int threads = 96);
-    // Ends all streams, completes the answers that are under way, and removes the socket.
-    ~ControlServer();
-    ControlServer(const ControlServer&) = delete;
-    ControlServer& operator=(const ControlServer&) = delete;
+                                                       HttpPatience patience = {}, int clients = 96);
 
 private:
-    struct State;
-    explicit ControlServer(std::unique_ptr<State> state);
+    ControlServer(std::unique_ptr<HttpServer> server, const std::string& path)
+        : server_(std::move(server)), file_(path) {}
 
-    std::unique_ptr<State> state_;
+    const std::unique_ptr<HttpServer> server_;
+    const SocketFile file_;
 };
 
 }  // namespace memberlist::agent

@@ -3,6 +3,9 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <boost/beast/core/buffers_to_string.hpp>
+#include <boost/beast/http/chunk_encode.hpp>
+#include <boost/beast/http/fields.hpp>
 #include <charconv>
 #include <optional>
 
@@ -91,6 +94,30 @@ std::string_view HttpRequest::parameter(std::string_view name) const {
     const auto found = std::find_if(parameters.begin(), parameters.end(),
                                     [name](const HttpField& parameter) { return parameter.name == name; });
     return found == parameters.end() ? std::string_view() : found->value;
+}
+
+std::string head_of(const HttpResponse& response, bool has_chunks) {
+    boost::beast::http::fields head;
+    head.set("Content-Type", response.type);
+    head.set("Cache-Control", "no-store");
+    // The status page loads only its own files, and no other page may show it in a frame.
+    head.set("Content-Security-Policy",
+             "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'");
+    head.set("Cross-Origin-Resource-Policy", "same-origin");
+    head.set("X-Content-Type-Options", "nosniff");
+    head.set("Connection", "close");
+    if (response.status == 401) head.set("WWW-Authenticate", "Bearer");
+    if (!response.allowed.empty()) head.set("Allow", response.allowed);
+    if (!response.next) head.set("Content-Length", std::to_string(response.body.size()));
+    if (response.next && has_chunks) head.set("Transfer-Encoding", "chunked");
+    constexpr unsigned version = 11;  // HTTP/1.1
+    const boost::beast::http::fields::writer text(head, version, static_cast<unsigned>(response.status));
+    return boost::beast::buffers_to_string(text.get());
+}
+
+std::string body_chunk(std::string_view text) {
+    const auto chunk = boost::beast::http::make_chunk(boost::asio::buffer(text.data(), text.size()));
+    return boost::beast::buffers_to_string(chunk);
 }
 
 bool equals_ignoring_case(std::string_view a, std::string_view b) {

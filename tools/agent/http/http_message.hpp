@@ -1,6 +1,7 @@
-// HttpRequest: a request to the agent, as http_reader.hpp reads it and routes.hpp answers it.
+// The requests that web_server.hpp reads, and the responses with which routes.hpp answers them.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,7 +20,7 @@ struct Refusal {
 };
 
 struct HttpRequest {
-    std::optional<Refusal> fault = {};  ///< If set, the request is unreadable; the rest is empty.
+    std::optional<Refusal> fault = {};  ///< If set, it is the answer; the rest may be empty.
     std::string method = {};
     bool is_http_1_0 = false;
     std::optional<std::string> authority = {};  ///< Of a target such as http://host/metrics.
@@ -45,6 +46,20 @@ struct HttpRequest {
     // same one.
     std::string_view only_field(std::string_view name) const;
 };
+
+struct HttpResponse {
+    int status = 200;
+    std::string type = {};  ///< For the field Content-Type.
+    std::string body = {};
+    std::string allowed = {};  ///< For the field Allow; empty: none.
+    /// If set, the body is a stream of its results. Never blocks; an empty text means none for now.
+    std::function<std::string()> next = {};
+};
+
+// The text before the body. A stream without chunks ends with the connection.
+std::string head_of(const HttpResponse& response, bool has_chunks);
+// The next part of a body in chunks. An empty one ends it.
+std::string body_chunk(std::string_view text);
 
 // For the names of hosts and fields, which may be written in any case.
 bool equals_ignoring_case(std::string_view a, std::string_view b);

@@ -1,6 +1,8 @@
 #include "agent/http/http_server.hpp"
 
-#include "agent/http/routes.hpp"
+#include "agent/events/event_feed.hpp"
+#include "agent/events/log_history.hpp"
+#include "agent/http/request_guard.hpp"
 #include "agent/system/tcp_listener.hpp"
 #include "common/endpoints.hpp"
 
@@ -8,27 +10,15 @@ namespace memberlist::agent {
 
 namespace {
 
-// Listing the keys is one, too: with --serf, it asks all members.
-bool is_command(const HttpRequest& request) { return !request.only_looks() || request.path == "/v1/keys"; }
-
-std::optional<Refusal> check(const AccessRules& rules, const HttpRequest& request) {
-    return check_request(rules, {.is_command = is_command(request),
-                                 .path = request.path,
-                                 .host = request.host(),
-                                 .origin = request.field("Origin"),
-                                 .authorization = request.only_field("Authorization"),
-                                 .fetch_site = request.field("Sec-Fetch-Site"),
-                                 .fetch_destination = request.field("Sec-Fetch-Dest"),
-                                 .is_http_1_0 = request.is_http_1_0});
+// Commands and metrics may wait for the node or for other members.
+bool may_block(const HttpRequest& request) {
+    return request.path.starts_with("/v1/") || request.path == "/metrics";
 }
 
-// Each client that follows events or waits for a list of members holds a thread. An eighth of the
-// threads is always left for commands and for monitoring.
-Routes::Options route_options(int clients, const AccessRules& rules) {
-    return {.followers_max = clients / 2,
-            .listers_max = clients * 3 / 8,
-            .limit_option = "--http-clients",
-            .check = [&rules](const HttpRequest& request) { return check(rules, request); }};
+WebServer::Options answered_by(Routes& routes, WebServer::Options options) {
+    options.answer = [&routes](const HttpRequest& request) { return routes.answer(request); };
+    options.may_block = may_block;
+    return options;
 }
 
 }  // namespace
@@ -40,17 +30,49 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
     if (!resolved) return resolved.error();
     auto socket = listen_on(resolved->front());
     if (!socket) return socket.error();
-    return std::unique_ptr<HttpServer>(
-        new HttpServer(std::move(*socket), options, std::move(node), patience));
+    const SocketAddress address = bound_address(*socket);
+    const AccessRules rules{
+        .hosts = options.hosts, .token = options.token, .is_loopback = address.ip.is_loopback()};
+    // An eighth of the places is always left for commands and for monitoring.
+    const int clients = options.clients_max;
+    auto server = serve(
+        std::move(*socket), std::move(node),
+        {.followers_max = clients / 2, .listers_max = clients * 3 / 8, .limit_option = "--http-clients"},
+        {.clients_max = clients, .patience = patience, .check = [rules](const HttpRequest& request) {
+             return check_request(rules, request);
+         }});
+    if (server) (*server)->address_ = address;
+    return server;
 }
 
-HttpServer::HttpServer(serf::rpc::Socket socket, const HttpOptions& options, Controlled node,
-                       HttpPatience patience)
-    : address_(bound_address(socket)),
-      rules_{.hosts = options.hosts, .token = options.token, .is_loopback = address_.ip.is_loopback()},
-      routes_(std::make_unique<Routes>(std::move(node), route_options(options.clients_max, rules_))),
-      listener_(std::move(socket), static_cast<std::size_t>(options.clients_max), *routes_, patience) {}
+Result<std::unique_ptr<HttpServer>> HttpServer::serve(serf::rpc::Socket socket, Controlled node,
+                                                      Routes::Options limits, WebServer::Options options) {
+    try {
+        return std::unique_ptr<HttpServer>(
+            new HttpServer(std::move(socket), std::move(node), std::move(limits), std::move(options)));
+    } catch (const std::runtime_error& error) {
+        return Error{Errc::bind_failed, error.what()};
+    }
+}
 
-HttpServer::~HttpServer() = default;
+HttpServer::HttpServer(serf::rpc::Socket socket, Controlled node, Routes::Options limits,
+                       WebServer::Options options)
+    : events_(node.events),
+      log_(node.log),
+      routes_(std::move(node), std::move(limits)),
+      server_(std::move(socket), answered_by(routes_, std::move(options))) {
+    server_.start();
+    watch_streams([this] { server_.wake(); });
+}
+
+HttpServer::~HttpServer() {
+    watch_streams(nullptr);
+    routes_.begin_shutdown();
+}
+
+void HttpServer::watch_streams(const std::function<void()>& on_message) {
+    if (events_ != nullptr) events_->watch(on_message, this);
+    if (log_ != nullptr) log_->watch(on_message, this);
+}
 
 }  // namespace memberlist::agent

@@ -20,21 +20,21 @@ bool is_own_host(const AccessRules& rules, std::string_view host) {
 
 // Browsers send no origin when they load our own page, and ours when that page sends a command. A
 // proxy may have received the request over TLS.
-bool is_own_origin(const RequestFields& request) {
-    if (request.origin.empty()) return true;
-    if (!request.host) return false;
-    const std::string host(*request.host);
-    return equals_ignoring_case(request.origin, "http://" + host) ||
-           equals_ignoring_case(request.origin, "https://" + host);
+bool is_own_origin(const HttpRequest& request) {
+    const std::string_view origin = request.field("Origin");
+    if (origin.empty()) return true;
+    const auto host = request.host();
+    return host && (equals_ignoring_case(origin, "http://" + std::string(*host)) ||
+                    equals_ignoring_case(origin, "https://" + std::string(*host)));
 }
 
 // Pages of other sites can load images and scripts from us without an origin. Browsers mark such
 // requests only on loopback or over TLS. We allow links to the status page only, because other
 // paths make the agent do work or query other members.
-bool is_from_other_site(const RequestFields& request) {
-    const bool is_elsewhere = request.fetch_site == "cross-site" || request.fetch_site == "same-site";
-    const bool opens_page = request.fetch_destination == "document" && request.path == "/";
-    return is_elsewhere && !opens_page;
+bool is_from_other_site(const HttpRequest& request) {
+    const std::string_view site = request.field("Sec-Fetch-Site");
+    const bool opens_page = request.field("Sec-Fetch-Dest") == "document" && request.path == "/";
+    return (site == "cross-site" || site == "same-site") && !opens_page;
 }
 
 bool has_token(const AccessRules& rules, std::string_view authorization) {
@@ -45,24 +45,27 @@ bool has_token(const AccessRules& rules, std::string_view authorization) {
 
 }  // namespace
 
-std::optional<Refusal> check_request(const AccessRules& rules, const RequestFields& request) {
+std::optional<Refusal> check_request(const AccessRules& rules, const HttpRequest& request) {
+    const auto host = request.host();
     // Browsers always name the host. Health checks in HTTP/1.0, such as HAProxy's, do not.
-    if (!request.host && !request.is_http_1_0) return Refusal{400, "HTTP/1.1 requires the header Host"};
-    if (request.host && !is_own_host(rules, *request.host))
-        return Refusal{403, "'" + std::string(*request.host) +
+    if (!host && !request.is_http_1_0) return Refusal{400, "HTTP/1.1 requires the header Host"};
+    if (host && !is_own_host(rules, *host))
+        return Refusal{403, "'" + std::string(*host) +
                                 "' is not a known name of this agent; use its IP address, or start it with "
                                 "--http-host NAME"};
     if (!is_own_origin(request))
-        return Refusal{403, "requests from pages of '" + std::string(request.origin) + "' are refused"};
+        return Refusal{403,
+                       "requests from pages of '" + std::string(request.field("Origin")) + "' are refused"};
     if (is_from_other_site(request)) return Refusal{403, "requests from pages of other sites are refused"};
-    if (!request.is_command) return std::nullopt;
+    // Listing the keys is a command, too: with --serf, it asks all members.
+    if (request.only_looks() && request.path != "/v1/keys") return std::nullopt;
     if (rules.token.empty()) {
         if (rules.is_loopback) return std::nullopt;
         return Refusal{403,
                        "other hosts can reach this address, so it accepts commands only if the agent has "
                        "--http-token-file"};
     }
-    if (has_token(rules, request.authorization)) return std::nullopt;
+    if (has_token(rules, request.only_field("Authorization"))) return std::nullopt;
     return Refusal{401,
                    "commands need the header 'Authorization: Bearer TOKEN', with the token from the file "
                    "in --http-token-file"};

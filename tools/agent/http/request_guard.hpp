@@ -4,7 +4,6 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "agent/http/http_message.hpp"
@@ -17,20 +16,8 @@ struct AccessRules {
     bool is_loopback = true;              ///< Whether only this host can connect.
 };
 
-// The parts of a request that the rules depend on. A field that the request lacks is empty.
-struct RequestFields {
-    bool is_command = false;  ///< Whether it does more than look at this agent.
-    std::string_view path = {};
-    std::optional<std::string_view> host = {};  ///< See HttpRequest::host().
-    std::string_view origin = {};
-    std::string_view authorization = {};
-    std::string_view fetch_site = {};         ///< Sec-Fetch-Site: which page asks.
-    std::string_view fetch_destination = {};  ///< Sec-Fetch-Dest: what it wants to load.
-    bool is_http_1_0 = false;
-};
-
 // Returns why the request is refused, or nothing if it may be answered. Compares the token in
 // constant time.
-std::optional<Refusal> check_request(const AccessRules& rules, const RequestFields& request);
+std::optional<Refusal> check_request(const AccessRules& rules, const HttpRequest& request);
 
 }  // namespace memberlist::agent
