@@ -5,10 +5,7 @@
 #include <charconv>
 #include <exception>
 #include <memory>
-#include <new>
 
-#include "agent/http/http_connection.hpp"
-#include "agent/http/http_writer.hpp"
 #include "agent/options/metrics_prefix.hpp"
 #include "agent/page/page_files.hpp"
 #include "memberlist/status.hpp"
@@ -39,25 +36,6 @@ int status_of(const Error& error) {
 void reply(HttpResponse& response, const Result<Json>& result) {
     if (result) return reply(response, 200, *result);
     reply_error(response, status_of(result.error()), result.error().message());
-}
-
-// A stream without chunks ends with the connection.
-std::string head_of(const HttpResponse& response, bool has_chunks) {
-    std::vector<HttpField> fields{
-        {"Content-Type", response.type},
-        {"Cache-Control", "no-store"},
-        // The status page loads only its own files, and no other page may show it in a frame.
-        {"Content-Security-Policy",
-         "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"},
-        {"Cross-Origin-Resource-Policy", "same-origin"},
-        {"X-Content-Type-Options", "nosniff"},
-        {"Connection", "close"},
-    };
-    if (response.status == 401) fields.push_back({"WWW-Authenticate", "Bearer"});
-    if (!response.allowed.empty()) fields.push_back({"Allow", response.allowed});
-    if (!response.next) fields.push_back({"Content-Length", std::to_string(response.body.size())});
-    if (response.next && has_chunks) fields.push_back({"Transfer-Encoding", "chunked"});
-    return answer_head(response.status, fields);
 }
 
 // Arguments are at most lists of texts. The parser copies all earlier fields when an object grows,
@@ -112,16 +90,6 @@ Result<std::optional<std::uint64_t>> last_event_id(const HttpRequest& request) {
                  "'" + std::string(text) + "' is not the id of an event, which is a number"};
 }
 
-std::string reason_for(int status) {
-    switch (status) {
-        case 404: return "there is no such command";
-        case 408: return "the request did not arrive in time; it has 10 s, or less while other clients wait";
-        case 413: return "the request is too large; its body may have 1 MiB";
-        case 417: return "the header Expect must be 100-continue";
-        default: return "the request cannot be handled";
-    }
-}
-
 // GET /v1/members/NAME is GET /v1/members?name=NAME. Empty for other paths.
 std::string member_in(const std::string& path) {
     constexpr std::string_view prefix = "/v1/members/";
@@ -137,43 +105,23 @@ Routes::Routes(Controlled node, Options options) : node_(std::move(node)), optio
     add_page();
 }
 
-void Routes::answer(HttpConnection& connection) {
-    auto request = connection.receive_head();
-    if (!request) return;
-    const HttpResponse response = respond(connection, *request);
-    const bool has_chunks = !request->is_http_1_0;
-    if (!connection.send_whole(head_of(response, has_chunks)) || request->method == "HEAD") return;
-    if (response.next) {
-        connection.keep_place();
-        return stream(response.next, has_chunks, connection);
-    }
-    connection.send_whole(response.body);
-}
-
-std::optional<Refusal> Routes::refuse(const HttpRequest& request) const {
-    if (request.fault) return request.fault;
-    return options_.check ? options_.check(request) : std::nullopt;
-}
-
-HttpResponse Routes::respond(HttpConnection& connection, HttpRequest& request) {
+HttpResponse Routes::answer(const HttpRequest& request) {
     HttpResponse response;
     try {
-        if (const auto refusal = refuse(request)) {
-            reply_error(response, refusal->status, refusal->reason);
-        } else if (const int status = connection.receive_body(request); status != 200) {
-            reply_error(response, status, reason_for(status));
+        if (request.fault) {
+            reply_error(response, request.fault->status, request.fault->reason);
         } else {
             respond_to_valid(request, response);
         }
     } catch (const std::exception&) {  // only the client that has caused it should notice
-        reply_error(response, 500, reason_for(500));
+        reply_error(response, 500, "the request cannot be handled");
     }
     return response;
 }
 
 void Routes::respond_to_valid(const HttpRequest& request, HttpResponse& response) {
     const std::string allowed = methods_for(request.path);
-    if (allowed.empty()) return reply_error(response, 404, reason_for(404));
+    if (allowed.empty()) return reply_error(response, 404, "there is no such command");
     if (request.method == "OPTIONS") {
         response.allowed = allowed;
         // HAProxy checks health with this method unless it is told otherwise.
@@ -285,24 +233,6 @@ void Routes::follow(const Result<NextMessages>& followed, HttpResponse& response
     if (is_full) return reply_busy(response, "follow events or the log", options_.followers_max);
     response.type = "text/event-stream";
     response.next = [next = *followed, place] { return next(); };
-}
-
-// A client may pause for as long as it likes. A lack of memory ends the stream.
-void Routes::stream(const NextMessages& next, bool has_chunks, HttpConnection& connection) const {
-    const auto framed = [&](const std::string& part) { return has_chunks ? body_chunk(part) : part; };
-    try {
-        std::string text;
-        std::string_view rest;
-        auto sending = HttpConnection::Sending::complete;
-        while (!is_ending_ && sending != HttpConnection::Sending::ended) {
-            if (rest.empty()) rest = text = framed(next());
-            sending = connection.send(rest);
-        }
-        text = std::string(rest) + framed("");
-        rest = text;
-        if (sending != HttpConnection::Sending::ended) connection.send(rest);
-    } catch (const std::bad_alloc&) {
-    }
 }
 
 }  // namespace memberlist::agent

@@ -17,40 +17,26 @@
 #include "agent/commands/commands.hpp"
 #include "agent/commands/streams.hpp"
 #include "agent/http/http_message.hpp"
-#include "agent/http/request_guard.hpp"
 
 namespace memberlist::agent {
-
-class HttpConnection;
-
-struct HttpResponse {
-    int status = 200;
-    std::string type = {};  ///< For the field Content-Type.
-    std::string body = {};
-    std::string allowed = {};  ///< For the field Allow; empty: none.
-    NextMessages next = {};    ///< If set, its results are sent instead, until the client has gone.
-};
 
 class Routes {
 public:
     struct Options {
-        /// How many clients may follow events or the log. Each holds a thread, so allow fewer than
-        /// there are threads.
+        /// How many clients may follow events or the log. Allow fewer than the server has places.
         int followers_max = 4;
-        /// How many clients may wait for a list of members, including the one being served. Each
-        /// holds a thread, too.
+        /// How many clients may wait for a list of members, including the one being served.
         int listers_max = std::numeric_limits<int>::max();
         /// The option that raises these two limits, for the error; empty: there is none.
         std::string limit_option = {};
-        /// Called first for each request, before its body is read. Null: all are answered.
-        std::function<std::optional<Refusal>(const HttpRequest&)> check = {};
     };
 
     Routes(Controlled node, Options options);
 
-    // Receives the client's request and answers it. May run on several threads at once.
-    void answer(HttpConnection& connection);
-    void end_streams() { is_ending_ = true; }
+    // May block, and run on several threads at once.
+    HttpResponse answer(const HttpRequest& request);
+    // From now on, refuses the clients that wait for a list of members.
+    void begin_shutdown() { is_ending_ = true; }
 
 private:
     using Handler = std::function<void(const HttpRequest& request, HttpResponse& response)>;
@@ -60,14 +46,11 @@ private:
     void add_streams();
     void add_monitoring();
     void add_page();
-    std::optional<Refusal> refuse(const HttpRequest& request) const;
-    HttpResponse respond(HttpConnection& connection, HttpRequest& request);
     void respond_to_valid(const HttpRequest& request, HttpResponse& response);
     std::string methods_for(const std::string& path) const;
     void reply_busy(HttpResponse& response, const char* what, int limit) const;
     void run_command(const Command& command, const Json& arguments, HttpResponse& response);
     void follow(const Result<NextMessages>& followed, HttpResponse& response);
-    void stream(const NextMessages& next, bool has_chunks, HttpConnection& connection) const;
 
     Controlled node_;
     const Options options_;
