@@ -77,10 +77,9 @@ std::optional<Bytes> ClientOutput::take() {
     return next;
 }
 
-std::optional<Bytes> ClientOutput::take_waiting(std::chrono::milliseconds limit) {
-    std::unique_lock lock(mutex_);
-    if (!changed_.wait_for(lock, limit, [this] { return !answers_.empty() || may_take_record(); }))
-        return std::nullopt;
+std::optional<Bytes> ClientOutput::take_waiting() {
+    const std::lock_guard lock(mutex_);
+    if (answers_.empty() && !may_take_record()) return std::nullopt;
     changed_.notify_all();
     return take_next();
 }

@@ -50,8 +50,8 @@ public:
 
     // Waits for the next message to send. nullopt: there will be none.
     std::optional<Bytes> take();
-    // Waits up to `limit`. nullopt: there is no message.
-    std::optional<Bytes> take_waiting(std::chrono::milliseconds limit = {});
+    // Does not wait. nullopt: there is no message.
+    std::optional<Bytes> take_waiting();
     // Accepts no more messages. take() still returns those that wait.
     void close();
     bool is_closed() const;
