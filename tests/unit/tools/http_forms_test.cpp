@@ -44,9 +44,11 @@ TEST_CASE("only HTTP/1.0 may leave out Host, and the other rules still apply", "
     const CheckedAgent agent;
     CHECK(agent.status_for("GET /readyz HTTP/1.0") == "200");
     CHECK(agent.status_for("GET /readyz HTTP/1.1") == "400");
-    for (const std::string fields :
-         {"Host: evil.example", "Host: localhost\r\nHost: localhost", "Host:", "Origin: http://evil.example",
-          "Origin: http://", "Sec-Fetch-Site: cross-site"}) {
+    CHECK(agent.status_for("GET /readyz HTTP/1.0\r\nHost:") == "200");
+    CHECK(agent.status_for("GET /readyz HTTP/1.1\r\nHost:") == "200");
+    for (const std::string fields : {"Host: evil.example", "Host: localhost\r\nHost: localhost",
+                                     "Host:\r\nHost:", "Origin: http://evil.example", "Origin: http://",
+                                     "Host:\r\nOrigin: http://", "Sec-Fetch-Site: cross-site"}) {
         INFO(fields);
         CHECK(agent.status_for("GET /readyz HTTP/1.0\r\n" + fields) == "403");
     }

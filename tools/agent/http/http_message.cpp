@@ -76,7 +76,10 @@ void HttpRequest::decode_target(std::string_view target) {
 
 std::optional<std::string_view> HttpRequest::host() const {
     if (authority) return *authority;
-    if (std::none_of(fields.begin(), fields.end(), IsCalled{"Host"})) return std::nullopt;
+    const auto count = std::count_if(fields.begin(), fields.end(), IsCalled{"Host"});
+    if (count == 0) return std::nullopt;
+    // RFC 9112, 3.3: an empty field leaves the name to the server. Browsers never send one.
+    if (count == 1 && field("Host").empty()) return "localhost";
     return only_field("Host");
 }
 
