@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "agent/options/flag_values.hpp"
 #include "agent/options/json_files.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/meta_file.hpp"

@@ -5,10 +5,13 @@
 #include <sys/un.h>
 
 #include <array>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/basic_dynamic_body.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <cerrno>
+#include <limits>
+#include <optional>
 
-#include "agent/http/http_reader.hpp"
-#include "agent/http/http_writer.hpp"
 #include "serf/rpc/socket.hpp"
 
 namespace memberlist::agent {
@@ -39,6 +42,23 @@ bool receive(const serf::rpc::Socket& socket, std::string& text) {
     return size > 0;
 }
 
+// Returns the status. nullopt: the answer is malformed or ends early, or `on_part` returned false.
+std::optional<int> read_answer(const serf::rpc::Socket& socket, FunctionRef<bool(std::string_view)> on_part) {
+    namespace http = boost::beast::http;
+    http::response_parser<http::basic_dynamic_body<boost::beast::flat_buffer>> parser;
+    parser.body_limit(std::numeric_limits<std::uint64_t>::max());  // Beast 1.74 takes none for 0
+    auto& body = parser.get().body();
+    for (std::string held; !parser.is_done(); body.clear()) {
+        boost::beast::error_code error = http::error::need_more;
+        if (!held.empty()) held.erase(0, parser.put(boost::asio::buffer(held), error));
+        if (error == http::error::need_more && receive(socket, held)) continue;
+        if (error == http::error::need_more && parser.is_header_done()) parser.put_eof(error);
+        const std::string_view part(static_cast<const char*>(body.data().data()), body.size());
+        if (error || (!part.empty() && !on_part(part))) return std::nullopt;
+    }
+    return static_cast<int>(parser.get().result_int());
+}
+
 }  // namespace
 
 Result<int> ask_agent_at(const std::string& socket, std::string_view method, std::string_view target,
@@ -52,15 +72,15 @@ Result<int> ask_agent_at(const std::string& socket, std::string_view method, std
 Result<int> ask_agent_on(const ConnectedAgent& agent, std::string_view method, std::string_view target,
                          std::string_view body, FunctionRef<bool(std::string_view part)> on_part) {
     ::setsockopt(agent.socket.descriptor(), SOL_SOCKET, SO_RCVTIMEO, &answer_timeout, sizeof answer_timeout);
-    std::vector<HttpField> fields{{"Host", agent.host}};
-    if (!agent.token.empty()) fields.push_back({"Authorization", "Bearer " + agent.token});
-    if (!body.empty()) {
-        fields.push_back({"Content-Type", "application/json"});
-        fields.push_back({"Content-Length", std::to_string(body.size())});
-    }
+    std::string request =
+        std::string(method) + " " + std::string(target) + " HTTP/1.1\r\nHost: " + agent.host + "\r\n";
+    if (!agent.token.empty()) request += "Authorization: Bearer " + agent.token + "\r\n";
+    if (!body.empty())
+        request +=
+            "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
     // If this fails, there may be an answer that says why.
-    agent.socket.send(as_bytes(request_head(method, target, fields) + std::string(body)));
-    const auto status = read_answer([&](std::string& text) { return receive(agent.socket, text); }, on_part);
+    agent.socket.send(as_bytes(request + "\r\n" + std::string(body)));
+    const auto status = read_answer(agent.socket, on_part);
     if (!status)
         return Error{Errc::stream_closed, agent.name + ": the agent did not answer in time, or has stopped"};
     return *status;

@@ -7,7 +7,9 @@ namespace memberlist::agent {
 tools::Manual agent_manual() {
     return {
         .summary = "run one member of a memberlist cluster",
-        .arguments = "[OPTIONS]\nmemberlist-agent COMMAND [ARGUMENTS]\nmemberlist-agent agent [OPTIONS OF 'serf agent']",
+        .arguments =
+            "[OPTIONS]\nmemberlist-agent COMMAND [ARGUMENTS]\nmemberlist-agent agent [OPTIONS OF 'serf "
+            "agent']",
         .description =
             "Runs a node that speaks the protocol of HashiCorp's memberlist. It joins a cluster of Go or "
             "C++ nodes, or forms its own, and prints events to standard output, one per line. Logs go to "
@@ -36,7 +38,8 @@ tools::Manual agent_manual() {
                         "2  invalid options, or an address that cannot be bound"},
         .examples = {"memberlist-agent --name a --bind 127.0.0.1:7946",
                      "memberlist-agent --name b --bind 127.0.0.1:0 --join 127.0.0.1:7946 --events json",
-                     "memberlist-agent --config /etc/memberlist-agent.toml", "memberlist-agent members", "memberlist-agent doctor"},
+                     "memberlist-agent --config /etc/memberlist-agent.toml", "memberlist-agent members",
+                     "memberlist-agent doctor"},
         .common_group = common_group,
     };
 }

@@ -25,8 +25,8 @@ void add_rpc_address(CLI::App& app, RpcAddress& agent) {
         ->type_name("HOST:PORT")
         ->envname("SERF_RPC_ADDR");
     CLI::Option* const key = app.add_option("--rpc-auth", agent.key, "Key for the agent's RPC")
-                                       ->type_name("KEY")
-                                       ->envname("SERF_RPC_AUTH");
+                                 ->type_name("KEY")
+                                 ->envname("SERF_RPC_AUTH");
     // A file of variables from Windows leaves a CR in each.
     key->transform([](const std::string& text) {
         const char* const variable = std::getenv("SERF_RPC_AUTH");

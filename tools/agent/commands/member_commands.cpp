@@ -4,12 +4,12 @@
 #include "agent/commands/member_selection.hpp"
 #include "agent/commands/serf_commands.hpp"
 #include "agent/node/member_filter.hpp"
+#include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
 #include "common/iso_time.hpp"
 #include "common/text_fields.hpp"
-#include "status/json.hpp"
-#include "agent/node/peer_list.hpp"
 #include "memberlist/version.hpp"
+#include "status/json.hpp"
 #include "status/name_text.hpp"
 
 namespace memberlist::agent {

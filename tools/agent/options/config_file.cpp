@@ -77,8 +77,8 @@ const CLI::Option& option_for(const CLI::App& app, const toml::key& key, const t
     for (const CLI::Option* other : app.get_options()) {
         if (other->get_configurable()) names.push_back(other->get_single_name());
     }
-    throw error_at(key.source(),
-                   "there is no option '" + name + "'; did you mean '" + tools::closest_name(names, name) + "'?");
+    throw error_at(key.source(), "there is no option '" + name + "'; did you mean '" +
+                                     tools::closest_name(names, name) + "'?");
 }
 
 std::vector<std::string> values_for(const CLI::Option& option, const toml::key& key,

@@ -246,12 +246,15 @@ void add_config_file(CLI::App& app) {
         ->group("Serf");
     add_list(unsupported_option, "NAME", "")->group("");
     app.add_flag_callback(
-        serf_defaults_option, [&app, kept] { read_sources(app, *kept); },
-        "Run with the defaults of 'serf agent', as 'memberlist-agent agent' does. This implies --serf, --rpc "
-        "127.0.0.1:7373 and --leave-on-terminate false; the tags, seeds and handlers of all files and the "
-        "command line add up")->group("Serf");
+           serf_defaults_option, [&app, kept] { read_sources(app, *kept); },
+           "Run with the defaults of 'serf agent', as 'memberlist-agent agent' does. This implies --serf, "
+           "--rpc "
+           "127.0.0.1:7373 and --leave-on-terminate false; the tags, seeds and handlers of all files and the "
+           "command line add up")
+        ->group("Serf");
     app.add_option("--iface", "Listen on the address of this network interface, unless --bind has one")
-        ->type_name("NAME")->group("Addresses");
+        ->type_name("NAME")
+        ->group("Addresses");
 }
 
 Result<void> complete_sources(const CLI::App& app, Options& options) {

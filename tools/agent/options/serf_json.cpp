@@ -109,8 +109,8 @@ Error unknown_serf_key(const std::string& key, const std::string& path) {
     for (const SerfSetting& setting : serf_settings()) {
         if (!setting.key.empty()) keys.emplace_back(setting.key);
     }
-    return bad_json(path + ": Serf has no setting '" + key + "'; did you mean '" + tools::closest_name(keys, key) +
-                    "'?");
+    return bad_json(path + ": Serf has no setting '" + key + "'; did you mean '" +
+                    tools::closest_name(keys, key) + "'?");
 }
 
 }  // namespace

@@ -25,7 +25,8 @@ Error http_refused(const Options& options, const Error& why) {
 }  // namespace
 
 Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node) {
-    const std::string path = options.control ? *options.control : usual_control_path(node.list.bound_address());
+    const std::string path =
+        options.control ? *options.control : usual_control_path(node.list.bound_address());
     if (path.empty()) {
         if (!options.control) report_no_control(options.config);
         return std::unique_ptr<ControlServer>();
