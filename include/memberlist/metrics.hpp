@@ -56,6 +56,12 @@
 //   memberlist.udp.dropped       counter  datagrams not sent: the system's buffer was full, they
 //                                         were too large for the path, or Config::transport
 //                                         reported one of these two errors
+//   memberlist.node.unreachable, .lost
+//                                gauge    see Stats; reported every Config::queue_check_interval
+//
+// Every other number in Stats is reported as "memberlist." and its name in status_json(), such as
+// memberlist.probes_failed; the gauges every Config::queue_check_interval. A Serf node adds the
+// counters of serf::Stats in the same way, such as serf.malformed_messages.
 #pragma once
 
 #include <cstdint>
