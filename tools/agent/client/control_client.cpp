@@ -80,7 +80,9 @@ Result<int> send_request(const AgentAddress& agent, const Command& command, cons
     if (!socket) return socket.error();
     // The connection is not encrypted, so the token goes only where it is needed.
     const std::string token = command.changes || command.is_private ? agent.token : "";
-    return ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
+    auto status = ask_agent_on({*socket, agent.http, agent.http, token}, method, target, body, on_part);
+    if (!status && command.follow == nullptr) status.error().detail += "; is this the port of its --http?";
+    return status;
 }
 
 Error refusal_of(const AgentAddress& agent, int status, const std::string& body) {
