@@ -23,13 +23,16 @@ std::size_t cell_bytes(const std::string& column) {
 // A list becomes "1,2", and an object "role=web,zone=a".
 std::string shown(const Json& value, std::size_t limit, TextForm form = TextForm::field) {
     if (value.is_number() || value.is_boolean()) return value.dump();
-    if (value.empty() || value == "") return "-";
-    if (value.is_string()) return render_text(value.get_ref<const std::string&>(), limit, form);
+    if (value.empty()) return "-";
+    if (value.is_string()) {
+        const auto& text = value.get_ref<const std::string&>();
+        return text.empty() ? "-" : render_text(text, limit, form);
+    }
     std::string text;
     for (const auto& [name, entry] : value.items()) {
         if (!text.empty()) text += ',';
         if (value.is_object()) text += shown(name, limit) + '=';
-        text += entry == "" ? R"("")" : shown(entry, limit);
+        text += entry.is_string() ? render_text(entry.get<std::string>(), limit, form) : shown(entry, limit);
     }
     return text;
 }
