@@ -118,7 +118,7 @@ TEST_CASE("commands that block delay neither monitoring nor other commands, and 
     agent.node.why_no_topics = [&blocked, released = release.get_future().share()] {
         ++blocked;
         released.wait();
-        return std::string();
+        return std::string("released");  // a refusal, because the node is not thread-safe
     };
     agent.server = HttpServer::open({.address = "127.0.0.1:0"}, agent.node, test::patient).value();
     const int follower = agent.connect();
@@ -136,7 +136,7 @@ TEST_CASE("commands that block delay neither monitoring nor other commands, and 
     const std::jthread stopping([&] { agent.server.reset(); });
     CHECK_THAT(test::read_answer(follower), Catch::EndsWith("\r\n0\r\n\r\n"));
     release.set_value();
-    for (const int client : clients) CHECK_THAT(test::read_answer(client), Contains(R"("queued":true)"));
+    for (const int client : clients) CHECK_THAT(test::read_answer(client), Contains("released"));
 }
 
 TEST_CASE("commands need the token before their body is read", "[tools][loopback]") {
