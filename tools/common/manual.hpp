@@ -24,9 +24,6 @@ struct Manual {
     /// overview, and --help-all has everything.
     std::string common_group = {};
 };
-/// Options that all of these commands have, for the completions: "--json".
-std::vector<std::string> command_options = {};
-};
 
 // CLI11 stores both as subcommands; option groups have no name.
 std::vector<const CLI::App*> named_subcommands(const CLI::App& app);
