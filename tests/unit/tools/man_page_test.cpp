@@ -33,7 +33,7 @@ struct SheepCounter : CLI::App {
         sleep->add_option("hours");
         for (CLI::App* command : {flock, sleep}) command->add_flag("--json")->group("Shared");
         add_option("--fence", "Height of the fence")->type_name("METERS")->group("Rare options");
-        add_flag("--aloud", "Count aloud. This wakes the others")->group("Common options");
+        add_flag("--aloud")->description("Count aloud. This wakes the others")->group("Common options");
         set_manual(*this, flock_manual);
     }
 };
