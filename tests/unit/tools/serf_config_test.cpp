@@ -55,6 +55,27 @@ Words commands_of(const Options& options) {
     return commands;
 }
 
+TEST_CASE("a flag of Serf that lacks its value does not swallow the key", "[tools][loopback]") {
+    const std::string flag = GENERATE("-node", "-advertise", "-tag", "-role", "-discover", "--label");
+    CAPTURE(flag);
+    CHECK_THAT(refusal({"agent", flag, std::string("-encrypt=") + gossip_key}), !Contains(gossip_key));
+}
+
+TEST_CASE("values in Serf's JSON that are above our bounds are lowered to them", "[tools][loopback]") {
+    const ScratchFolder folder;
+    const Options options = started({"--config", folder.write(R"({"reconnect_timeout": "87600h",
+        "reconnect_interval": "59m", "query_size_limit": 16384, "query_response_size_limit": 2048})")});
+    CHECK(options.serf.reconnect_timeout == std::chrono::hours(8'760));
+    CHECK(options.serf.reconnect_interval == std::chrono::minutes(59));
+    CHECK(options.serf.query_bytes_max == 9'216);
+    CHECK(options.serf.query_response_bytes_max == 2'048);
+}
+
+TEST_CASE("a missing folder and a size of zero are refused by the option's name", "[tools][loopback]") {
+    CHECK_THAT(refusal({"agent", "-config-dir=/no/such/folder/"}), Contains("--config-dir"));
+    CHECK_THAT(refusal({"--serf", "--query-size", "0"}), Contains("--query-size: must be at least 1"));
+}
+
 TEST_CASE("Serf's JSON for a web server starts an agent with the same settings", "[tools][loopback]") {
     const ScratchFolder folder;
     const Options options = started({"--config", folder.write(std::string(R"({

@@ -77,6 +77,11 @@ Result<ConfigEntries> read_config_file(const CLI::App& app, const std::string& f
     return entries;
 }
 
+// The path of a missing file is not repeated, so the option has to be named.
+const char* serfs_prefix(const std::string& file, const Error& error) {
+    return error.message().find(file) == std::string::npos ? "--config-dir or --config-file: " : "";
+}
+
 Result<ConfigEntries> read_config_paths(const CLI::App& app, const ConfigSources& sources,
                                         tools::Pipes pipes) {
     ConfigEntries all;
@@ -89,7 +94,8 @@ Result<ConfigEntries> read_config_paths(const CLI::App& app, const ConfigSources
             const auto entries = read_config_file(app, file, path.is_serfs, pipes);
             if (!entries)
                 return Error{Errc::invalid_argument,
-                             (path.is_serfs ? "" : "--config: ") + entries.error().message()};
+                             (path.is_serfs ? serfs_prefix(file, entries.error()) : "--config: ") +
+                                 entries.error().message()};
             all.insert(all.end(), entries->begin(), entries->end());
         }
     }

@@ -5,10 +5,13 @@
 #include "agent/events/event_filter.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/options/serf_config.hpp"
+#include "agent/system/error_output.hpp"
+#include "base/go_duration.hpp"
 #include "common/arguments.hpp"
 #include "common/json_input.hpp"
 #include "common/saved_text.hpp"
 #include "common/text_codec.hpp"
+#include "serf/settings.hpp"
 
 namespace memberlist::agent {
 
@@ -103,6 +106,20 @@ Result<SettingValues> values_in(const SerfSetting& setting, const nlohmann::json
 }
 
 // Go refuses it, too. It may be a misspelled `encrypt_key`.
+// Go has no upper bounds, so "87600h" is a common way to say "never".
+void lower_to_our_bound(const SerfSetting& setting, const std::string& origin, std::string& value) {
+    for (const Setting<serf::Config>& row : settings::of_serf) {
+        if (setting.option != flag_of(row.flag.name.empty() ? row.name : row.flag.name)) continue;
+        const std::uint64_t most = row.range.highest;
+        const bool is_time = row.holds<Duration>();
+        if (is_time ? parse_go_duration(value) <= Duration(most)
+                    : row.name == "protocol" || tools::parse_number<std::uint64_t>(value) <= most)
+            return;
+        value = is_time ? flag_text(Duration(most)) : flag_text(most);
+        complain(origin + " is lowered to " + value + ", the most that this agent allows");
+    }
+}
+
 Error unknown_serf_key(const std::string& key, const std::string& path) {
     if (!is_like_a_name(key)) return bad_json(path + ": one of the keys is not a setting of Serf");
     std::vector<std::string> keys;
@@ -132,6 +149,7 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
         auto values = values_in(*setting, value);
         if (!values) return bad_json(origin + ": " + values.error().message());
         if (values->empty()) continue;
+        lower_to_our_bound(*setting, origin, values->front());
         entries.push_back(
             {.option = setting->option.empty() ? unsupported_option : std::string(setting->option),
              .values = std::move(*values),

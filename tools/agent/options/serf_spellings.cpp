@@ -32,6 +32,14 @@ const SerfSetting* serf_flag_named(std::string_view name) {
     return nullptr;
 }
 
+// An empty shell variable leaves a flag without its value. Go then takes the next flag for it, which
+// may be the key.
+bool is_a_flag(const CLI::App& ours, const std::string& word) {
+    if (!word.starts_with('-') || word.size() <= 2) return false;
+    const std::string name = SpelledFlag(word).name;
+    return serf_flag_named(name) != nullptr || ours.get_option_no_throw("--" + name) != nullptr;
+}
+
 // Go: strconv.ParseBool. Returns other text as it is.
 std::string as_true_or_false(const std::string& text) {
     const std::string lower = tools::in_lower_case(text);
@@ -96,9 +104,12 @@ std::vector<std::string> translate_serf_arguments(const std::vector<std::string>
         const std::string& argument = *next++;
         SpelledFlag flag(argument);
         const CLI::Option* const option = ours.get_option_no_throw("--" + flag.name);
-        const bool has_next = !flag.value && next != arguments.end();
         const SerfSetting* const setting = serf_flag_named(flag.name);
-        if (setting != nullptr && !(flag.has_two_dashes && option != nullptr)) {
+        const bool is_serfs = setting != nullptr && !(flag.has_two_dashes && option != nullptr);
+        // Without `agent`, the value of one of our own options may look like a flag of Serf.
+        const bool has_next =
+            !flag.value && next != arguments.end() && !((is_serfs || is_agent) && is_a_flag(ours, *next));
+        if (is_serfs) {
             if (has_next && setting->kind != SerfSetting::Kind::flag) flag.value = *next++;
             translated.add(*setting, flag.value);
             continue;
