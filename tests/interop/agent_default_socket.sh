@@ -56,6 +56,10 @@ report "and no complaint" "$(grep socket "$dir"/{root,second,third}.log || true)
 for name in root second third; do stop "$name" TERM; done
 sockets_are "they remove them"
 
+start_node root env XDG_RUNTIME_DIR=/run/user/0
+sockets_are "a runtime folder that is missing does not count" /run/memberlist/agent-7946.sock
+stop root TERM
+
 mount -o remount,ro /run
 start_node root
 sockets_are "with a read-only /run, root uses /tmp" /tmp/memberlist-0/agent-7946.sock

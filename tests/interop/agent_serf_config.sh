@@ -86,6 +86,11 @@ kill -HUP "${pid[c]}"
 c=("$program" serf --rpc "$own_net.3:7373")
 within 60 behaves 0 '^c .*v.*33' "${c[@]}" --rpc-auth secret members || true
 report "SIGHUP rereads the tags file, and SERF_RPC_AUTH loses its blanks" "$problem"
+rm "$dir/tags.json"
+kill -HUP "${pid[c]}"
+kill -USR1 "${pid[c]}"  # the same thread handles it next
+await c '"event":"stats"'
+expect "without the tags file, SIGHUP keeps the tags" 0 '^c .*v.*33' "${c[@]}" --rpc-auth secret members
 expect "the key may come with its blanks" 0 '^c ' "${c[@]}" --rpc-auth $'secret \r' members
 expect "a client's SERF_RPC_AUTH works with them" 0 '^c ' env SERF_RPC_AUTH=$'secret\r' "${c[@]}" members
 
@@ -97,8 +102,10 @@ expect "a port in use names its key" 2 "'rpc_addr' in $dir/serf/10-base.json: .*
 for _ in {1..20}; do
     "$program" --name ghost --bind 127.0.0.1:0 --join "${address[plain]}" --http "$own_net.1:7373" \
         >>"$dir/ghost.out" 2>&1 || true
+    "$program" --name ghost --bind 127.0.0.1:0 --join "${address[plain]}" --control "$dir/none/a.sock" \
+        >>"$dir/ghost.out" 2>&1 || true
 done
-report "an agent that cannot serve HTTP joins nobody" "$(grep ghost "$dir/plain.out")"
+report "an agent that cannot serve HTTP or its control socket joins nobody" "$(grep ghost "$dir/plain.out")"
 expect "it says why" 0 '^20$' grep -c -e '--http .*in use' "$dir/ghost.out"
 stop a TERM
 report "SIGTERM does not leave, as in Go" "$(grep -x leave "$dir/snapshot")"

@@ -32,6 +32,13 @@ Result<serf::rpc::Socket> listen_on(const std::string& path) {
 
 }  // namespace
 
+Result<void> ControlServer::try_path(const std::string& path) {
+    const auto socket = listen_on(path);
+    if (!socket) return socket.error();
+    const SocketFile removed_again(path);
+    return {};
+}
+
 Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& path, Controlled node,
                                                            HttpPatience patience, int clients) {
     auto socket = listen_on(path);

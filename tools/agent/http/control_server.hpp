@@ -20,6 +20,8 @@ public:
     // - `bind_failed`: the path is too long, in use or not writable.
     static Result<std::unique_ptr<ControlServer>> open(const std::string& path, Controlled node,
                                                        HttpPatience patience = {}, int clients = 96);
+    // Returns the error that open() would return.
+    static Result<void> try_path(const std::string& path);
 
 private:
     ControlServer(std::unique_ptr<HttpServer> server, const std::string& path)

@@ -130,7 +130,7 @@ ExitCode serve_until_stopped(AgentNode& node, const Controlled& controlled, cons
 
 ExitCode run_node(Options& options) {
     AgentProcess process(options);
-    if (const auto usable = check_http(options); !usable) return refuse(usable.error(), options);
+    if (const auto usable = check_servers(options); !usable) return refuse(usable.error(), options);
     const auto node =
         options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);
     auto controlled = node->start();

@@ -2,6 +2,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 
 #include "agent/commands/serf_commands.hpp"
@@ -102,7 +103,8 @@ public:
 
     // Go would replace the tags of the file by those of the configuration, which are none.
     void reload(const Controlled& node) override {
-        if (node.tags_file.empty()) return;
+        std::error_code error;  // reading says what is wrong
+        if (node.tags_file.empty() || (!std::filesystem::exists(node.tags_file, error) && !error)) return;
         const auto tags = read_tags_file(node.tags_file);
         if (const auto replaced = tags ? replace_tags(node, *tags) : tags.error(); !replaced)
             complain("--tags-file " + node.tags_file + ": " + replaced.error().message());
@@ -139,7 +141,9 @@ private:
     serf::Tags with_consul_tags(serf::Tags tags) const {
         if (!options_.serf.consul.is_on) return tags;
         auto preset = serf::consul_config(options_.serf.consul.client);
-        if (preset) tags.merge(preset->tags);
+        if (!preset) return tags;
+        if (!options_.serf.tags_file.empty()) tags.swap(preset->tags);  // as at the start, ours count
+        tags.merge(preset->tags);
         return tags;
     }
 

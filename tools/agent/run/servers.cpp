@@ -40,7 +40,11 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
     return std::unique_ptr<ControlServer>();
 }
 
-Result<void> check_http(const Options& options) {
+Result<void> check_servers(const Options& options) {
+    if (const std::string path = options.control.value_or(""); !path.empty()) {
+        if (const auto usable = ControlServer::try_path(path); !usable)
+            return Error{Errc::invalid_argument, "--control " + path + ": " + usable.error().message()};
+    }
     if (options.http.address.empty()) return {};
     asio::io_context io;
     const auto resolved = tools::resolve(io, options.http.address);

@@ -13,7 +13,7 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
 
 // Tries the address of --http. The node joins as soon as it exists, so an agent that gave up only
 // afterwards would stay in the cluster as a failed member.
-Result<void> check_http(const Options& options);
+Result<void> check_servers(const Options& options);
 
 // Returns null without --http.
 Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node);

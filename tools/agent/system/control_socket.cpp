@@ -63,7 +63,8 @@ std::vector<fs::path> fallback_folders() {
 fs::path make_control_folder() {
     if (const auto given = runtime_folders(); !given.empty()) {
         ::mkdir(given.front().c_str(), S_IRWXU);
-        return given.front();
+        // After su, or in a container, the variable may name a folder that is not ours.
+        if (::access(given.front().c_str(), W_OK) == 0) return given.front();
     }
     for (const fs::path& folder : fallback_folders()) {
         // Others may look into root's, so that their commands can say that they need root.
