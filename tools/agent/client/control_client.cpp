@@ -41,6 +41,8 @@ Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
 
 // Fills in what the command line leaves open.
 Result<void> complete_address(AgentAddress& agent) {
+    if (!agent.http.empty() && !agent.socket.empty())
+        return Error{Errc::invalid_argument, "--control cannot be used together with --http"};
     if (agent.http.empty() && agent.socket.empty())
         return find_agent(control_folders()).transform([&](const std::string& path) { agent.socket = path; });
     const char* const token = std::getenv(token_variable);
@@ -65,7 +67,8 @@ std::string query_of(const Json& arguments) {
     std::string query;
     for (const auto& [name, value] : arguments.items()) {
         for (const Json& text : value.is_array() ? value : Json::array({value}))
-            query += (query.empty() ? "?" : "&") + name + "=" + percent_encoded(text.get<std::string>());
+            query += (query.empty() ? "?" : "&") + name + "=" +
+                     percent_encoded(text.is_string() ? text.get<std::string>() : text.dump());
     }
     return query;
 }

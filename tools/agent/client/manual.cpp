@@ -17,9 +17,10 @@ tools::Manual agent_manual() {
             "\n"
             "Write durations as 500ms, 1m30s or 24h.\n"
             "\n"
-            "Commands talk to a running agent: the only one in the default folders, or the one with "
-            "'--control PATH'. With "
-            "'--json', they print the answer as JSON. 'memberlist-agent COMMAND --help' describes each of "
+            "Commands talk to a running agent: the only one in the default folders, the one with "
+            "'--control PATH', or the one at '--http HOST:PORT', whose token comes from "
+            "'--http-token-file FILE' or MEMBERLIST_HTTP_TOKEN. With '--json', they print the answer as "
+            "JSON. 'memberlist-agent COMMAND --help' describes each of "
             "them.",
         .sections =
             {{"SIGNALS",

@@ -121,6 +121,8 @@ void add_doctor(CLI::App& doctor, Typed& typed) {
 
 // Called when the parser reaches a command. Keeps the options of a new agent out of it.
 void take_over(CLI::App& root, CLI::App& command) {
+    // After "--", CLI11 parses a command without listing it, and an agent would start.
+    if (root.get_subcommands().empty()) throw CLI::ValidationError("a command must come before --");
     for (CLI::Option* const option : root.get_options()) {
         option->envname("");
         if (option == root.get_version_ptr()) continue;
@@ -147,7 +149,9 @@ const CLI::App* chosen_in(const CLI::App& app) {
 std::function<ExitCode()> add_subcommands(CLI::App& app) {
     const auto typed = std::make_shared<Typed>();
     app.require_subcommand(0, 1);
-    const auto refuse_json = [] { throw CLI::ValidationError("--json needs a command, such as members"); };
+    const auto refuse_json = [&app] {  // a misspelled command gets its own error
+        if (app.remaining_size() == 0) throw CLI::ValidationError("--json needs a command, such as members");
+    };
     app.add_flag_callback("--json", refuse_json)->group("");
     for (const Command& command : commands()) {
         CLI::App& own = add_subcommand(app, command, help_with(command.needs, command.help));

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "agent/commands/cluster_access.hpp"
+#include "agent/commands/serf_commands.hpp"
 #include "agent/options/metrics_prefix.hpp"
 #include "agent/page/page_files.hpp"
 #include "memberlist/status.hpp"
@@ -63,8 +64,11 @@ Json arguments_of(const Command& command, const std::string& route, const HttpRe
         const auto argument =
             std::find_if(command.arguments.begin(), command.arguments.end(),
                          [&name = name](const Argument& known) { return known.name == name; });
-        if (argument != command.arguments.end() && argument->is_list()) {
+        const bool is_known = argument != command.arguments.end();
+        if (is_known && argument->is_list()) {
             arguments[name].push_back(value);
+        } else if (is_known && argument->form == Arg::flag && (value == "true" || value == "false")) {
+            arguments[name] = value == "true";
         } else {
             arguments[name] = value;
         }
@@ -141,6 +145,8 @@ void Routes::reply_busy(HttpResponse& response, const char* what, int limit) con
 }
 
 void Routes::run_command(const Command& command, const Json& arguments, HttpResponse& response) {
+    if (command.needs == Needs::serf && command.follow != nullptr && !node_.serf)
+        return reply(response, serf_of(node_).error());
     if (command.follow != nullptr) return follow(command.follow(node_, arguments), response);
     if (command.cost == Command::Cost::constant) {
         const auto result = run(command, node_, arguments);

@@ -147,7 +147,9 @@ std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* con
     } catch (const CLI::ExcludesError& error) {
         complain(explain_exclusion(app, error, argc, argv));
     } catch (const CLI::ParseError& error) {
-        complain(explain_value(app, error, argc, argv));
+        const std::string text = explain_value(app, error, argc, argv);
+        const bool is_command = !app.get_subcommands().empty();
+        complain(is_command && !text.ends_with('?') ? text + "; see --help" : text);
     }
     return ExitCode::bad_input;
 }
