@@ -184,6 +184,16 @@ TEST_CASE("a stream has messages at once, comments while it is quiet, and a last
     CHECK_THAT(client.read_all(), EndsWith(":\n\n\r\n0\r\n\r\n"));
 }
 
+TEST_CASE("a follower gets the messages from just before the server stops", "[tools][loopback]") {
+    std::string news;
+    VirtualServer server(stream_of(news));
+    VirtualClient client(server, whole_request);
+    news = "last";
+    server.web.stop();
+    client.await_disconnection();
+    CHECK_THAT(client.read_all(), EndsWith("4\r\nlast\r\n0\r\n\r\n"));
+}
+
 TEST_CASE("a client waits while the agent has no descriptor for it", "[tools][loopback]") {
     VirtualServer server;
     CHECK_THAT(VirtualClient(server, whole_request).read_all(), StartsWith("HTTP/1.1 200"));

@@ -243,10 +243,10 @@ void Session::on_sent(error_code error, std::size_t bytes) {
 
 // A quiet stream gets comments, because only a failed write shows that its reader has gone.
 void Session::send_messages() {
-    std::string text;  // an empty chunk ends the stream
-    if (server_.is_stopping) {
+    std::string text = response_.next();  // an empty chunk ends the stream
+    if (text.empty() && server_.is_stopping) {
         response_.next = nullptr;
-    } else if (text = response_.next(); text.empty()) {
+    } else if (text.empty()) {
         if (options_.now() < deadline_) {
             parked_ = shared_from_this();
             return;
