@@ -269,9 +269,11 @@ void RunningSerf::perform(Output& output) {
 void RunningSerf::report_counters() {
     if (!metrics_.is_enabled()) return;
     const Stats stats = look([](const Core& core) { return core.stats(); });
-    const Stats before = std::exchange(reported_, stats);
+    // The first report includes the zeros, or Prometheus would miss the first rise.
+    const std::optional<Stats> before = std::exchange(reported_, stats);
     for (const CounterRow& row : counter_rows) {
-        if (const std::uint64_t more = stats.*row.field - before.*row.field) metrics_.count(row.metric, more);
+        const std::uint64_t more = stats.*row.field - (before ? *before.*row.field : 0);
+        if (more > 0 || !before) metrics_.count(row.metric, more);
     }
 }
 

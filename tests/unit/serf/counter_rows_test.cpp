@@ -37,7 +37,7 @@ TEST_CASE("the messages that Serf drops are counted and explained for Prometheus
     const std::string text = prometheus_text(us.serf.memberlist(), metrics.get());
     for (const CounterRow& row : counter_rows) {
         CHECK(metrics->total(row.metric) == stats.*row.field);
-        if (stats.*row.field > 0) CHECK_THAT(text, Catch::Contains(row.help));
+        CHECK_THAT(text, Catch::Contains(row.help));
     }
 }
 
