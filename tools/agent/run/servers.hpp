@@ -11,7 +11,7 @@ namespace memberlist::agent {
 // socket.
 Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node);
 
-// Tries the address of --http. The node joins as soon as it exists, so an agent that gave up only
+// Tries --control and --http. The node joins as soon as it exists, so an agent that gave up only
 // afterwards would stay in the cluster as a failed member.
 Result<void> check_servers(const Options& options);
 
