@@ -29,7 +29,7 @@ refuses "an option of the agent before a command" "members" "no option --name" -
 refuses "an option of the agent after a command" "--name" "no option" members --name b
 refuses "a configuration file for a command" "members" "no option --config" --config "$dir/token" members
 refuses "an option after two dashes" "--control" "before --" stats -- --control "$dir/a.sock"
-refuses "a command after two dashes, which must start no agent" "a command" "before --" --bind 127.0.0.1:0 -- members
+refuses "a command after two dashes, which must start no agent" "a command" "before --" -- members
 refuses "a misspelled command with --json" "mebmers" "did you mean 'members'" mebmers --json
 expect "two agents in one command" 1 "cannot be used together" "$program" keys --http "$http" use 00 --control "$dir/a.sock"
 refuses "a flag with another value" "--coalesce" "true or false" event deploy --coalesce=maybe

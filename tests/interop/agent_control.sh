@@ -60,7 +60,8 @@ expect "an unknown path" 0 'there is no such command' curl -sS --unix-socket "$s
 expect "--version" 0 '^memberlist-agent [0-9.]+$' "$program" --version
 expect "--help-all says what signals do" 0 'SIGHUP +reads --meta-file' "$program" --help-all
 expect "--help-all says what 0.0.0.0 is" 0 '0\.0\.0\.0' "$program" --help-all
-expect "--help has the common options and the commands" 0 '--join .*members, .*--help-all' "$program" --help
+expect "--help has the common options" 0 '^  --join.* Seed to join' "$program" --help
+expect "--help has the commands by topic" 0 '^  Members +members, ' "$program" --help
 expect "--help fits in 60 lines of 100 columns" 0 '^0$' awk 'NR > 60 || length > 100 { bad++ } END { print bad + 0 }' <("$program" --help)
 
 # ---- keys ----

@@ -32,8 +32,8 @@ const SerfSetting* serf_flag_named(std::string_view name) {
     return nullptr;
 }
 
-// An empty shell variable leaves a flag without its value. Go then takes the next flag for it, which
-// may be the key.
+// An empty shell variable leaves a flag without its value. Go then takes the next flag for it,
+// which may be the key.
 bool is_a_flag(const CLI::App& ours, const std::string& word) {
     if (!word.starts_with('-') || word.size() <= 2) return false;
     const std::string name = SpelledFlag(word).name;

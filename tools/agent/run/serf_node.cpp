@@ -142,7 +142,8 @@ private:
         if (!options_.serf.consul.is_on) return tags;
         auto preset = serf::consul_config(options_.serf.consul.client);
         if (!preset) return tags;
-        if (!options_.serf.tags_file.empty()) tags.swap(preset->tags);  // as at the start, ours count
+        // As at the start, Consul's tags replace those that the file has from an earlier run.
+        if (!options_.serf.tags_file.empty()) tags.swap(preset->tags);
         tags.merge(preset->tags);
         return tags;
     }
