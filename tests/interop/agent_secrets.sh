@@ -22,6 +22,10 @@ keeps_secret "a keyring in the place of its file" "cannot read the file" "$progr
 keeps_secret "the second word of a secret" "argument 6 was not" "$program" --serf --rpc 127.0.0.1:0 --rpc-auth my hunter2
 keeps_secret "a key in the place of a file" "--keys-file.*not the key itself" "$program" --keys-file "$key"
 keeps_secret "a key for another option" "--compression.*<a key>" "$program" --compression="$key"
+echo "bind = \"$key\"" >"$dir/key.toml"
+keeps_secret "a key for another option in a file" "'bind' in .*<a key>" "$program" --config "$dir/key.toml"
+echo "{\"start_join\": [\"$key\"]}" >"$dir/key.json"
+keeps_secret "a key in a list of Serf's JSON" "'start_join' in .*<a key>" "$program" --config "$dir/key.json"
 keeps_secret "a second key for a command" "argument 4 was not" "$program" keys install "$key" hunter2
 keeps_secret "a wrong option of the RPC client" "no option --auth" "$program" serf members --auth hunter2
 keeps_secret "a wrong option of a debug tool" "no option --secret" "$codec" decode 00 --secret hunter2

@@ -13,11 +13,6 @@ namespace memberlist::tools {
 
 namespace {
 
-// An absolute path of 32 letters and slashes is base64 of 24 bytes, too.
-bool has_form_of_key(const std::string& text) {
-    return parse_key(text) && (!text.starts_with('/') || text.ends_with('='));
-}
-
 // How many letters must change, appear, disappear or swap places to turn one word into the other.
 std::size_t edit_distance(std::string_view a, std::string_view b) {
     std::vector rows(a.size() + 1, std::vector<std::size_t>(b.size() + 1));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/go_duration.hpp"
+#include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::tools {
@@ -23,7 +24,13 @@ std::string in_lower_case(std::string_view text) {
     return lower;
 }
 
+// An absolute path of 32 letters and slashes is base64 of 24 bytes, too.
+bool has_form_of_key(std::string_view text) {
+    return parse_key(text) && (!text.starts_with('/') || text.ends_with('='));
+}
+
 std::string but_not(std::string_view text) {
+    if (has_form_of_key(text)) return ", not <a key>";
     constexpr std::size_t bytes_shown = 254 + 6;  // the longest DNS name, and a port
     return text.size() <= bytes_shown ? ", not " + render_text(text, bytes_shown, TextForm::quoted) : "";
 }

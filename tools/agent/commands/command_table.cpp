@@ -66,7 +66,9 @@ const Command* find_command(std::string_view name) {
 
 bool is_private_path(std::string_view path) {
     return std::any_of(commands().begin(), commands().end(), [&](const Command& command) {
-        return command.is_private && (path == command.path() || path == command.other_path);
+        if (!command.is_private) return false;
+        const std::vector<std::string> paths = command.paths();
+        return std::find(paths.begin(), paths.end(), path) != paths.end();
     });
 }
 
