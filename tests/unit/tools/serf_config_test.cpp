@@ -71,9 +71,8 @@ TEST_CASE("values in Serf's JSON that are above our bounds are lowered to them",
     CHECK(options.serf.query_response_bytes_max == 2'048);
 }
 
-TEST_CASE("a missing folder and a size of zero are refused by the option's name", "[tools][loopback]") {
+TEST_CASE("a missing folder is refused by the option's name", "[tools][loopback]") {
     CHECK_THAT(refusal({"agent", "-config-dir=/no/such/folder/"}), Contains("--config-dir"));
-    CHECK_THAT(refusal({"--serf", "--query-size", "0"}), Contains("--query-size: must be at least 1"));
 }
 
 TEST_CASE("Serf's JSON for a web server starts an agent with the same settings", "[tools][loopback]") {

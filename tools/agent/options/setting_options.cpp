@@ -29,8 +29,6 @@ Result<std::uint64_t> parse_setting(const Setting<Owner>& row, const std::string
     }
     if (!row.template holds<Duration>()) {
         auto number = parse_number_in(row.range, text);
-        // In Serf's files, a size of 0 means the default. Here it would let nothing through.
-        if (number && *number == 0 && row.name.ends_with("_bytes_max")) return must_be("at least 1", text);
         if (number && !std::in_range<std::size_t>(*number))
             return must_be("at most " + flag_text(SIZE_MAX) + " on this system", text);
         return number;
