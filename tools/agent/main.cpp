@@ -45,9 +45,16 @@ int main(int argc, char** argv) {
     using namespace memberlist::agent;
     memberlist::tools::open_missing_streams();
     apply_process_settings();
-    auto parsed = follow_command_line(translate_serf_arguments({argv, argv + argc}));
-    const auto* done = std::get_if<ExitCode>(&parsed);
-    const ExitCode code = done != nullptr ? *done : run_agent(std::move(std::get<Options>(parsed)));
+    ExitCode code = ExitCode::failure;
+    try {
+        auto parsed = follow_command_line(translate_serf_arguments({argv, argv + argc}));
+        auto* const options = std::get_if<Options>(&parsed);
+        code = options != nullptr ? run_agent(std::move(*options)) : std::get<ExitCode>(parsed);
+    } catch (const std::bad_alloc&) {  // the node and the other threads survive this by themselves
+        complain("out of memory");
+    } catch (const std::exception& error) {
+        complain(error.what());
+    }
     finish_errors();
     return static_cast<int>(code);
 }

@@ -7,7 +7,6 @@
 
 #include "common/manual.hpp"
 #include "common/text_codec.hpp"
-#include "memberlist/keyring.hpp"
 
 namespace memberlist::tools {
 

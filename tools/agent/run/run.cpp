@@ -1,7 +1,5 @@
 #include "agent/run/run.hpp"
 
-#include <new>
-
 #include "agent/node/test_traffic.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/option_sources.hpp"
@@ -128,27 +126,6 @@ ExitCode serve_until_stopped(AgentNode& node, const Controlled& controlled, cons
     return left ? code : ExitCode::failure;
 }
 
-ExitCode run_node(Options& options) {
-    AgentProcess process(options);
-    if (const auto usable = check_servers(options); !usable) return refuse(usable.error(), options);
-    const auto node =
-        options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);
-    auto controlled = node->start();
-    if (!controlled) return refuse(controlled.error(), options);
-    const auto control = open_control(options, *controlled);
-    const auto http = control ? open_http(options, *controlled) : control.error();
-    if (!http) {
-        // A client of the control socket may already wait for the node.
-        controlled->list.shutdown();
-        return refuse(http.error(), options);
-    }
-    const ExitCode code = serve_until_stopped(*node, *controlled, options, process);
-    if (const auto unwritten = process.events.finish(output_timeout); unwritten > 0)
-        complain("standard output has stalled or failed; the last " + std::to_string(unwritten) +
-                 " events were lost");
-    return code;
-}
-
 }  // namespace
 
 AgentProcess::AgentProcess(Options& options)
@@ -189,15 +166,25 @@ Controlled AgentProcess::control(const Memberlist& list, const Options& options)
             .why_not_ready = [this] { return readiness.obstacle(); }};
 }
 
-// The node and the other threads survive a lack of memory by themselves. If the main thread runs
-// out, the agent ends.
 ExitCode run_agent(Options options) {
-    try {
-        return run_node(options);
-    } catch (const std::bad_alloc&) {
-        complain("out of memory");
-        return ExitCode::failure;
+    AgentProcess process(options);
+    if (const auto usable = check_servers(options); !usable) return refuse(usable.error(), options);
+    const auto node =
+        options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);
+    auto controlled = node->start();
+    if (!controlled) return refuse(controlled.error(), options);
+    const auto control = open_control(options, *controlled);
+    const auto http = control ? open_http(options, *controlled) : control.error();
+    if (!http) {
+        // A client of the control socket may already wait for the node.
+        controlled->list.shutdown();
+        return refuse(http.error(), options);
     }
+    const ExitCode code = serve_until_stopped(*node, *controlled, options, process);
+    if (const auto unwritten = process.events.finish(output_timeout); unwritten > 0)
+        complain("standard output has stalled or failed; the last " + std::to_string(unwritten) +
+                 " events were lost");
+    return code;
 }
 
 }  // namespace memberlist::agent
