@@ -88,6 +88,8 @@ TEST_CASE("Prometheus gets the value of every row, and no name twice") {
     for (const CounterRow& row : counter_rows) {
         std::string name(row.metric);
         std::replace(name.begin(), name.end(), '.', '_');
+        if (name.ends_with("_ms")) name.resize(name.size() - 3);
+        CHECK_THAT(text, !Catch::Contains(name + "_ms"));
         const std::string type = "# TYPE " + name + ' ';
         CHECK_THAT(text, Catch::Contains(type + (row.kind == CounterRow::counter ? "counter\n" : "gauge\n")));
         CHECK(text.find(type) == text.rfind(type));
