@@ -138,7 +138,7 @@ check_agent() {
 
     inside sh -c 'echo "MEMBERLIST_ENCRYPT=$(memberlist-agent keygen)" >>/etc/default/memberlist-agent'
     inside systemctl restart memberlist-agent
-    says '^  [0-9a-f]{16}$' memberlist-agent keys --control "$control"
+    says '^  [0-9a-f]{16}  primary$' memberlist-agent keys --control "$control"
     ok "it takes its key from /etc/default/memberlist-agent"
 
     inside systemctl reload memberlist-agent || fail "$(inside journalctl --no-pager --unit memberlist-agent)"
@@ -149,7 +149,7 @@ check_agent() {
     inside sh -c 'dpkg --install --force-confold /packages/memberlist-tools_*.deb' >"$work/log" 2>&1 || fail "$(<"$work/log")"
     says '^active$' systemctl is-active memberlist-agent
     [[ "$(agent_pid)" != "$old_pid" ]] || fail "the agent still runs the old program"
-    says '^  [0-9a-f]{16}$' memberlist-agent keys --control "$control"
+    says '^  [0-9a-f]{16}  primary$' memberlist-agent keys --control "$control"
     ok "an upgrade restarts it and keeps its configuration"
 }
 

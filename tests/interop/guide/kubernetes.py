@@ -187,6 +187,7 @@ def main():
         ip link add pods type bridge
         ip address add 10.0.0.1/24 dev pods
         ip link set pods up""")
+    os.environ.pop("MEMBERLIST_SOCKET_DIR", None)
     os.environ["programs"] = os.path.abspath(options.bin)
     os.environ["PATH"] = f"{os.environ['programs']}:/usr/local/bin:{os.environ['PATH']}"
     with tempfile.TemporaryDirectory(prefix="pods.") as folder:
