@@ -27,7 +27,8 @@ std::variant<Options, ExitCode> follow_command_line(const std::vector<std::strin
     const auto run_command = add_subcommands(app);
     tools::set_manual(app, agent_manual());
     const auto completed = add_agent_options(app);
-    if (const auto code = parse_arguments(app, static_cast<int>(argv.size()), argv.data())) return *code;
+    if (const auto code = parse_arguments(app, static_cast<int>(argv.size()), argv.data()))
+        return *code == ExitCode::failure ? code_for_lost_output(app) : *code;
     if (!app.get_subcommands().empty()) {
         ::pthread_sigmask(SIG_SETMASK, &usual_signals, nullptr);
         return run_command();

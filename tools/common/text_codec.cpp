@@ -1,12 +1,23 @@
 #include "common/text_codec.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
 
 #include "base/go_duration.hpp"
 #include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::tools {
+
+std::optional<std::uint64_t> parse_c_number(const std::string& text) {
+    char* end = nullptr;
+    errno = 0;
+    const std::uint64_t number = std::strtoull(text.c_str(), &end, 0);
+    const bool is_whole = !text.empty() && end == text.c_str() + text.size() && errno == 0;
+    if (is_whole && (number == 0 || text.find('-') == text.npos)) return number;
+    return parse_number<std::uint64_t>(text);  // "08"
+}
 
 Result<Duration> parse_duration(std::string_view text) {
     // fits a Duration, also counted from now

@@ -180,7 +180,6 @@ TEST_CASE("an error in Serf's JSON names the file and the key or line, and no se
     const std::string file = folder.path("serf.json");
     const std::string key = gossip_key;
     const std::pair<std::string, std::string> cases[] = {
-        {"", file + ": the file is empty"},
         {"[]", file + ": must contain a JSON object"},
         {"{\n\"role\": \"a\",\n}", file + ": line 3: invalid JSON"},
         {"// ours\n{}", file + ": line 1: invalid JSON: it cannot have comments"},
@@ -207,6 +206,8 @@ TEST_CASE("an error in Serf's JSON names the file and the key or line, and no se
         const std::string line = refusal({"--config", folder.write(content, "serf.json")});
         CHECK_THAT(line, Contains(complaint) && !Contains(key));
     }
+    CHECK_THAT(refusal({"agent", "-config-file", folder.write("", "serf.json")}),
+               Contains(file + ": the file is empty"));
     CHECK_THAT(refusal({"agent", "-config-file="}), Contains("cannot read"));
     CHECK_THAT(refusal({"--config", folder.write("{}"), "--meta", "x"}), Contains("Serf's configuration in"));
 }
@@ -254,6 +255,13 @@ TEST_CASE("a key in TOML may have underscores, but not both spellings", "[tools]
                Contains("'log_level' in " + folder.path() + ": must be one of"));
     CHECK_THAT(refusal({"--config", folder.write("log_level = \"warn\"\nlog-level = \"info\"")}),
                Contains("sets the same option"));
+}
+
+TEST_CASE("TOML stays TOML in a file that is named like JSON", "[tools][loopback]") {
+    const ScratchFolder folder;
+    const std::string text = GENERATE("", "# from {{ template }}\n", "# {\n\n  # }\r\nname = \"a\"\n");
+    CAPTURE(text);
+    CHECK_FALSE(started({"--config", folder.write(text, "agent.json")}).serf.is_on);
 }
 
 TEST_CASE("rereading the files keeps what the command line has set", "[tools][loopback]") {

@@ -26,6 +26,10 @@ struct Typed {
     std::map<const CLI::App*, std::function<ExitCode()>> runs;
 };
 
+// At "--", CLI11 leaves a command whose positional arguments all have a value, even if the last one
+// takes more. A further one, which never gets a value, keeps it there.
+void continue_list_after_dashes(CLI::App& command) { command.add_option("more")->group(""); }
+
 // `needs`: what the help says. `is_for_json`: whether the value has to be UTF-8.
 void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool is_for_json, Json& given) {
     const std::string name(argument.name);
@@ -41,7 +45,10 @@ void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool
     const bool is_option = argument.form == Arg::option || argument.form == Arg::options;
     CLI::Option* const option = command.add_option(is_option ? "--" + name : name, help);
     option->type_name(is_option ? std::string(argument.value) : "")->required(argument.is_required());
-    if (argument.form == Arg::several) option->expected(1, -1)->allow_extra_args();
+    if (argument.form == Arg::several) {
+        option->expected(1, -1)->allow_extra_args();
+        continue_list_after_dashes(command);
+    }
     if (argument.is_list()) option->take_all();
     if (argument.check != nullptr) option->check(argument.check);
     option->each([&given, name, is_for_json, is_list = argument.is_list()](const std::string& text) {
@@ -82,6 +89,11 @@ void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
         add_argument(app, argument, argument.needs, true, typed.arguments);
     const char* const group = command.needs == Needs::nothing ? "" : shared_options;  // "" hides
     add_agent_address(app, group, typed.agent);
+    for (const char* const name : {"--control", "--http"}) {
+        app.get_option(name)->each([outer = app.get_parent(), name](const std::string&) {
+            if (outer->count(name) > 0) throw CLI::ValidationError("is given twice");
+        });
+    }
     app.add_flag("--json", typed.as_json, "Print the answer as JSON")->group(group);
     typed.runs[&app] = [&command, &typed] {
         return run_typed(command.arguments, typed.arguments, [&] {
@@ -115,6 +127,7 @@ void add_serf_commands(CLI::App& serf, Typed& typed) {
 
 void add_doctor(CLI::App& doctor, Typed& typed) {
     typed.runs[&doctor] = [run = add_doctor_command(doctor)] { return static_cast<ExitCode>(run()); };
+    continue_list_after_dashes(doctor);
     doctor.set_version_flag("--version", "memberlist-agent doctor " MEMBERLIST_VERSION,
                             "Print the version and exit");
 }
@@ -165,6 +178,12 @@ std::function<ExitCode()> add_subcommands(CLI::App& app) {
         own.parse_complete_callback([] {});  // so it reads the environment only if it is chosen
     }
     return [&app, typed] { return typed->runs.at(chosen_in(app))(); };
+}
+
+ExitCode code_for_lost_output(const CLI::App& app) {
+    const Command* const command = find_command(chosen_in(app)->get_name());
+    const bool is_doctor = command != nullptr && command->parser == Command::Parser::doctor;
+    return is_doctor ? ExitCode::bad_input : ExitCode::failure;
 }
 
 }  // namespace memberlist::agent

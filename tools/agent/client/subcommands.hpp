@@ -15,4 +15,7 @@ namespace memberlist::agent {
 // cannot be reached, or 2 for a bad command line; `doctor` has codes of its own.
 std::function<ExitCode()> add_subcommands(CLI::App& app);
 
+// The exit code if the help of the chosen command cannot be written.
+ExitCode code_for_lost_output(const CLI::App& app);
+
 }  // namespace memberlist::agent

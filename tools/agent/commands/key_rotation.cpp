@@ -7,6 +7,7 @@
 #include "agent/commands/key_commands.hpp"
 #include "agent/options/consul_options.hpp"
 #include "common/standard_streams.hpp"
+#include "common/text_codec.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/keyring.hpp"
 
@@ -156,8 +157,8 @@ Result<void> rotate_keys(const CallAgent& call, const Json& arguments) {
         key = to_base64(*bytes);
     }
     KeyRotation rotation(std::move(key), call, tools::print_line);
-    const auto end =
-        std::chrono::steady_clock::now() + std::chrono::seconds(std::stoi(arguments.value("wait", "60")));
+    const std::chrono::seconds wait(tools::parse_c_number(arguments.value("wait", "60")).value_or(0));
+    const auto end = std::chrono::steady_clock::now() + wait;
     for (;;) {
         const auto is_complete = rotation.advance();
         if (!is_complete) return is_complete.error();

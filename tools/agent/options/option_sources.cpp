@@ -35,9 +35,11 @@ const ParserSources& sources_of(const CLI::App& app) {
 
 // TOML never begins like JSON or its comments. A file with Serf's extension may still hold TOML.
 bool is_serf_json(const std::string& path, std::string_view text) {
-    const std::string_view start = tools::trimmed(text);
-    return start.starts_with('{') || start.starts_with('/') ||
-           (path.ends_with(".json") && text.find('{') <= text.find('='));
+    std::string_view start = tools::trimmed(text);
+    if (start.starts_with('{') || start.starts_with('/')) return true;
+    while (start.starts_with('#'))
+        start = tools::trimmed(start.substr(std::min(start.find('\n'), start.size())));
+    return path.ends_with(".json") && !start.empty() && start.find('{') <= start.find('=');
 }
 
 // Go: config.go ReadConfigPaths.
