@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "memberlist/address.hpp"
+#include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
 
@@ -76,5 +77,12 @@ struct Entropy {
 // resolver unchanged, and all addresses that come back get the port of the seed. Must not throw.
 // Go: net.Resolver, which cannot be replaced.
 using HostResolver = std::function<Result<std::vector<IpAddress>>(const std::string& host)>;
+
+// Reads a compression that is not built in, such as the Snappy of Grafana's fork of memberlist.
+// `algorithm` is the number in the message. Appends at most `output_max` bytes to `out`, or returns
+// `unknown_compression`, `malformed_compression` or `limit_exceeded`. `data` comes from the
+// network. Called on the node's thread. Must not throw anything but std::bad_alloc.
+using Decompressor =
+    std::function<Result<void>(std::uint8_t algorithm, BytesView data, std::size_t output_max, Bytes& out)>;
 
 }  // namespace memberlist

@@ -252,9 +252,13 @@ struct MEMBERLIST_API Config {
     /// How long healing keeps trying to reach a failed member; up to a year. Members that left are
     /// not contacted.
     Duration heal_retention = std::chrono::hours(24);
-    /// Number of random members that receive our leave over a stream, so that the process may exit
-    /// as soon as leave() returns; 0 to 255. Zero: gossip only, as in Go.
+    /// Number of random members that receive our leave directly, so that the process may exit as
+    /// soon as leave() returns; 0 to 255. They get a packet, and a stream if none of them confirms
+    /// it within a fifth of `probe_timeout`. Zero: gossip only, as in Go.
     std::uint32_t leave_streams = 3;
+    /// If Delegate::local_state() is not empty, these members get the stream at once, with that
+    /// state. Each answers with its own whole state, so turn this off if ours need not outlive us.
+    bool leave_hands_over_state = true;
 
     // --- reuse of names ---
     /// How long a member must have been dead before a node at another address may take its name; up
@@ -350,6 +354,11 @@ struct MEMBERLIST_API Config {
     // --- determinism ---
     /// The seed of the protocol's random choices. Absent: unpredictable.
     std::optional<std::uint64_t> random_seed;
+
+    // --- other programs' extensions ---
+    /// Reads messages that are compressed with neither LZW nor LZ4. Null: they are dropped and
+    /// counted as `unknown_compression`.
+    Decompressor decompressor;
 
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:

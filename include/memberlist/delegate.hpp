@@ -38,7 +38,7 @@ struct MEMBERLIST_API Delegate {
     }
     // Returns the application's state to send in a full state exchange (push/pull). `join` is true
     // for a join, and false for the periodic exchange and for a leave over a stream
-    // (Config::leave_streams). Go: LocalState.
+    // (Config::leave_hands_over_state). Go: LocalState.
     virtual Bytes local_state([[maybe_unused]] bool join) { return {}; }
     // Merges the state sent by the application on the peer. Not called if that state is empty.
     // `state` is valid only during the call. Go: MergeRemoteState.

@@ -76,6 +76,10 @@ struct NodeLimits {
     /// seconds, so the new incarnation is too far above the old one if the previous start was
     /// more than `incarnation_jump` seconds ago.
     std::uint32_t incarnation_jump = 0;
+    /// The largest packet that a Config::transport may deliver; 65535 to 32 MiB. A compressed
+    /// packet may expand to this size, or to 256 KiB if that is more. Above 65535, Config::relay
+    /// also passes on messages that fit no gossip packet, each in a packet of its own.
+    std::size_t packet_bytes = 65'535;
 };
 
 }  // namespace memberlist

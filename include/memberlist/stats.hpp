@@ -113,6 +113,8 @@ struct Stats {
     /// incoming datagrams, streams and messages, and outgoing messages that turned out to be too
     /// large or could not be encrypted.
     std::vector<DropCount> drops;
+    /// Push/pulls that asked a seed whether it has accepted us, because no packet showed that.
+    std::uint64_t join_checks = 0;
 };
 
 }  // namespace memberlist

@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <system_error>
 
 #include "memberlist/address.hpp"
@@ -77,14 +78,24 @@ private:
 // and then does nothing.
 class MEMBERLIST_API NodePort {
 public:
-    // A packet arrived; it is copied. Returns false if it was dropped because 2 MiB are already
-    // queued for a busy node, because it exceeds 65,535 bytes, or because the node has ended. The
-    // first two are counted in Stats::drops as `limit_exceeded`.
+    // A packet arrived; it is copied. Returns false if it was dropped because it exceeds
+    // Config::limits.packet_bytes, because twice that, at least 2 MiB, is already queued for a busy
+    // node, or because the node has ended. The first two are counted in Stats::drops as
+    // `limit_exceeded`.
     bool received(const SocketAddress& from, BytesView packet);
     // Another node opened a stream. The stream's bytes may be reported immediately. `stream` is
     // destroyed if the node has ended, or if too many streams are queued for a busy node
     // (Config::limits.accepted_streams); the latter is counted in Stats::drops as `limit_exceeded`.
     StreamPort accepted(const SocketAddress& from, std::unique_ptr<TransportStream> stream);
+    // The transport dropped something that came from `peer`, or was meant for it. The node counts
+    // it in Stats::drops if the code is an Errc, and logs a warning, unless there are too many.
+    void dropped(const SocketAddress& peer, Error why);
+
+    // The address that the node advertises. Absent during Transport::start(), and until the node
+    // has chosen it, which is before it sends anything.
+    std::optional<SocketAddress> advertised() const;
+    // Config::limits.packet_bytes.
+    std::size_t packet_bytes_max() const;
 
 private:
     friend class net::TransportInbox;
@@ -107,11 +118,11 @@ public:
 
     // Sends one packet, with no guarantee of delivery. The packet has at most
     // Config::udp_buffer_size bytes, with two exceptions: an acknowledgement with a long payload
-    // (PingDelegate) and a user message may each take up to 65,507 bytes. `packet` is valid only
-    // during the call. An error means that the receiver is unreachable, so a probe of it fails
-    // early. Two errors say only that this packet was dropped, and are counted in
-    // Stats::datagrams_dropped: std::errc::no_buffer_space and std::errc::message_size. Go:
-    // WriteTo.
+    // (PingDelegate) and a user message may each take up to 65,507 bytes, and a relayed one what
+    // Config::limits.packet_bytes allows. `packet` is valid only during the call. An error means
+    // that the receiver is unreachable, so a probe of it fails early. Two errors say only that this
+    // packet was dropped, and are counted in Stats::datagrams_dropped: std::errc::no_buffer_space
+    // and std::errc::message_size. Go: WriteTo.
     virtual std::error_code send_packet(const SocketAddress& to, BytesView packet) = 0;
 
     // Starts to open a stream, whose progress is reported to `port`. Returns null, and reports

@@ -23,10 +23,8 @@
 #   - the two nodes may log no more warnings, show no more members as failed, and run a catch-all
 #     handler (in Consul, a watch on events) no more often than the events and members explain;
 #   - they may send at most 10 % more bytes in packets; a Consul server's count includes its RPC;
-#   - between the joins and the leaves, there may be no more streams than Go members could open;
-#   - a join may take one more stream than Go's, and a leave three.
-#
-# The bytes answered on streams are only reported.
+#   - the same holds for the whole run, with joins, leaves and the answers on streams;
+#   - after the joins, there may be no more streams than Go members could open.
 #
 #   --part NAME          run only this part; may be repeated
 #   --consul FILE        the program (default: build/consul, or else the one in $PATH)

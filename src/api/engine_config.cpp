@@ -34,6 +34,7 @@ core::SwimConfig to_swim_config(const Config& config) {
     swim.heal_interval = config.heal_interval;
     swim.heal_retention = config.heal_retention;
     swim.leave_streams = config.leave_streams;
+    swim.leave_hands_over_state = config.leave_hands_over_state;
     swim.queue_check_interval = config.queue_check_interval;
     swim.dead_node_reclaim_time = config.dead_node_reclaim_time;
     swim.allowed_networks = config.allowed_networks;
@@ -71,6 +72,8 @@ frame::FrameConfig to_frame_config(const Config& config) {
     frame.skip_inbound_label_check = config.skip_inbound_label_check;
     frame.compression = to_compression(config.compression);
     frame.accept_lz4 = config.accept_lz4;
+    frame.decompressor = config.decompressor;
+    if (config.transport != nullptr) frame.accept_packets_of(config.limits.packet_bytes);
     frame.packet_bytes_max = config.udp_buffer_size;
     frame.keyring = config.keyring;
     frame.verify_incoming = config.gossip_verify_incoming;
@@ -181,6 +184,7 @@ Result<net::EngineConfig> to_engine_config(const Config& config) {
     engine.entropy = config.entropy;
     engine.clock = config.clock;
     engine.transport = config.transport;
+    engine.transport_packet_bytes = config.limits.packet_bytes;
     if (config.resolver) engine.lookup = lookup_with(config.resolver);
     engine.log = Logger(config.log, config.log_level, config.name, config.clock);
     engine.metrics = Metrics(config.metrics.get(), config.metric_labels);

@@ -221,9 +221,9 @@ void RunningNode::poll_gauges(TimePoint now) {
     }
 }
 
-void RunningNode::offer_to_relay(TimePoint now, BytesView message) {
-    if (uses_topics_ && has_topic_envelope(message)) return;
-    if (application_.relay(message)) topics_.relay(now, message);
+bool RunningNode::offer_to_relay(TimePoint now, BytesView message) {
+    if (uses_topics_ && has_topic_envelope(message)) return false;
+    return application_.relay(message) && topics_.relay(now, message);
 }
 
 // Streams receive the event before the callback, so their readers need not wait for it.

@@ -86,7 +86,7 @@ private:
     Error attempt(OpId id, std::error_code refused, FunctionRef<Result<void>()> task);
     void poll_gauges(TimePoint now);
     Result<void> check_may_use_topics() const;
-    void offer_to_relay(TimePoint now, BytesView message);
+    bool offer_to_relay(TimePoint now, BytesView message);
     void feed_queues(const EventQueue::Record& record);
     // For a callback. Made anew each time: if we kept one, a node whose executor never runs would
     // not be destroyed.
@@ -102,7 +102,7 @@ private:
     Config application_;
     MemberView view_;
     Topics topics_;
-    const std::function<void(TimePoint, BytesView)> on_user_packet_ =
+    const std::function<bool(TimePoint, BytesView)> on_user_packet_ =
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
     std::uint64_t last_event_ = 0;               // engine's thread only

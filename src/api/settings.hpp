@@ -81,7 +81,9 @@ inline constexpr Setting<Config> of_node[] = {
      "Time until another address may take a failed member's name. 0 means only once that member is "
      "forgotten. With --consul, the default is Consul's"},
     {"Joining and leaving", "leave_streams", &Config::leave_streams, {0, 255},
-     "Members that receive our leave over a stream"},
+     "Members that receive our leave directly"},
+    {"Joining and leaving", "leave_hands_over_state", &Config::leave_hands_over_state, {},
+     "Give them the application's state, too, if it has any", not_with_serf},
 
     {"Messages", "protocol_version", &Config::protocol_version, {1, 5},
      "Protocol version to speak. Version 1 requires the same port on all nodes", {"protocol"}},
@@ -110,6 +112,8 @@ inline constexpr Setting<NodeLimits> of_limits[] = {
     {"Limits", "push_pulls", &NodeLimits::push_pulls, {1, 65'535}, "Accepted push/pulls in progress"},
     {"Limits", "held_bytes", &NodeLimits::held_bytes, {mebibyte, 65'536 * mebibyte},
      "Bytes that all streams hold"},
+    {"Limits", "packet_bytes", &NodeLimits::packet_bytes, {65'535, 32 * mebibyte},
+     "Bytes of a packet that does not arrive by UDP"},
     {"Limits", "join_parallel", &NodeLimits::join_parallel, {1, 256}, "Addresses that a join dials at once"},
     {"Limits", "incarnation_jump", &NodeLimits::incarnation_jump, jump,
      "Largest accepted jump of an incarnation. Set it on all nodes or on none, and never beside Go nodes"},

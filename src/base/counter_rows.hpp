@@ -80,6 +80,8 @@ inline constexpr CounterRow counter_rows[] = {
     {&Stats::corrections, "corrections", "memberlist.corrections",
      "Messages sent directly to a member whose view is out of date."},
     {&Stats::heal_attempts, "heal_attempts", "memberlist.heal_attempts", "Attempts to reach a lost member."},
+    {&Stats::join_checks, "join_checks", "memberlist.join_checks",
+     "Push/pulls that asked a seed whether it has accepted us."},
     {&Stats::broadcasts_dropped, "broadcasts_dropped", "memberlist.queue.dropped",
      "Gossip messages displaced from the full queue."},
     {&Stats::states_merged, "states_merged", "memberlist.states_merged", "Push/pulls merged."},

@@ -46,7 +46,8 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
             [&](const wire::Dead& dead) { failure_rules_.on_dead(now, dead, out); },
             [&](const wire::UserData& user) {
                 out.push(Announce{UserMessage{to_bytes(user.payload), from}});
-                if (const auto* const see = context_.questions.on_user_packet) (*see)(now, user.payload);
+                const auto* const see = context_.questions.on_user_packet;
+                if (see != nullptr && (*see)(now, user.payload)) gossip_.pass_on_alone(user, out);
             },
         },
         message);
@@ -112,6 +113,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
         case TimerKind::relay: return pings_.on_relay_timeout(seq_no, out);
         case TimerKind::user_ping: return pings_.on_user_ping_timeout(now, seq_no, out);
         case TimerKind::forget: return prober_.forget_the_long_gone(now);
+        case TimerKind::leave_unconfirmed: return waits_.on_leave_unconfirmed(now, OpId{timer.key}, out);
         case TimerKind::queue_check:
             repeat(now, timer.kind, context_.config.queue_check_interval);
             return check_queue(now);
@@ -160,10 +162,7 @@ void Swim::leave(TimePoint now, OpId operation, Effects& out) {
     waits_.start(operation, receivers.size());
     failure_rules_.on_dead(
         now, {.incarnation = context_.self_member().incarnation, .node = name, .from = name}, out, operation);
-    for (const MemberId id : receivers) {
-        const Member& member = context_.members[id];
-        out.push(StartLeaveStream{member.address(), std::string(member.name()), operation});
-    }
+    waits_.deliver_leave(now, operation, receivers, out);
     waits_.finish_broadcasts(out);
 }
 

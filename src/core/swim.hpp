@@ -16,6 +16,7 @@
 #include "core/rules/failure_rules.hpp"
 #include "core/rules/membership.hpp"
 #include "core/rules/verification.hpp"
+#include "core/state/answer_address.hpp"
 #include "core/state/node_context.hpp"
 #include "core/sync/partition_healing.hpp"
 #include "core/sync/push_pull.hpp"
@@ -93,6 +94,10 @@ public:
     bool remove_failed_node(TimePoint now, std::string_view name, Effects& out);
     void update(TimePoint now, OpId operation, Effects& out);
     void ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
+    // Returns the ping's number. Nothing here waits for the ack.
+    std::uint32_t send_bare_ping(const Member& to, Effects& out) {
+        return core::send_bare_ping(context_, to, out);
+    }
     // Sends a user message in a packet of its own, without gossip (Go: SendBestEffort).
     void send_user_message(const Node& to, BytesView payload, Effects& out);
     // Ignores an operation that is over or unknown.

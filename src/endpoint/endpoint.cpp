@@ -78,6 +78,7 @@ void Endpoint::on_datagram(TimePoint now, const SocketAddress& from, BytesView d
     packet_reader_.read(
         datagram, [&](BytesView message) { read_message(now, from, message); },
         [&](const Error& error) { count_drop(from, error); });
+    if (!echoes_.empty()) echoes_.on_deadline(now);
     complete_step(now, out);
 }
 
@@ -97,6 +98,7 @@ void Endpoint::read_message(TimePoint now, const SocketAddress& from, BytesView 
         return swim_.peer_log().drop_error(decoded.error(), line.level, line.message, from);
     }
     swim_.on_message(now, from, *decoded, effects_);
+    if (!echoes_.empty()) echoes_.on_message(now, from, *decoded);
 }
 
 void Endpoint::count_drop(const SocketAddress& from, const Error& error) {
@@ -107,6 +109,11 @@ void Endpoint::count_drop(const SocketAddress& from, const Error& error) {
 void Endpoint::on_send_failed(TimePoint now, const SocketAddress& to, Actions& out) {
     swim_.on_send_failed(to, effects_);
     complete_step(now, out);
+}
+
+void Endpoint::on_transport_drop(const SocketAddress& peer, const Error& why) {
+    swim_.peer_log().count(why.code);
+    swim_.peer_log().say(LogLevel::warn, "transport: {peer}: {error}", {{"peer", peer}, {"error", why}});
 }
 
 Result<void> Endpoint::send_best_effort(TimePoint now, const Node& to, BytesView payload, Actions& out) {
@@ -158,6 +165,7 @@ void Endpoint::give_up(TimePoint now, StreamId id, Actions& out) {
 
 void Endpoint::on_deadline(TimePoint now, Actions& out) {
     streams_.on_deadline(now, out);
+    echoes_.on_deadline(now);
     for (const JoinId join : joins_.expire(now)) streams_.cancel(now, join, Errc::timed_out, out);
     limits_.end_due(now, core::retry_pause, [&](OpId id) { end(now, id, Errc::timed_out, out); });
     timers_.end_due(now, core::retry_pause, [&](OpId id) { out.push(Finish{.operation = id}); });
@@ -169,8 +177,8 @@ void Endpoint::on_deadline(TimePoint now, Actions& out) {
 
 std::optional<TimePoint> Endpoint::next_deadline() const {
     std::optional<TimePoint> next = swim_.next_deadline();
-    for (const auto& other : {streams_.next_deadline(), joins_.next_deadline(), limits_.next(),
-                              timers_.next(), seed_joining_.next_deadline()}) {
+    for (const auto& other : {streams_.next_deadline(), joins_.next_deadline(), echoes_.next_deadline(),
+                              limits_.next(), timers_.next(), seed_joining_.next_deadline()}) {
         if (other && (!next || *other < *next)) next = other;
     }
     return next;
@@ -264,7 +272,7 @@ bool Endpoint::remove_failed_node(TimePoint now, std::string_view name, Actions&
 
 // --- effects to actions --------------------------------------------------------------------------
 
-void Endpoint::complete_step(TimePoint now, Actions& out) {
+void Endpoint::perform_effects(TimePoint now, Actions& out) {
     // By position: a stream that cannot be opened may add effects. After a lack of memory, the next
     // call goes on from there. An event or a result is taken only when there is room for it.
     while (performed_ < effects_.list().size()) {
@@ -274,8 +282,13 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     }
     effects_.clear();
     performed_ = 0;
+}
+
+void Endpoint::complete_step(TimePoint now, Actions& out) {
+    perform_effects(now, out);
     joins_.skip_members(swim_.state().members);
     while (const auto attempt = joins_.next_attempt()) begin_attempt(now, *attempt, out);
+    if (!effects_.list().empty()) perform_effects(now, out);
     joins_.finish_complete(out);
     if (limits_.empty()) return;
     for (const Action& action : out.list()) {
@@ -287,6 +300,7 @@ void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions&
     if (attempt.to == swim_.state().self_member().address())
         return joins_.on_failure(attempt, Errc::own_address);
     const auto dial = [&] {
+        if (attempt.step == JoinStep::echo) return echoes_.start(now, attempt, effects_);
         out.make_room();
         streams_.open(now, attempt.to, attempt.name, conversation_for(attempt), out);
     };

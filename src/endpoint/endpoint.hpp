@@ -11,6 +11,7 @@
 #include "core/state/gossip_budget.hpp"
 #include "endpoint/actions.hpp"
 #include "endpoint/endpoint_config.hpp"
+#include "endpoint/join_echoes.hpp"
 #include "endpoint/operation.hpp"
 #include "endpoint/seed_joining.hpp"
 #include "frame/packet_budget.hpp"
@@ -55,6 +56,8 @@ public:
     void on_datagram(TimePoint now, const SocketAddress& from, BytesView datagram, Actions& out);
     // The system refused to send to `to` (no route, host down), so no answer will come.
     void on_send_failed(TimePoint now, const SocketAddress& to, Actions& out);
+    // The application's transport dropped something that came from `peer`, or was meant for it.
+    void on_transport_drop(const SocketAddress& peer, const Error& why);
     // A peer opened a stream. nullopt: close it, since too many are open or its source is not
     // allowed.
     std::optional<StreamId> on_stream_accepted(TimePoint now, const SocketAddress& from, Actions& out);
@@ -110,6 +113,7 @@ private:
     void count_drop(const SocketAddress& from, const Error& error);
     bool refuses_source(const SocketAddress& from, std::string_view message);
     void complete_step(TimePoint now, Actions& out);
+    void perform_effects(TimePoint now, Actions& out);
     void end(TimePoint now, OpId operation, Errc reason, Actions& out);
     void give_up(TimePoint now, OpId operation, Actions& out);
     void begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions& out);
@@ -128,6 +132,7 @@ private:
     core::Effects effects_;
     std::size_t performed_ = 0;  // effects of this step, from the first on
     JoinOperations joins_;
+    JoinEchoes echoes_{swim_, joins_};
     SeedMemory seeds_;
     SeedJoining seed_joining_;
     StreamDriver streams_;

@@ -17,7 +17,9 @@ JoinVerdict judge_reply(const JoinAttempt& attempt, const JoinReply& reply, std:
     const bool lists_us_as_gone = record && record->is_here && !record->is_live();
     const bool was_in_vain = lists_us_as_gone && record->incarnation >= attempt.told_incarnation;
     const bool is_repeated = was_in_vain && attempt.step == JoinStep::push;
-    return {Kind::unproven, is_repeated ? JoinStep::push_again : JoinStep::check};
+    if (is_repeated) return {Kind::unproven, JoinStep::push_again};
+    // A peer that has refused us may answer a ping with our death, and we would refute our way in.
+    return {Kind::unproven, lists_us_as_gone ? JoinStep::check : JoinStep::echo};
 }
 
 Error refusal_of(const std::optional<core::OwnRecord>& record) {

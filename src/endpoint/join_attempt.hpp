@@ -3,7 +3,7 @@
 // Go's responder answers a push/pull before it merges, and reports no refusal. A joiner that its
 // merge delegate or version check turned away seems to have joined (Go: net.go handleConn,
 // mergeRemoteState). So the reply to a join can prove that the peer lists us, but not that it does
-// not. Once the peer has closed the stream, it has merged. Then we check.
+// not. Once the peer has closed the stream, it has merged. Then we ask again.
 #pragma once
 
 #include <optional>
@@ -20,6 +20,8 @@ enum class JoinStep : std::uint8_t {
     /// The same once more, for a peer that listed us as dead or left at an incarnation not below
     /// ours: we were restarted. By now we have refuted it.
     push_again,
+    /// A ping, whose ack may prove that the peer lists us (join_echoes.hpp). Otherwise we check.
+    echo,
     /// A push/pull that carries no members, not even ourselves. Merge delegates are asked about
     /// joins only, so a node that was refused would slip in.
     check,

@@ -1,6 +1,7 @@
 // FrameConfig: what the outer layers of packets and streams need to know.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -22,6 +23,8 @@ struct FrameConfig {
     wire::Compression compression = wire::Compression::lzw;
     /// Whether to decompress LZ4. Absent: only if `compression` is lz4.
     std::optional<bool> accept_lz4;
+    /// For other algorithms; may be null.
+    Decompressor decompressor;
     /// Null: never encrypt.
     std::shared_ptr<const Keyring> keyring;
     /// False: accept plaintext although there are keys.
@@ -38,6 +41,11 @@ struct FrameConfig {
     /// With the default, each takes about 1 ms.
     std::size_t slice_bytes = 256 * 1024;
 
+    // Raises the limits on incoming packets, for a transport that is not UDP.
+    void accept_packets_of(std::size_t bytes) {
+        limits.datagram_bytes = std::max(limits.datagram_bytes, bytes);
+        limits.packet_work_bytes = std::max(limits.packet_work_bytes, bytes);
+    }
     bool accepts_lz4() const { return accept_lz4.value_or(compression == wire::Compression::lz4); }
     std::size_t compressed_per_slice() const { return slice_bytes / 2 + slice_bytes % 2; }
     std::size_t copied_per_slice() const { return 4 * slice_bytes; }

@@ -124,7 +124,7 @@ void PacketReader::expand_compressed(BytesView body, std::size_t depth, Pass& pa
     auto& expansion = expansions_[depth];
     expansion.clear();
     const auto output_max = std::min(config_.limits.decompressed_bytes, pass.expansion_bytes_left);
-    const auto expanded = wire::decompress(*compressed, output_max, expansion);
+    const auto expanded = wire::decompress(*compressed, output_max, expansion, &config_.decompressor);
     if (!expanded) {
         // We do not know how much a failed expansion produced, so it uses up the whole allowance.
         // Otherwise a datagram could buy any number of expansions that each fail at the end. An
@@ -136,12 +136,13 @@ void PacketReader::expand_compressed(BytesView body, std::size_t depth, Pass& pa
     dispatch(expansion, depth + 1, pass);
 }
 
-// Honest messages expand to at most a datagram. Releases what a decompression bomb made us
-// allocate.
+// Releases what a decompression bomb, or a packet beyond UDP's size, made us allocate.
 void PacketReader::give_back_memory() {
+    constexpr std::size_t kept_max = wire::Limits{}.datagram_bytes;
     for (auto& expansion : expansions_) {
-        if (expansion.capacity() > config_.limits.datagram_bytes) Bytes().swap(expansion);
+        if (expansion.capacity() > kept_max) Bytes().swap(expansion);
     }
+    if (plaintext_.capacity() > 2 * kept_max) Bytes().swap(plaintext_);
 }
 
 }  // namespace memberlist::frame

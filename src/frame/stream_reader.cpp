@@ -140,7 +140,7 @@ Result<std::optional<wire::StreamMessage>> StreamReader::read_message(BytesView 
     if (!compressed) {
         return compressed.error().code == Errc::truncated ? compressed.error() : answered(compressed.error());
     }
-    expanding_.emplace(*compressed, config_.limits.decompressed_bytes);
+    expanding_.emplace(*compressed, config_.limits.decompressed_bytes, &config_.decompressor);
     stage_ = Stage::expanding;
     return expand();
 }

@@ -98,9 +98,9 @@ struct BoundCarrier {
 Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
                                   const std::shared_ptr<Mailbox>& mailbox, EngineConfig& config) {
     if (config.transport != nullptr) {
-        auto carrier =
-            std::make_unique<TransportCarrier>(std::move(config.transport), config.endpoint.streams, mailbox,
-                                               Telemetry(config.log, config.metrics));
+        auto carrier = std::make_unique<TransportCarrier>(
+            std::move(config.transport), config.endpoint.streams, config.transport_packet_bytes, mailbox,
+            Telemetry(config.log, config.metrics));
         const auto bound = carrier->bind(config.bind);
         if (!bound) return bound.error();
         return BoundCarrier{std::move(carrier), *bound};
@@ -153,6 +153,7 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
     const auto advertised = advertise_address(config.advertise, carrier->bound, config.log);
     if (!advertised) return advertised.error();
 
+    carrier->carrier->set_advertised(*advertised);
     parts->node_name = config.endpoint.local.name;
     parts->bound = carrier->bound;
     if (config.bind.port == 0)

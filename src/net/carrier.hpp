@@ -33,6 +33,8 @@ public:
         // The last report: dialing failed, the stream broke, or finish() is done (without an
         // error).
         virtual void on_closed(StreamId id, std::error_code error) = 0;
+        // See NodePort::dropped().
+        virtual void on_dropped(const SocketAddress& peer, const Error& why) = 0;
     };
 
     Carrier() = default;
@@ -42,6 +44,8 @@ public:
 
     // Must be the first call. `observer` must stay valid until close().
     void attach(Observer& observer) { observer_ = &observer; }
+    // Called once, before start().
+    virtual void set_advertised(const SocketAddress& /*address*/) {}
     // Starts reporting to the observer.
     virtual void start() = 0;
 

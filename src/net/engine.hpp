@@ -33,6 +33,7 @@ struct EngineConfig {
     std::shared_ptr<Entropy> entropy;      // null: the system's
     std::shared_ptr<Clock> clock;          // null: the system's
     std::shared_ptr<Transport> transport;  // null: sockets
+    std::size_t transport_packet_bytes = 65'535;
     Logger log;
     Metrics metrics;  // its sink must live until on_stopped()
 };

@@ -315,6 +315,10 @@ void StepLoop::on_closed(StreamId id, std::error_code error) {
     });
 }
 
+void StepLoop::on_dropped(const SocketAddress& peer, const Error& why) {
+    step([&](Endpoint& endpoint, TimePoint, Actions&) { endpoint.on_transport_drop(peer, why); });
+}
+
 // --- names ---------------------------------------------------------------------------------------
 
 void StepLoop::resolve(endpoint::ResolveSeed& asked) {

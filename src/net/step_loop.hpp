@@ -92,6 +92,7 @@ private:
     void on_data(StreamId id, BytesView data) override;
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
+    void on_dropped(const SocketAddress& peer, const Error& why) override;
     void on_timer();
     void on_alarm(TimePoint due);
 

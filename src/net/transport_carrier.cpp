@@ -1,5 +1,6 @@
 #include "net/transport_carrier.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/overloaded.hpp"
@@ -7,10 +8,15 @@
 namespace memberlist::net {
 
 TransportCarrier::TransportCarrier(std::shared_ptr<Transport> transport, const endpoint::StreamLimits& limits,
-                                   std::shared_ptr<Mailbox> mailbox, Telemetry telemetry)
+                                   std::size_t packet_bytes, std::shared_ptr<Mailbox> mailbox,
+                                   Telemetry telemetry)
     : transport_(std::move(transport)),
       inbox_(std::make_shared<TransportInbox>(
-          TransportInbox::Limits{.stream_bytes = limits.held_bytes_max, .accepted = limits.accepted_max},
+          TransportInbox::Limits{
+              .packet_bytes = std::max(TransportInbox::Limits{}.packet_bytes, 2 * packet_bytes),
+              .stream_bytes = limits.held_bytes_max,
+              .accepted = limits.accepted_max,
+              .largest_packet = packet_bytes},
           std::move(mailbox))),
       log_(std::move(telemetry.log)),
       metrics_(std::move(telemetry.metrics)) {}
@@ -124,6 +130,7 @@ void TransportCarrier::on_items(std::deque<TransportInbox::Item> items) {
                            report(ended.stream, [&](StreamId id) { observer().on_end(id); });
                        },
                        [&](TransportInbox::Closed& closed) { on_closed(closed); },
+                       [&](TransportInbox::Drop& drop) { observer().on_dropped(drop.peer, drop.why); },
                    },
                    item);
     }

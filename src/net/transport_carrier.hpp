@@ -13,13 +13,14 @@ namespace memberlist::net {
 class TransportCarrier final : public Carrier, private TransportInbox::Reader {
 public:
     TransportCarrier(std::shared_ptr<Transport> transport, const endpoint::StreamLimits& limits,
-                     std::shared_ptr<Mailbox> mailbox, Telemetry telemetry);
+                     std::size_t packet_bytes, std::shared_ptr<Mailbox> mailbox, Telemetry telemetry);
     ~TransportCarrier() override;
 
     // Starts the transport and returns the node's address. Fails with the transport's error, or
     // with `bind_failed` if the address has no port.
     Result<SocketAddress> bind(const SocketAddress& wanted);
 
+    void set_advertised(const SocketAddress& address) override { inbox_->set_advertised(address); }
     void start() override;
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
               Counters& counters) override;

@@ -9,8 +9,6 @@ namespace memberlist::net {
 
 namespace {
 
-// The most a UDP socket would read.
-constexpr std::size_t packet_bytes_max = 65'535;
 // Approximate memory that a queued packet or piece of stream data takes besides its bytes.
 constexpr std::size_t item_bytes = 128;
 
@@ -75,6 +73,7 @@ void TransportInbox::note_taken(const Item& item) {
                    [&](const Packet& packet) { packet_bytes_ -= packet.data.size() + item_bytes; },
                    [&](const Data& data) { stream_bytes_ -= data.bytes.size() + item_bytes; },
                    [&](const Accepted&) { --accepted_; },
+                   [&](const Drop&) { --drops_; },
                    [](const auto&) {},
                },
                item);
@@ -105,7 +104,7 @@ void TransportInbox::call_reader() {
 bool TransportInbox::on_packet(const SocketAddress& from, BytesView packet) {
     const Lock lock(mutex_);
     if (is_closed_) return false;
-    if (packet.size() > packet_bytes_max ||
+    if (packet.size() > limits_.largest_packet ||
         packet_bytes_ + packet.size() + item_bytes > limits_.packet_bytes) {
         note_dropped(dropped_.packets);
         return false;
@@ -165,6 +164,26 @@ void TransportInbox::on_closed(const Stream& stream, std::error_code error) {
     put(Closed{stream, error});
 }
 
+// Beyond the limit, only the reason is lost.
+void TransportInbox::on_dropped(const SocketAddress& peer, Error why) {
+    constexpr std::size_t waiting_max = 1'024;
+    const Lock lock(mutex_);
+    if (is_closed_) return;
+    if (drops_ == waiting_max) return note_dropped(dropped_.packets);
+    put(Drop{peer, std::move(why)});
+    ++drops_;
+}
+
+void TransportInbox::set_advertised(const SocketAddress& address) {
+    const Lock lock(mutex_);
+    advertised_ = address;
+}
+
+std::optional<SocketAddress> TransportInbox::advertised() const {
+    const Lock lock(mutex_);
+    return advertised_;
+}
+
 }  // namespace memberlist::net
 
 namespace memberlist {
@@ -178,6 +197,10 @@ bool NodePort::received(const SocketAddress& from, BytesView packet) {
 StreamPort NodePort::accepted(const SocketAddress& from, std::unique_ptr<TransportStream> stream) {
     return inbox_->accept(from, std::move(stream));
 }
+
+void NodePort::dropped(const SocketAddress& peer, Error why) { inbox_->on_dropped(peer, std::move(why)); }
+std::optional<SocketAddress> NodePort::advertised() const { return inbox_->advertised(); }
+std::size_t NodePort::packet_bytes_max() const { return inbox_->largest_packet(); }
 
 StreamPort::StreamPort(std::shared_ptr<net::TransportInbox> inbox, std::shared_ptr<net::InboundStream> stream)
     : inbox_(std::move(inbox)), stream_(std::move(stream)) {}

@@ -53,7 +53,11 @@ public:
         Stream stream;
         std::error_code error;
     };
-    using Item = std::variant<Packet, Accepted, Connected, Data, Ended, Closed>;
+    struct Drop {
+        SocketAddress peer;
+        Error why;
+    };
+    using Item = std::variant<Packet, Accepted, Connected, Data, Ended, Closed, Drop>;
 
     struct Reader {
         virtual ~Reader() = default;
@@ -73,6 +77,7 @@ public:
         std::size_t stream_bytes = 0;                // waiting
         std::size_t accepted = 0;                    // streams waiting to be adopted
         std::size_t items_per_turn = 64;
+        std::size_t largest_packet = 65'535;
     };
 
     TransportInbox(Limits limits, std::shared_ptr<Mailbox> mailbox);
@@ -94,6 +99,12 @@ public:
     bool on_data(const Stream& stream, BytesView data);
     void on_ended(const Stream& stream);
     void on_closed(const Stream& stream, std::error_code error);
+    void on_dropped(const SocketAddress& peer, Error why);
+
+    // --- what a transport asks ---
+    void set_advertised(const SocketAddress& address);
+    std::optional<SocketAddress> advertised() const;
+    std::size_t largest_packet() const { return limits_.largest_packet; }
 
 private:
     using Lock = std::lock_guard<std::mutex>;
@@ -111,6 +122,8 @@ private:
     std::size_t packet_bytes_ = 0;
     std::size_t stream_bytes_ = 0;
     std::size_t accepted_ = 0;
+    std::size_t drops_ = 0;  // waiting
+    std::optional<SocketAddress> advertised_;
     Dropped dropped_;  // not yet taken by take_dropped()
     Reader* reader_ = nullptr;
     bool is_called_ = false;  // hand_over() is posted

@@ -76,6 +76,7 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
     node.delegate_version = config.protocol;
     node.topics = false;
     node.heal_interval = Duration::zero();  // Serf knows who failed, and who left
+    node.leave_hands_over_state = false;    // the members have heard all that our state holds
     node.limits.members_bytes = std::min(node.limits.members_bytes, CoreLimits::memberlist_state_bytes);
     node.delegate = serf;
     node.ping_delegate = serf;

@@ -64,16 +64,18 @@ bool lz4_compress_within(BytesView message, std::size_t data_max, Bytes& data) {
     return written > 0;
 }
 
+Error too_large_for(std::size_t output_max) {
+    return {Errc::limit_exceeded,
+            "decompressed message is larger than limit (" + std::to_string(output_max) + ")"};
+}
+
 // The size that `data` claims for its block, after all checks that are possible before anything is
 // allocated.
 Result<std::size_t> lz4_claimed_size(BytesView data, std::size_t output_max) {
     if (data.size() < lz4_size_bytes) return Error{Errc::malformed_compression, "lz4: missing size"};
     const std::size_t claimed = read_u32(data);
     const std::size_t block_bytes = data.size() - lz4_size_bytes;
-    if (claimed > output_max) {
-        return Error{Errc::limit_exceeded,
-                     "decompressed message is larger than limit (" + std::to_string(output_max) + ")"};
-    }
+    if (claimed > output_max) return too_large_for(output_max);
     // lz4 counts in int, and a block cannot expand beyond lz4's ratio.
     if (block_bytes > LZ4_MAX_INPUT_SIZE || claimed > LZ4_MAX_INPUT_SIZE ||
         claimed / lz4_expansion_max > block_bytes) {
@@ -171,17 +173,18 @@ bool Compressor::wrap_if_smaller(Compression method, BytesView message, Bytes& o
 }
 
 // Go: util.go decompressBuffer.
-Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out) {
+Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out,
+                        const Decompressor* other) {
     // Without a job, which would allocate the dictionary.
     if (compressed.algorithm == algorithm_lzw) return lzw_decode(compressed.data, output_max, out);
     const auto outcome =
-        DecompressJob(compressed, output_max).advance(std::numeric_limits<std::size_t>::max(), out);
+        DecompressJob(compressed, output_max, other).advance(std::numeric_limits<std::size_t>::max(), out);
     if (!outcome) return outcome.error();
     return {};
 }
 
-DecompressJob::DecompressJob(const Compressed& compressed, std::size_t output_max)
-    : compressed_(compressed), output_max_(output_max) {
+DecompressJob::DecompressJob(const Compressed& compressed, std::size_t output_max, const Decompressor* other)
+    : compressed_(compressed), output_max_(output_max), other_(other) {
     if (compressed.algorithm == algorithm_lzw) lzw_.emplace(compressed.data, output_max);
 }
 
@@ -189,8 +192,19 @@ Result<bool> DecompressJob::advance(std::size_t bytes, Bytes& out) {
     switch (compressed_.algorithm) {
         case algorithm_lzw: return lzw_->advance(bytes, out);
         case algorithm_lz4: return advance_lz4(bytes, out);
-        default: break;
+        default: return expand_other(out);
     }
+}
+
+Result<bool> DecompressJob::expand_other(Bytes& out) const {
+    const std::size_t before = out.size();
+    const bool has_other = other_ != nullptr && *other_;
+    const Result<void> done = has_other ? (*other_)(compressed_.algorithm, compressed_.data, output_max_, out)
+                                        : Error(Errc::unknown_compression);
+    if (done && out.size() - before <= output_max_) return true;
+    out.resize(before);
+    if (done) return too_large_for(output_max_);
+    if (done.error().code != Errc::unknown_compression) return done.error();
     return Error{Errc::unknown_compression,
                  "cannot decompress unknown algorithm " + std::to_string(compressed_.algorithm)};
 }

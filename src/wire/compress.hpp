@@ -16,6 +16,7 @@
 #include <optional>
 
 #include "memberlist/bytes.hpp"
+#include "memberlist/capabilities.hpp"
 #include "memberlist/result.hpp"
 #include "wire/lzw.hpp"
 #include "wire/message.hpp"
@@ -58,14 +59,16 @@ private:
 
 // Appends the decompressed bytes to `out`, at most `output_max`. Errors: `unknown_compression`,
 // `malformed_compression`, `limit_exceeded`; each leaves `out` unchanged. Allocates no more than
-// the actual output (lzw), or than the most that the input can expand to (lz4).
-Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out);
+// the actual output (lzw), or than the most that the input can expand to (lz4). Other algorithms go
+// to `other`, if there is one, and take a single step.
+Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out,
+                        const Decompressor* other = nullptr);
 
 // The same in slices. Not thread-safe.
 class DecompressJob {
 public:
-    // The data of `compressed` must outlive the job.
-    DecompressJob(const Compressed& compressed, std::size_t output_max);
+    // The data of `compressed`, and `other`, must outlive the job.
+    DecompressJob(const Compressed& compressed, std::size_t output_max, const Decompressor* other = nullptr);
 
     // Does at least one step, and more up to `bytes` of output. Returns true once the output is
     // complete; it must not be used before. Call it with the same `out` each time. Errors: those of
@@ -74,9 +77,11 @@ public:
 
 private:
     Result<bool> advance_lz4(std::size_t bytes, Bytes& out);
+    Result<bool> expand_other(Bytes& out) const;
 
     Compressed compressed_;
     std::size_t output_max_;
+    const Decompressor* other_;
     std::optional<LzwDecoder> lzw_;
     std::optional<std::size_t> lz4_start_;  // of the output in `out`, once it has been sized
 };

@@ -96,6 +96,7 @@ TEST_CASE("the key is rotated under loss or a partition, and nobody is locked ou
     };
     on_all_in_turn([](Keyring& ring) { return ring.add(Bytes(32, 2)); });
     on_all_in_turn([](Keyring& ring) { return ring.use(Bytes(32, 2)); });
+    cluster.run_for(30s);  // until no stream with the old key is under way
     on_all_in_turn([](Keyring& ring) { return ring.remove(Bytes(16, 1)); });
     cluster.heal();
     cluster.run_until(full_mesh(), within(60s));

@@ -76,6 +76,7 @@ class Traffic:
     packet_bytes: list[int]
     rpc_bytes: list[int]
     stream_bytes: list[int]
+    all_stream_bytes: int  # that any member has answered with
     streams: int  # between any two members
 
 
@@ -97,6 +98,12 @@ class Outcome:
         """Includes a Consul server's RPC: Go clients ask it there, and agents in packets."""
         start, end = self.after_events, self.after_idle
         return end.packet_bytes[node] + end.rpc_bytes[node] - start.packet_bytes[node] - start.rpc_bytes[node]
+
+    def all_bytes(self) -> int:
+        """After the joins, streams go to random members. So both nodes count with their even share."""
+        joined, end = self.settled, self.after_leaves
+        share = (end.all_stream_bytes - joined.all_stream_bytes) * 2 // (2 + ADDED)
+        return sum(end.packet_bytes + end.rpc_bytes + joined.stream_bytes) + share
 
     def streams_between(self) -> int:
         return self.after_idle.streams - self.settled.streams
@@ -133,6 +140,7 @@ def measure_cluster(run: Run, kind: type[GoNode], sent: SentBytes, port: int, ha
             packet_bytes=[sent.of(seed)[0] for seed in seeds],
             rpc_bytes=[sent.of(seed + RPC_OFFSET)[1] for seed in seeds],
             stream_bytes=[sent.of(seed)[1] for seed in seeds],
+            all_stream_bytes=sum(sent.of(any_port)[1] for any_port in ports),
             streams=sent.streams_to(ports),
         )
 
@@ -175,13 +183,9 @@ def compare(run: Run, kind: type[GoNode]) -> list[Figure]:
     go, cpp = side_by_side(partial(measure_cluster, run, kind))
     if go.late == MESSAGES:
         raise OSError("no event reached the handler in the Go cluster")
-    # Push/pulls come at random times, and go to random members. So their bytes are only reported,
-    # and the limit on their number is the most that Go members could make.
+    # Push/pulls come at random times, so the limit on their number is the most that Go members
+    # could make. The leaves take less than one interval.
     push_pulls_max = (2 + ADDED) * int(cpp.after_idle.seconds // PUSH_PULL_SECONDS)
-    # An agent checks each join with a second push/pull, and sends its leave on three streams. Each
-    # node may make a periodic push/pull meanwhile.
-    join_streams_max = 2 * go.settled.streams + 2 + ADDED
-    leave_streams_max = 3 * ADDED + 2 + ADDED
     return [
         Figure(f"late or lost events, of {MESSAGES}", go.late, cpp.late, go.late + MISSED_BY_CHANCE),
         Figure("extra handler runs", go.extra_runs, cpp.extra_runs, go.extra_runs),
@@ -190,8 +194,9 @@ def compare(run: Run, kind: type[GoNode]) -> list[Figure]:
         compare_bytes("bytes that both nodes send during the events", go.event_bytes(), cpp.event_bytes()),
         compare_bytes("bytes that the idle first node sends", go.idle_bytes(0), cpp.idle_bytes(0)),
         compare_bytes("bytes that the idle second node sends", go.idle_bytes(1), cpp.idle_bytes(1)),
-        Figure("streams during the joins", go.settled.streams, cpp.settled.streams, join_streams_max),
+        compare_bytes("bytes that both nodes send in the whole run", go.all_bytes(), cpp.all_bytes()),
+        Figure("streams during the joins", go.settled.streams, cpp.settled.streams),
         Figure("streams until the leaves", go.streams_between(), cpp.streams_between(), push_pulls_max),
-        Figure("streams during the leaves", go.leave_streams(), cpp.leave_streams(), leave_streams_max),
+        Figure("streams during the leaves", go.leave_streams(), cpp.leave_streams(), 2 + ADDED),
         Figure("bytes answered on streams", *(sum(side.after_leaves.stream_bytes) for side in (go, cpp))),
     ]

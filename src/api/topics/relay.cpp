@@ -7,7 +7,8 @@
 namespace memberlist::api {
 
 Relay::Outcome Relay::add(TimePoint now, BytesView message) {
-    if (message.size() > message_bytes_max_) {
+    const bool is_large = message.size() > message_bytes_max_;
+    if (is_large && !has_large_packets_) {
         ++dropped_;
         return Outcome::too_large;
     }
@@ -27,9 +28,9 @@ Relay::Outcome Relay::add(TimePoint now, BytesView message) {
     by_digest_.emplace(digest, last.begin());
     first_seen_.splice(first_seen_.end(), first);
     last_seen_.splice(last_seen_.end(), last);
-    queue_.add(now, std::to_string(digest), message);
+    if (!is_large) queue_.add(now, std::to_string(digest), message);
     ++relayed_;
-    return Outcome::queued;
+    return is_large ? Outcome::travels_alone : Outcome::queued;
 }
 
 void Relay::take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit,

@@ -22,15 +22,17 @@ public:
     static constexpr Duration queue_time = std::chrono::seconds(10);
     static constexpr Duration memory_time = std::chrono::minutes(1);
 
-    enum class Outcome : std::uint8_t { queued, repeated, too_large, memory_full };
+    enum class Outcome : std::uint8_t { queued, travels_alone, repeated, too_large, memory_full };
 
     // `messages_max`: the most messages remembered. `message_bytes_max`: the largest message that
-    // fits a gossip packet.
-    Relay(std::size_t messages_max, std::size_t message_bytes_max, const HashKey& hash_key = {})
+    // fits a gossip packet. `has_large_packets`: a larger one can travel alone.
+    Relay(std::size_t messages_max, std::size_t message_bytes_max, const HashKey& hash_key = {},
+          bool has_large_packets = false)
         : queue_({.messages = messages_max}, hash_key),
           messages_max_(messages_max),
           message_bytes_max_(message_bytes_max),
-          hash_key_(hash_key) {}
+          hash_key_(hash_key),
+          has_large_packets_(has_large_packets) {}
 
     Outcome add(TimePoint now, BytesView message);
     // Same as Delegate::broadcasts(), but appends to `out`.
@@ -53,6 +55,7 @@ private:
     const std::size_t messages_max_;
     const std::size_t message_bytes_max_;
     const HashKey hash_key_;
+    const bool has_large_packets_;
     Sightings first_seen_;  // within `queue_time`, oldest first
     Sightings last_seen_;   // within `memory_time`, oldest first
 

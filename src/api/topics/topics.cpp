@@ -14,7 +14,8 @@ Topics::Topics(const Config& config, std::size_t gossip_bytes_max, const HashKey
       telemetry_(std::move(telemetry)),
       broadcasts_(config.limits.broadcasts, gossip_bytes_max, hash_key),
       numbers_(config.name, config.clock, view, broadcasts_, telemetry_),
-      relay_(config.limits.broadcasts, gossip_bytes_max, hash_key),
+      relay_(config.limits.broadcasts, gossip_bytes_max, hash_key,
+             config.transport != nullptr && config.limits.packet_bytes > NodeLimits{}.packet_bytes),
       metadata_(config.metadata) {
     for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
 }
@@ -156,7 +157,7 @@ void Topics::deliver(Memberlist& node, const core::CompactNode& sender, const To
     (*handler)(node, opened);
 }
 
-void Topics::relay(TimePoint now, BytesView message) {
+bool Topics::relay(TimePoint now, BytesView message) {
     const Relay::Outcome outcome = relay_.add(now, message);
     if (outcome == Relay::Outcome::memory_full)
         peer_log_.write(LogLevel::warn, "a user message is not relayed: limits.broadcasts is reached");
@@ -164,6 +165,7 @@ void Topics::relay(TimePoint now, BytesView message) {
         peer_log_.write(LogLevel::warn, "a user message of {bytes} bytes is not relayed: see udp_buffer_size",
                         {{"bytes", message.size()}});
     report_queue();
+    return outcome == Relay::Outcome::travels_alone;
 }
 
 void Topics::on_joined(Memberlist& node, TimePoint now, std::string_view member) {

@@ -51,8 +51,9 @@ public:
     // Handles a topic message and may take its payload. Returns false, and leaves `message`
     // unchanged, if it is an ordinary user message.
     bool on_message(Memberlist& node, TimePoint now, UserMessage& message);
-    // Gossips an ordinary user message on, unless it was seen recently.
-    void relay(TimePoint now, BytesView message);
+    // Gossips an ordinary user message on, unless it was seen recently. Returns true if the caller
+    // has to send it, because it fits no gossip packet.
+    bool relay(TimePoint now, BytesView message);
     // The node is a member now. Handles what it sent before we knew.
     void on_joined(Memberlist& node, TimePoint now, std::string_view member);
     // Call it after each step: drops messages whose sender did not become a member in time, and

@@ -12,6 +12,42 @@ void BroadcastWaits::start(OpId operation, std::size_t leave_streams) {
     waits_.push_back({.operation = operation, .open_leave_streams = leave_streams});
 }
 
+void BroadcastWaits::deliver_leave(TimePoint now, OpId operation, std::span<const MemberId> receivers,
+                                   Effects& out) {
+    const auto wait = find(operation);
+    if (wait == waits_.end() || receivers.empty()) return;
+    for (const MemberId id : receivers) {
+        const Member& member = context_.members[id];
+        wait->held_back.push_back({member.address(), std::string(member.name()), operation});
+    }
+    if (hands_over_state()) return open_streams(*wait, out);
+    context_.timers.schedule(now + shortcut_timeout(context_.config),
+                             {TimerKind::leave_unconfirmed, static_cast<std::uint64_t>(operation)});
+    const std::uint32_t seq_no = wait->seq_no.emplace(context_.next_seq_no());
+    for (const MemberId id : receivers) send_leave(context_.members[id], seq_no, out);
+}
+
+bool BroadcastWaits::hands_over_state() const {
+    Delegate* const application = context_.questions.delegate;
+    return context_.config.leave_hands_over_state && application != nullptr &&
+           !application->local_state(false).empty();
+}
+
+void BroadcastWaits::on_leave_unconfirmed(TimePoint now, OpId operation, Effects& out) {
+    const auto wait = find(operation);
+    if (wait == waits_.end() || wait->is_delivered) return;
+    TimerId retry =
+        context_.schedule_retry(now, {TimerKind::leave_unconfirmed, static_cast<std::uint64_t>(operation)});
+    open_streams(*wait, out);
+    context_.timers.cancel(retry);
+}
+
+void BroadcastWaits::open_streams(Wait& wait, Effects& out) {
+    out.make_room(wait.held_back.size());
+    for (StartLeaveStream& stream : wait.held_back) out.push(std::move(stream));
+    wait.held_back.clear();
+}
+
 void BroadcastWaits::start_behind(OpId operation, OpId other, Effects& out) {
     if (find(other) == waits_.end()) return out.push(Finish{operation, {}});
     waits_.push_back({.operation = operation, .behind = other});

@@ -1,16 +1,20 @@
 // BroadcastWaits: operations that end when the cluster has been told, that is leaves and updates
 // (Go: memberlist.go Leave, UpdateNode).
 //
-// An update ends when its message has been gossiped often enough or replaced. A leave also goes to
-// a few members over streams; it ends when it has been gossiped and a member has confirmed it, or
-// all streams have failed. Where a firewall drops TCP, a stream neither arrives nor fails for a
-// long time. So once the gossip is over, we repeat the leave in packets that also carry a ping, and
-// an ack confirms it as a stream would.
+// An update ends when its message has been gossiped often enough or replaced. A leave also goes
+// directly to a few members; it ends when it has been gossiped and a member has confirmed it, or
+// all streams have failed.
+//
+// A stream costs its receiver a copy of its whole state. So these members first get a packet with
+// the leave and a ping, and streams follow only if no ack comes, or to hand over the application's
+// state. Where a firewall drops TCP, a stream neither arrives nor fails for a long time. So once
+// the gossip is over, we repeat such packets.
 //
 // Both end as soon as no other member is live, since gossip then goes to nobody. (Go waits for its
 // timeout, for example if all nodes leave together.) Not thread-safe.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "core/state/node_context.hpp"
@@ -21,8 +25,12 @@ class BroadcastWaits {
 public:
     explicit BroadcastWaits(NodeContext& context) : context_(context) {}
 
-    // `leave_streams` is the number of members that get the message over a stream.
+    // `leave_streams` is the number of members that deliver_leave() will be given.
     void start(OpId operation, std::size_t leave_streams = 0);
+    // Sends our leave to `receivers`, in packets or over streams.
+    void deliver_leave(TimePoint now, OpId operation, std::span<const MemberId> receivers, Effects& out);
+    // The time for an ack of these packets is over.
+    void on_leave_unconfirmed(TimePoint now, OpId operation, Effects& out);
     // Ends `operation` successfully when `other` ends, in whatever way; at once if `other` is over
     // already.
     void start_behind(OpId operation, OpId other, Effects& out);
@@ -47,13 +55,16 @@ private:
         OpId operation;
         bool is_gossiped = false;
         bool is_delivered = false;
-        std::size_t open_leave_streams = 0;
+        std::size_t open_leave_streams = 0;  // including those that are held back
+        std::vector<StartLeaveStream> held_back{};
         std::optional<OpId> behind{};
-        std::optional<std::uint32_t> seq_no{};  // of all pings that go with a repeated leave
+        std::optional<std::uint32_t> seq_no{};  // of all pings that go with the leave
         bool is_over() const { return is_gossiped && (is_delivered || open_leave_streams == 0); }
     };
 
     std::vector<Wait>::iterator find(OpId operation);
+    bool hands_over_state() const;
+    static void open_streams(Wait& wait, Effects& out);
     void send_leave(const Member& receiver, std::uint32_t seq_no, Effects& out);
     void finish_what_is_over(Effects& out);
     void finish(OpId operation, std::error_code error, Effects& out);

@@ -47,6 +47,14 @@ void Gossip::on_tick(TimePoint now, Effects& out) {
     }
 }
 
+void Gossip::pass_on_alone(const wire::UserData& message, Effects& out) {
+    const std::uint32_t mult = context_.config.retransmit_mult;
+    pick_random(
+        context_.members, context_.members.live(), retransmit_limit(mult, context_.members.size()) + mult,
+        context_.rng, [&](const Member& member) { return context_.is_alive_peer(member); }, receivers_);
+    for (const MemberId id : receivers_) send_alone(context_.members[id].address(), message, out);
+}
+
 bool Gossip::understands_crc(const SocketAddress& to) const {
     if (!context_.members.has_names_like_addresses()) return false;
     const auto id = context_.members.find(to.ip.to_string());

@@ -18,6 +18,10 @@ public:
     // Whether we have news queued, or the application has sent some since the last tick began.
     bool is_spreading() const { return context_.broadcasts.size() > 0 || has_application_sent_; }
 
+    // Sends `message` to as many random members as a relayed one is gossiped to, each time in a
+    // packet of its own. Grafana's fork gossips large messages in such packets.
+    void pass_on_alone(const wire::UserData& message, Effects& out);
+
     // Sends `message` to `to`, without gossip.
     template <class Message>
     void send_alone(const SocketAddress& to, const Message& message, Effects& out) {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/state/answer_address.hpp"
-#include "core/state/versions.hpp"
 
 namespace memberlist::core {
 
@@ -48,8 +47,7 @@ void Verification::ping_sample(TimePoint now, bool is_gossip_spreading, Effects&
     }
 }
 
-// The seed of our own join has answered already. A ping would also cost it a transmission of its
-// queued gossip, which every ack carries, just when it has to announce us.
+// The seed of our own join has answered already.
 bool Verification::is_pingable(TimePoint now, MemberId id) const {
     if (!is_enabled() || !context_.members.contains(id)) return false;
     const Member& member = context_.members[id];
@@ -68,11 +66,8 @@ void Verification::ping(TimePoint now, MemberId id, int budget, Effects& out) {
     if (refilled - now > budget * interval) return;
     refilled_ = refilled;
     const Member& member = context_.members[id];
-    const std::uint32_t seq_no = context_.next_seq_no();
     pings_[ping_count_++ % pings_.size()] = {
-        .member = id, .to = member.address(), .sent = now, .seq_no = seq_no};
-    out.begin_packet(member.address(), understands_crc(member.versions()));
-    out.add_message(wire::Ping{.seq_no = seq_no, .node = member.name(), .source = source_of(context_)});
+        .member = id, .to = member.address(), .sent = now, .seq_no = send_bare_ping(context_, member, out)};
 }
 
 bool Verification::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/state/node_context.hpp"
+#include "core/state/versions.hpp"
 
 namespace memberlist::core {
 
@@ -10,6 +11,14 @@ namespace memberlist::core {
 inline wire::Source source_of(const NodeContext& context) {
     const Member& self = context.self_member();
     return {.address = self.address().ip.wire_bytes(), .port = self.address().port, .name = self.name()};
+}
+
+// Pings `to` in a packet without gossip, and returns the ping's number.
+inline std::uint32_t send_bare_ping(NodeContext& context, const Member& to, Effects& out) {
+    const std::uint32_t seq_no = context.next_seq_no();
+    out.begin_packet(to.address(), understands_crc(to.versions()));
+    out.add_message(wire::Ping{.seq_no = seq_no, .node = to.name(), .source = source_of(context)});
+    return seq_no;
 }
 
 // The source that a ping names (Go does so since v0.2.0), or else `from`, where the ping came from.

@@ -42,8 +42,9 @@ struct Questions {
     PingDelegate* ping = nullptr;
     /// Whether a member gets no stream pings (Go: DisableTcpPingsForNode).
     const std::function<bool(std::string_view name)>* disables_stream_pings = nullptr;
-    /// Sees each user message that arrives in a packet, and so may be gossip.
-    const std::function<void(TimePoint now, BytesView message)>* on_user_packet = nullptr;
+    /// Sees each user message that arrives in a packet, and so may be gossip. Returns whether to
+    /// pass it on at once, because it is too large to be queued.
+    const std::function<bool(TimePoint now, BytesView message)>* on_user_packet = nullptr;
 };
 
 enum class TimerKind : std::uint8_t {
@@ -59,7 +60,8 @@ enum class TimerKind : std::uint8_t {
     relay,          // key: sequence number of our ping on behalf of another node
     user_ping,      // key: sequence number
     queue_check,
-    forget,  // more members that have been gone for long
+    forget,             // more members that have been gone for long
+    leave_unconfirmed,  // key: OpId
 };
 
 // An entry of the core's deadline index.
@@ -78,7 +80,7 @@ struct SwimCounters : Counters {
 
     std::uint64_t direct_answers = 0;  ///< Packets that answered an accuser directly.
     std::uint64_t suspect_looks = 0;   ///< Looks at the own record of a suspect.
-    std::uint64_t leave_repeats = 0;   ///< Packets that repeated our leave and asked for an ack.
+    std::uint64_t leave_repeats = 0;   ///< Packets that carried our leave and asked for an ack.
     std::uint64_t gossip_ticks = 0;
 
     // Messages that changed a member or made us refute. The others were old, refused or repeated.

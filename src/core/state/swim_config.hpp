@@ -89,8 +89,10 @@ struct SwimConfig {
     bool ignores_hearsay = true;
     /// Makes further push/pulls while there is more news than a gossip packet holds.
     bool catches_up = true;
-    /// How many random members also get our leave over a stream; 0: none.
+    /// How many random members also get our leave directly; 0: none.
     std::uint32_t leave_streams = 3;
+    /// They get it over streams at once if the application has state.
+    bool leave_hands_over_state = true;
     /// How often we try to find a lost member; 0: never.
     Duration heal_interval = 15s;
     /// How long we remember lost members.
@@ -147,6 +149,9 @@ struct SwimConfig {
     /// them.
     std::optional<HashKey> ping_key;
 };
+
+// How long we wait for the ack of a ping that may spare us a stream, before we open the stream.
+inline Duration shortcut_timeout(const SwimConfig& config) { return config.probe_timeout / 5; }
 
 // Ourselves.
 struct LocalNode {

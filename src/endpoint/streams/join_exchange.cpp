@@ -10,6 +10,7 @@ Result<Next> JoinExchange::open(StreamHandle& stream) {
     joins_.on_connected(attempt_);
     attempt_.told_incarnation = swim_.state().incarnation;
     if (attempt_.step == JoinStep::check) {
+        swim_.counters().count<&Stats::join_checks>();
         stream.send_empty_state();
     } else {
         swim_.on_join_sent(stream.now(), stream.peer());

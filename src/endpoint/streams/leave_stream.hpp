@@ -1,4 +1,4 @@
-// LeaveStream: tells one member over a stream that we leave, beside the gossip.
+// LeaveStream: tells one member over a stream that we leave (core::BroadcastWaits says when).
 //
 // To a Go peer it is a push/pull that lists only ourselves, as left. We ignore the state that it
 // answers with. Go's Leave relies on gossip alone.

@@ -135,6 +135,7 @@ TEST_CASE("leaving tells the cluster and ends when that has been gossiped") {
     s.swim.leave(s.now, OpId{1}, s.effects);
     s.collect();
     CHECK(s.member("self").state == NodeState::left);
+    s.run_for(100ms);  // no ack comes
     REQUIRE(s.leave_streams.size() == 3);
     s.end_leave_stream(s.leave_streams[0], true);
     CHECK(s.finished.empty());
@@ -210,7 +211,7 @@ TEST_CASE("leave streams go to members that are alive, and can be switched off")
     s.dead("n2", 1, "n9");
     s.suspect("n3", 1, "n9");
     s.swim.leave(s.now, OpId{1}, s.effects);
-    s.collect();
+    s.run_for(100ms);
     REQUIRE(s.leave_streams.size() == 1);
     CHECK(s.leave_streams[0].name == "n4");
 
@@ -264,7 +265,7 @@ TEST_CASE("a node that has left refutes nothing and may leave again") {
     s.alive("n2");
     s.swim.leave(s.now, OpId{1}, s.effects);
     s.swim.leave(s.now, OpId{2}, s.effects);
-    s.collect();
+    s.run_for(100ms);
     CHECK(s.finished.empty());
     s.end_leave_stream(s.leave_streams.at(0), true);
     s.run_for(3s);

@@ -29,3 +29,36 @@ TEST_CASE("a stranger at a lost member's address is not looked at more often by 
     CHECK(heal_attempts_in(cluster) - before >= 12);
     CHECK(heal_attempts_in(cluster) - before <= 30);
 }
+
+TEST_CASE("a join costs each seed one push/pull, as in Go") {
+    Cluster cluster(Nodes{GENERATE(2U, 40U)}, Seed{1}, {}, Recording::counts_only);
+    cluster.run_for(1min);
+    cluster.start("guest");
+    const OpId join = cluster.join("guest", {"n0", "n1"});
+    REQUIRE(cluster.run_until([&] { return cluster.result("guest", join) != nullptr; }, 20ms));
+    CHECK(cluster.result("guest", join)->join.joined == 2);
+    CHECK(cluster.state("guest").counters.streams_dialed == 2);
+}
+
+TEST_CASE("a leave costs no push/pull, unless it hands over the application's state") {
+    struct Application final : Delegate {
+        Bytes local_state(bool) override { return to_bytes(state); }
+        std::string state;
+    } application;
+    application.state = GENERATE("", "something");
+    const bool hands_over = GENERATE(true, false);
+    Cluster cluster(Nodes{5}, Seed{1}, {}, Recording::counts_only);
+    cluster.start("guest", [&](endpoint::EndpointConfig& config, core::Questions& questions) {
+        config.swim.leave_hands_over_state = hands_over;
+        questions.delegate = &application;
+    });
+    cluster.join("guest", {"n0"});
+    REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(6); }, 3s));
+    const std::uint64_t before = cluster.state("guest").counters.streams_dialed;
+    const OpId leave = cluster.begin("guest", endpoint::Leave{5s});
+    cluster.run_for(2s);
+    REQUIRE(cluster.result("guest", leave) != nullptr);
+    CHECK(cluster.everybody_else_sees("guest", NodeState::left));
+    const bool has_streams = hands_over && !application.state.empty();
+    CHECK(cluster.state("guest").counters.streams_dialed - before == (has_streams ? 3U : 0U));
+}

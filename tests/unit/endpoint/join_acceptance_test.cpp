@@ -35,16 +35,18 @@ std::uint64_t merged(const Cluster& cluster, const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("a join takes a second exchange to look at the peer, which does not ask the policy again") {
+TEST_CASE("without packets, a join takes a second exchange, which does not ask the policy again") {
     Policy policy;
     Cluster cluster;
     cluster.start("n0", with(policy));
     cluster.start("n1");
+    cluster.lose_packets_of(GENERATE("n0", "n1"), true);
     const OpId join = cluster.join("n1", {"n0"});
-    cluster.run_for(20ms);
+    cluster.run_for(120ms);
     REQUIRE(cluster.result("n1", join) != nullptr);
     CHECK(cluster.result("n1", join)->join.joined == 1);
     CHECK(merged(cluster, "n0") == 2);
+    CHECK(cluster.state("n1").counters.join_checks == 1);
     CHECK(policy.merges == 1);
 }
 

@@ -4,6 +4,8 @@
 #include "endpoint/endpoint.hpp"
 #include "support/catch.hpp"
 #include "support/seeded_entropy.hpp"
+#include "wire/compound.hpp"
+#include "wire/crc.hpp"
 #include "wire/decode.hpp"
 #include "wire/encode.hpp"
 
@@ -49,6 +51,16 @@ public:
         const auto error = std::make_error_code(std::errc::connection_reset);
         step([&](auto& out) { endpoint_.on_stream_closed(now_, dialed.back(), error, out); });
     }
+    // Answers the node's last ping from `from`, and adds `gossip`.
+    void peer_acks(const std::optional<wire::Alive>& gossip = {}, const char* from = "10.0.0.2:7946") {
+        REQUIRE(pinged);
+        Bytes ack, alive, packet;
+        wire::encode(wire::Ack{.seq_no = *pinged, .payload = {}}, ack);
+        std::vector<BytesView> parts{ack};
+        if (gossip) wire::encode(*gossip, alive), parts.push_back(alive);
+        wire::encode_compound(parts, packet);
+        step([&](auto& out) { endpoint_.on_datagram(now_, *SocketAddress::parse(from), packet, out); });
+    }
     void wait(Duration duration) {
         const TimePoint end = now_ + duration;
         while (endpoint_.next_deadline() && *endpoint_.next_deadline() <= end) {
@@ -73,6 +85,7 @@ public:
 
     std::vector<StreamId> dialed;
     std::vector<StreamId> aborted;
+    std::optional<std::uint32_t> pinged;  // the number of its last ping
     std::size_t lookups_forgotten = 0;
     Bytes written;
     std::optional<endpoint::Finish> finished;
@@ -99,6 +112,12 @@ private:
             if (const auto* abort = std::get_if<endpoint::AbortStream>(&action)) aborted.push_back(abort->id);
             if (std::holds_alternative<endpoint::ForgetSeeds>(action)) ++lookups_forgotten;
             if (const auto* write = std::get_if<endpoint::WriteStream>(&action)) written = write->data;
+            if (const auto* sent = std::get_if<endpoint::SendDatagram>(&action)) {
+                const auto packet = BytesView(out.bytes()).subspan(sent->offset, sent->size);
+                const auto message = wire::decode_packet_message(packet.subspan(wire::crc_header_bytes));
+                const auto* ping = message ? std::get_if<wire::Ping>(&*message) : nullptr;
+                if (ping != nullptr) pinged = ping->seq_no;
+            }
             if (const auto* finish = std::get_if<endpoint::Finish>(&action)) finished = *finish;
             if (const auto* announce = std::get_if<endpoint::Announce>(&action)) {
                 if (const auto* tried = std::get_if<SeedsTried>(&announce->event))
@@ -151,6 +170,7 @@ TEST_CASE("after a join's answer a node waits until the peer closes, then looks 
     CHECK(joiner.dialed.size() == 1);  // the peer may still be merging
     SECTION("with an end") { joiner.peer_ends(); }
     SECTION("with a reset") { joiner.peer_resets(); }
+    joiner.peer_acks();
     REQUIRE(joiner.dialed.size() == 2);
     CHECK_FALSE(joiner.finished);
     joiner.peer_takes_the_call();
@@ -169,8 +189,9 @@ TEST_CASE("a peer that never closes the join stream is looked at after the strea
     joiner.peer_takes_the_call();
     joiner.peer_answers(state_of_peer());
     joiner.wait(20s - 1ms);
-    CHECK(joiner.dialed.size() == 1);
+    CHECK_FALSE(joiner.pinged);
     joiner.wait(1ms);
+    joiner.peer_acks();
     CHECK(joiner.dialed.size() == 2);
 }
 
@@ -181,7 +202,31 @@ TEST_CASE("bytes behind the answer to a join mean nothing") {
     joiner.peer_answers(state_of_peer());
     CHECK_FALSE(joiner.finished);
     joiner.peer_ends();
+    joiner.peer_acks();
     CHECK(joiner.dialed.size() == 2);
+}
+
+TEST_CASE("only the node's own alive message, sent by the peer, spares a join the look") {
+    const Bytes versions{1, 5, 2, 0, 0, 0}, own_ip{10, 0, 0, 1}, other_ip{10, 0, 0, 9};
+    wire::Alive alive{.incarnation = 1,
+                      .node = "n0",
+                      .address = BytesView(own_ip),
+                      .port = 7946,
+                      .meta = {},
+                      .versions = BytesView(versions)};
+    const char* from = "10.0.0.2:7946";
+    bool is_proof = false;
+    SECTION("as it is") { is_proof = true; }
+    SECTION("about another node") { alive.node = "n5"; }
+    SECTION("at another address") { alive.address = BytesView(other_ip); }
+    SECTION("from another node") { from = "10.0.0.3:7946"; }
+    Joiner joiner;
+    joiner.peer_takes_the_call();
+    joiner.peer_answers(state_of_peer());
+    joiner.peer_ends();
+    joiner.peer_acks(alive, from);
+    CHECK((joiner.finished && joiner.finished->join.joined == 1) == is_proof);
+    CHECK(joiner.dialed.size() == (is_proof ? 1U : 2U));
 }
 
 TEST_CASE("a join ends at once if the answer already lists the node correctly") {
@@ -334,6 +379,7 @@ TEST_CASE("a look confirms the join if it lists the node at its address as alive
     joiner.peer_takes_the_call();
     joiner.peer_answers(state_of_peer());
     joiner.peer_ends();
+    joiner.peer_acks();
     joiner.peer_takes_the_call();
     const auto verdict = [&](const Record& own) {
         joiner.peer_answers(state_of_peer(&own));

@@ -30,10 +30,11 @@ TEST_CASE("a node that exits right after starting to leave is still seen as left
     cluster.start_many(5);
     cluster.join_all();
     REQUIRE(cluster.run_until([&] { return cluster.everybody_sees(5); }, 3s));
-    // Drop all its packets, so that only streams can announce the leave.
-    cluster.lose_packets_of("n2", true);
+    // If all its packets are lost, streams announce the leave once the acks are overdue.
+    const bool loses_packets = GENERATE(false, true);
+    cluster.lose_packets_of("n2", loses_packets);
     cluster.begin("n2", endpoint::Leave{5s});
-    cluster.run_for(20ms);
+    cluster.run_for(loses_packets ? 120ms : 0ms);
     cluster.kill("n2");
     CHECK(cluster.run_until([&] { return cluster.everybody_else_sees("n2", NodeState::left); }, 2s));
     cluster.run_for(20s);
@@ -86,7 +87,7 @@ TEST_CASE("leaving ends with a timeout when the word does not get out in time") 
 
 TEST_CASE("the longest possible timeout never expires") {
     Cluster cluster;
-    cluster.start_many(2);
+    cluster.start_many(3);
     cluster.join_all();
     cluster.run_for(1s);
     const OpId update = cluster.begin("n0", endpoint::UpdateMetadata{Duration::max()});

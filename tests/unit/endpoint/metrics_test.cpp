@@ -54,11 +54,10 @@ TEST_CASE("a push/pull that we start is counted as a connection and timed", "[en
     MeasuredPair pair;
     pair.cluster.join("n0", {"n1"});
     pair.cluster.run_for(1s);
-    // One stream joins, the other checks whether we are listed.
-    CHECK(pair.recorder.counted("memberlist.tcp.connect") == 2);
+    CHECK(pair.recorder.counted("memberlist.tcp.connect") == 1);
     CHECK(pair.recorder.counted("memberlist.tcp.accept") == 0);
     // Four trips over the virtual network: dial, accept, our state, their state.
-    CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>{4, 4});
+    CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>{4});
 }
 
 TEST_CASE("a push/pull to a dead node is timed, but not counted as a connection", "[endpoint][metrics]") {
@@ -76,10 +75,11 @@ TEST_CASE("the push/pull that announces our leave is counted and timed like any 
     MeasuredPair pair;
     pair.cluster.join("n0", {"n1"});
     pair.cluster.run_for(1s);
+    pair.cluster.lose_packets_of("n0", true);
     pair.cluster.begin("n0", endpoint::Leave{1s});
-    pair.cluster.run_for(1s);
-    CHECK(pair.recorder.counted("memberlist.tcp.connect") == 2 + 1);
-    CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>(2 + 1, 4));
+    pair.cluster.run_for(110ms);
+    CHECK(pair.recorder.counted("memberlist.tcp.connect") == 1 + 1);
+    CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>(1 + 1, 4));
 }
 
 TEST_CASE("the push/pulls that find a lost member again are counted and timed like any other",
@@ -92,22 +92,21 @@ TEST_CASE("the push/pulls that find a lost member again are counted and timed li
     pair.cluster.inject("n0", *SocketAddress::parse("10.9.9.9:7946"), rumor);
     pair.cluster.run_for(10s + 20ms);
     CHECK(pair.cluster.state("n0").counters.heal_attempts == 1);
-    // The join took two; now one looks who lives at the address, and one merges.
-    CHECK(pair.recorder.counted("memberlist.tcp.connect") == 2 + 2);
-    CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>(2 + 2, 4));
+    // The join took one; now one looks who lives at the address, and one merges.
+    CHECK(pair.recorder.counted("memberlist.tcp.connect") == 1 + 2);
+    CHECK(pair.recorder.samples("memberlist.pushPullNode") == std::vector<double>(1 + 2, 4));
 }
 
 TEST_CASE("an accepted stream is counted, and so are the bytes of the answer", "[endpoint][metrics]") {
     MeasuredPair pair;
     pair.cluster.join("n1", {"n0"});
     pair.cluster.run_for(1s);
-    // the join and the check of its result
-    CHECK(pair.recorder.counted("memberlist.tcp.accept") == 2);
+    CHECK(pair.recorder.counted("memberlist.tcp.accept") == 1);
     CHECK(pair.recorder.counted("memberlist.tcp.connect") == 0);
     CHECK(pair.recorder.samples("memberlist.pushPullNode").empty());
     const auto state_bytes = pair.recorder.gauges("memberlist.size.local");
-    REQUIRE(state_bytes.size() == 2);
-    CHECK(pair.recorder.counted("memberlist.tcp.sent") == state_bytes[0] + state_bytes[1]);
+    REQUIRE(state_bytes.size() == 1);
+    CHECK(pair.recorder.counted("memberlist.tcp.sent") == state_bytes[0]);
     CHECK(pair.recorder.samples("memberlist.size.remote").empty());
 }
 

@@ -120,7 +120,8 @@ TEST_CASE("all addresses that a name server knows are joined", "[net]") {
 
 TEST_CASE("IP addresses are joined while a slow name lookup runs into the deadline", "[net]") {
     Config config = quick_config("a");
-    config.push_pull_interval = 0s;  // only the join exchanges states
+    config.push_pull_interval = 0s;                                  // only the join exchanges states
+    config.advertise = SocketAddress::parse("127.0.0.2:0").value();  // forces a check
     LoopbackNode a(config);
     NameServer server({});
     BareNode node(server.lookup());

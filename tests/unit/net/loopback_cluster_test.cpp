@@ -28,7 +28,8 @@ TEST_CASE("two nodes see each other after a join", "[net]") {
     CHECK(a.events().wait_for_join("b"));
     CHECK(a->member_count() == 2);
     CHECK(a.find("b").address == b->bound_address());
-    CHECK(b->stats().states_merged == 2);  // the join, and the check whether it succeeded
+    const Stats stats = b->stats();
+    CHECK(stats.states_merged == 1 + stats.join_checks);
 }
 
 TEST_CASE("five nodes joined in a chain all list each other", "[net]") {

@@ -79,7 +79,8 @@ TEST_CASE("a node that the other side refuses has not joined", "[net]") {
 TEST_CASE("a join reports the outcome of each seed", "[net]") {
     SilentListener silent;
     Config config = quick_config("a");
-    config.push_pull_interval = 0s;  // only the join exchanges states
+    config.push_pull_interval = 0s;                                  // only the join exchanges states
+    config.advertise = SocketAddress::parse("127.0.0.2:0").value();  // forces a check
     LoopbackNode a(config);
     Joiner b({silent.address(), "name/" + a.address(), "[::1"}, 500ms);
     // The join, and its check.

@@ -60,7 +60,7 @@ Words plain_fields_in(const std::string& header) {
         if (line.find(';') == line.npos || !line.starts_with("    ")) continue;
         line = line.substr(0, std::min(line.find(" = "), line.find_first_of("{;")));
         const Words not_plain{"(",       "using ",       "shared_ptr", "NodeCallback",
-                              "LogSink", "HostResolver", "Handler"};
+                              "LogSink", "HostResolver", "Handler",    "Decompressor"};
         const auto is_in_line = [&](const std::string& word) { return line.find(word) != line.npos; };
         if (std::none_of(not_plain.begin(), not_plain.end(), is_in_line))
             fields.push_back(line.substr(line.rfind(' ') + 1));
