@@ -76,7 +76,6 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
     node.delegate_version = config.protocol;
     node.topics = false;
     node.heal_interval = Duration::zero();  // Serf knows who failed, and who left
-    node.leave_hands_over_state = false;    // the members have heard all that our state holds
     node.limits.members_bytes = std::min(node.limits.members_bytes, CoreLimits::memberlist_state_bytes);
     node.delegate = serf;
     node.ping_delegate = serf;
@@ -124,6 +123,7 @@ std::vector<Bytes> RunningSerf::broadcasts(std::size_t overhead, std::size_t lim
 Bytes RunningSerf::local_state(bool) {
     constexpr std::size_t large = 64 * 1024;
     const std::lock_guard lock(mutex_);
+    if (std::exchange(has_nothing_to_hand_over_, false)) return {};
     if (core_.is_leaving()) return core_.state();
     const bool is_recent = now() - state_time_ < std::chrono::seconds(1);
     if (!state_.empty() && is_recent) return state_;
@@ -442,7 +442,13 @@ void RunningSerf::start_leave(Completion<> done) {
         std::move(leave));
 }
 
+// Memberlist's leave begins by asking for our state. Handing that over costs three members a
+// push/pull, which is worth it only for events that are still queued.
 void RunningSerf::leave_memberlist(Completion<> done) {
+    with_core([this](Core& core, TimePoint) {
+        core.repeat_leave();
+        has_nothing_to_hand_over_ = core.stats().queued_events == 0;
+    });
     node_->start_leave(config().broadcast_timeout,
                        [self = shared_from_this(), done = std::move(done)](std::error_code error) mutable {
                            if (error == Errc::shutting_down) return done(error);

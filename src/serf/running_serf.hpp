@@ -127,7 +127,8 @@ private:
     std::optional<TimePoint> due_;
     PendingCalls pending_;
     ReplayWindow replay_;
-    bool skips_own_join_ = true;  // attach() has reported it
+    bool skips_own_join_ = true;             // attach() has reported it
+    bool has_nothing_to_hand_over_ = false;  // the next local_state() is empty
 
     // The application's functions, with the handle for them. Null when the node has stopped.
     struct Callbacks {

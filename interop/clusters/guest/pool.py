@@ -186,6 +186,8 @@ def compare(run: Run, kind: type[GoNode]) -> list[Figure]:
     # Push/pulls come at random times, so the limit on their number is the most that Go members
     # could make. The leaves take less than one interval.
     push_pulls_max = (2 + ADDED) * int(cpp.after_idle.seconds // PUSH_PULL_SECONDS)
+    # An ack may lack the proof of a join now and then, but not for each agent.
+    join_streams_max = go.settled.streams + ADDED - 1
     return [
         Figure(f"late or lost events, of {MESSAGES}", go.late, cpp.late, go.late + MISSED_BY_CHANCE),
         Figure("extra handler runs", go.extra_runs, cpp.extra_runs, go.extra_runs),
@@ -195,7 +197,7 @@ def compare(run: Run, kind: type[GoNode]) -> list[Figure]:
         compare_bytes("bytes that the idle first node sends", go.idle_bytes(0), cpp.idle_bytes(0)),
         compare_bytes("bytes that the idle second node sends", go.idle_bytes(1), cpp.idle_bytes(1)),
         compare_bytes("bytes that both nodes send in the whole run", go.all_bytes(), cpp.all_bytes()),
-        Figure("streams during the joins", go.settled.streams, cpp.settled.streams),
+        Figure("streams during the joins", go.settled.streams, cpp.settled.streams, join_streams_max),
         Figure("streams until the leaves", go.streams_between(), cpp.streams_between(), push_pulls_max),
         Figure("streams during the leaves", go.leave_streams(), cpp.leave_streams(), 2 + ADDED),
         Figure("bytes answered on streams", *(sum(side.after_leaves.stream_bytes) for side in (go, cpp))),

@@ -64,6 +64,7 @@ public:
     void begin_join();
     // IntentSent with the returned time follows both. `is_silent`: see Membership::leave().
     LamportTime leave(TimePoint now, bool is_silent = false) { return membership_.leave(now, is_silent); }
+    void repeat_leave() { membership_.repeat_leave(); }
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune) {
         return membership_.force_leave(now, node, prune);
     }

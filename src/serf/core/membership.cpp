@@ -177,6 +177,12 @@ LamportTime Membership::leave(TimePoint now, bool is_silent) {
     return send_leave(now, context_.config.name, false);
 }
 
+void Membership::repeat_leave() {
+    if (own_leave_.empty()) return;
+    tell_small_cluster(own_leave_);
+    context_.broadcasts.queue_intent(std::exchange(own_leave_, {}));
+}
+
 LamportTime Membership::force_leave(TimePoint now, const std::string& node, bool prune) {
     return send_leave(now, node, prune);
 }
@@ -187,7 +193,7 @@ LamportTime Membership::send_leave(TimePoint now, const std::string& node, bool 
     const bool is_secret = is_silent_ && context_.is_self(node);
     if (context_.has_company() && !is_secret) {
         Bytes message = encode_message(MessageType::leave_intent, intent);
-        if (context_.is_self(node)) tell_small_cluster(message);
+        if (context_.is_self(node)) tell_small_cluster(own_leave_ = message);
         context_.broadcasts.queue_intent(std::move(message), intent.time);
         context_.schedule.emplace(now + context_.config.broadcast_timeout, EndIntent{intent.time});
     } else {

@@ -38,6 +38,8 @@ public:
     // Returns the intent's time; IntentSent follows. `is_silent`: nobody is told, because the
     // cluster knows another node by our name.
     LamportTime leave(TimePoint now, bool is_silent);
+    // Sends our intent once more, with the same time, for members that were cut off for a moment.
+    void repeat_leave();
     // Declares that a member that failed has left. Does nothing if it is there: it will refute.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune);
     bool is_leaving() const { return is_leaving_; }
@@ -68,6 +70,7 @@ private:
     RecentIntents recent_;
     bool is_leaving_ = false;
     bool is_silent_ = false;
+    Bytes own_leave_;  // the intent, once it has been sent
 };
 
 }  // namespace memberlist::serf

@@ -107,7 +107,7 @@ TEST_CASE("a node that has left joins again in the same process") {
     cluster.run_for(5s);
     const OpId join = cluster.join("n2", {"n0"});
     CHECK(cluster.run_until([&] { return cluster.everybody_sees(4); }, 3s));
-    REQUIRE(cluster.result("n2", join) != nullptr);
+    REQUIRE(cluster.run_until([&] { return cluster.result("n2", join) != nullptr; }, 20ms));
     CHECK(cluster.result("n2", join)->join.joined == 1);
     cluster.run_for(60s);
     CHECK(cluster.everybody_sees(4));

@@ -120,8 +120,9 @@ TEST_CASE("all addresses that a name server knows are joined", "[net]") {
 
 TEST_CASE("IP addresses are joined while a slow name lookup runs into the deadline", "[net]") {
     Config config = quick_config("a");
-    config.push_pull_interval = 0s;                                  // only the join exchanges states
-    config.advertise = SocketAddress::parse("127.0.0.2:0").value();  // forces a check
+    // Only the join exchanges states. The seed is at no member's address, so a check follows.
+    config.push_pull_interval = 0s;
+    config.advertise = SocketAddress::parse("127.0.0.2:0").value();
     LoopbackNode a(config);
     NameServer server({});
     BareNode node(server.lookup());

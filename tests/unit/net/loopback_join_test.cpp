@@ -79,8 +79,9 @@ TEST_CASE("a node that the other side refuses has not joined", "[net]") {
 TEST_CASE("a join reports the outcome of each seed", "[net]") {
     SilentListener silent;
     Config config = quick_config("a");
-    config.push_pull_interval = 0s;                                  // only the join exchanges states
-    config.advertise = SocketAddress::parse("127.0.0.2:0").value();  // forces a check
+    // Only the join exchanges states. The seed is at no member's address, so a check follows.
+    config.push_pull_interval = 0s;
+    config.advertise = SocketAddress::parse("127.0.0.2:0").value();
     LoopbackNode a(config);
     Joiner b({silent.address(), "name/" + a.address(), "[::1"}, 500ms);
     // The join, and its check.

@@ -53,6 +53,35 @@ TEST_CASE("in a small cluster, nobody takes a leave for a failure, whomever goss
     }
 }
 
+TEST_CASE("a leave ends as one, however long its packets are lost at first") {
+    for (auto outage = 0ms; outage < 3s; outage += 50ms) {
+        INFO(outage.count());
+        Network network;
+        auto nodes = cluster(network, 2, 10s);
+        bool has_left = false;
+        network.set_quality("n1", "n0", {.loss = 1});
+        nodes[1].serf.start_leave([&](std::error_code) { has_left = true; });
+        network.run_for(outage);
+        network.set_quality("n1", "n0", {});
+        REQUIRE(network.run_until([&] { return has_left; }, 30s));
+        CHECK(status_of(nodes[0], "n1") == MemberStatus::left);
+    }
+}
+
+TEST_CASE("a leave costs a push/pull only to hand over events that are still queued") {
+    const std::size_t events = GENERATE(0U, 100U);
+    Network network;
+    auto nodes = cluster(network, 2, 10s);
+    const auto before = nodes[1].serf.memberlist().stats().streams_dialed;
+    for (std::size_t i = 0; i < events; ++i)
+        REQUIRE(nodes[1].serf.user_event("e" + std::to_string(i), memberlist::Bytes(400)));
+    REQUIRE(nodes[1].serf.leave());
+    CHECK(nodes[1].serf.memberlist().stats().streams_dialed - before == (events > 0 ? 1U : 0U));
+    nodes[1].serf.shutdown();
+    network.run_for(5s);
+    CHECK(nodes[0].notes->events.size() == events);
+}
+
 TEST_CASE("members come back under their names after they left or failed, and stay") {
     Network network;
     auto nodes = cluster(network, 4);
