@@ -134,8 +134,10 @@ kill_node() {
 # stop_gracefully NAME...: one after the other, because a Go node that leaves when all others do
 # waits 5 s for a peer to tell.
 stop_gracefully() {
-    local name
+    local name deadline
     for name in "$@"; do
+        # Not the scenario's, which may have passed while it waited for a cluster beside it.
+        deadline=$((EPOCHSECONDS + 60))
         kill -TERM "${pid[$name]}" || give_up "$name exited before it was stopped"
         until has_exited "$name"; do
             ((EPOCHSECONDS < deadline)) || give_up "$name did not stop after SIGTERM"
