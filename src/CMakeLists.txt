@@ -45,6 +45,7 @@ add_library(memberlist::asio ALIAS memberlist_asio)
 target_link_libraries(memberlist_asio INTERFACE memberlist::memberlist Asio::Asio)
 
 add_subdirectory(status)
+add_subdirectory(transports)
 add_subdirectory(serf)
 
 # Not part of the library: memberlist::testing, with which applications test code built on the

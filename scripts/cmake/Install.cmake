@@ -15,14 +15,16 @@ install(TARGETS memberlist memberlist_shared memberlist_testing_library EXPORT m
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT runtime NAMELINK_COMPONENT library)
 
-# A file of its own, because only programs that use it need prometheus-cpp.
-set(status_module)
-if(TARGET memberlist_status)
-    install(TARGETS memberlist_status EXPORT memberlist-status-targets
-        ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
-    install(EXPORT memberlist-status-targets NAMESPACE memberlist:: DESTINATION ${config_folder} COMPONENT library)
-    set(status_module memberlist-status)
-endif()
+# Each has a file of its own, because only programs that use it need its libraries.
+set(static_modules)
+foreach(name status transports)
+    if(TARGET memberlist_${name})
+        install(TARGETS memberlist_${name} EXPORT memberlist-${name}-targets
+            ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
+        install(EXPORT memberlist-${name}-targets NAMESPACE memberlist:: DESTINATION ${config_folder} COMPONENT library)
+        list(APPEND static_modules memberlist-${name})
+    endif()
+endforeach()
 
 # The same for Serf, which needs RE2.
 set(serf_module)
@@ -53,7 +55,7 @@ install(FILES
 # files, so that the folder can be moved.
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
     BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE include_from_pc)
-foreach(name memberlist memberlist-static memberlist-asio memberlist-testing ${status_module} ${serf_module})
+foreach(name memberlist memberlist-static memberlist-asio memberlist-testing ${static_modules} ${serf_module})
     configure_file(${CMAKE_CURRENT_LIST_DIR}/package/${name}.pc.in ${PROJECT_BINARY_DIR}/package/${name}.pc @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/package/${name}.pc
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)

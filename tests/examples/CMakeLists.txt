@@ -24,6 +24,9 @@ example_test(coroutine example_coroutine)
 example(status memberlist::status)
 example_test(status example_status)
 
+example(dskit_guest memberlist::transports)
+example_test(dskit_guest example_dskit_guest)
+
 foreach(name serf_events serf_queries serf_tags)
     example(${name} memberlist::serf_shared)
     example_test(${name} example_${name})

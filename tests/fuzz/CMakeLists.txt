@@ -15,16 +15,19 @@ add_executable(make_corpus corpus_scripts.cpp make_corpus.cpp recorded_seeds.cpp
 target_link_libraries(make_corpus PRIVATE fuzz_support memberlist_warnings nlohmann_json::nlohmann_json)
 target_compile_definitions(make_corpus PRIVATE
     MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden"
+    MEMBERLIST_TRANSPORTS_RECORDED="${PROJECT_SOURCE_DIR}/tests/unit/transports/recorded.json"
     MEMBERLIST_SERF_RECORDED="${PROJECT_SOURCE_DIR}/tests/unit/serf/recorded.json")
 memberlist_test(unit "fuzz: corpora are as they would be made today"
     ${CMAKE_CURRENT_SOURCE_DIR}/check_corpora.sh $<TARGET_FILE:make_corpus> ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 
 add_custom_target(fuzz)
 foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_framing push_pull endpoint
-        serf serf_snapshot serf_rpc)
+        serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings)
     set(support fuzz_support)
     if(target MATCHES "^serf")
         set(support memberlist_serf nlohmann_json::nlohmann_json)
+    elseif(target MATCHES "^transport")
+        set(support memberlist_transports)
     endif()
     if(MEMBERLIST_FUZZ)
         add_executable(fuzz_${target} ${target}.cpp entry_point.cpp)

@@ -419,6 +419,19 @@ void add_serf(Corpora& corpora) {
     add("odd_lines", "# comment\ncoordinate: {}\nclock: x\nclock: 18446744073709551616\nalive:\nalive: cut");
 }
 
+void add_transports(Corpora& corpora) {
+    const auto recorded = nlohmann::json::parse(std::ifstream(MEMBERLIST_TRANSPORTS_RECORDED));
+    for (const auto& vector : recorded.at("frames")) {
+        corpora.add("transport_" + vector.at("framing").get<std::string>(), vector.at("name"),
+                    from_hex(vector.at("frame").get<std::string>()));
+    }
+    for (const auto& vector : recorded.at("states"))
+        corpora.add("transport_rings", vector.at("name"), from_hex(vector.at("state").get<std::string>()));
+    corpora.add("transport_rings", "two_instances",
+                from_hex("0a090a0161120432020509"
+                         "0a080a01621203320107"));
+}
+
 }  // namespace
 
 void make_corpora(const std::filesystem::path& folder) {
@@ -435,6 +448,7 @@ void make_corpora(const std::filesystem::path& folder) {
     add_scripts(corpora);
     add_serf(corpora);
     add_serf_rpc(corpora);
+    add_transports(corpora);
     for_each_recorded_seed([&](const std::string& target, const std::string& name, BytesView input) {
         corpora.add(target, name, input);
     });

@@ -81,7 +81,7 @@ check_find_package() {
 
 # build_example NAME TARGET: builds an example with the installed package and TARGET, and runs it.
 build_example() {
-    sed -e 's/REQUIRED/& COMPONENTS asio status serf/' -e "s/memberlist::memberlist/$2/" -e "s/quickstart/$1/g" \
+    sed -e 's/REQUIRED/& COMPONENTS asio status serf transports/' -e "s/memberlist::memberlist/$2/" -e "s/quickstart/$1/g" \
         "$here/find_package/CMakeLists.txt" >CMakeLists.txt
     cp "$source/tests/examples/$1.cpp" .
     configure "$1-tree" -DCMAKE_PREFIX_PATH="$prefix" || fail "$(<"$1-tree.log")"
@@ -94,6 +94,7 @@ check_targets() {
     build_example virtual_network memberlist::testing
     build_example coroutine memberlist::asio
     build_example status memberlist::status
+    build_example dskit_guest memberlist::transports
     build_example serf_events memberlist::serf
     build_example serf_network memberlist::serf_testing
     ! configure hidden -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_DISABLE_FIND_PACKAGE_Asio=ON || fail "found without Asio"
@@ -131,6 +132,11 @@ check_pkg_config() {
         $(pkg-config --libs memberlist-status memberlist-static) -o status
     ./status >output || fail "status ends with code $?"
     echo "ok      status with memberlist-status"
+    # shellcheck disable=SC2046
+    "$compiler" -std=c++20 $(pkg-config --cflags memberlist) "$source/tests/examples/dskit_guest.cpp" \
+        $(pkg-config --libs memberlist-transports memberlist-static) -o dskit_guest
+    ./dskit_guest >output || fail "dskit_guest ends with code $?"
+    echo "ok      dskit_guest with memberlist-transports"
 
     "$compiler" -std=c++20 $(pkg-config --cflags memberlist) "$source/tests/examples/serf_events.cpp" \
         $(pkg-config --libs memberlist-serf memberlist-static) -o serf_events

@@ -28,6 +28,11 @@ if(TARGET memberlist_serf)
         MEMBERLIST_GO_METRICS="${CMAKE_CURRENT_SOURCE_DIR}/serf/go_metrics.txt")
 endif()
 
+unit_tests(transports loopback)
+target_link_libraries(unit_transports PRIVATE memberlist::transports Asio::Asio nlohmann_json::nlohmann_json)
+target_compile_definitions(unit_transports PRIVATE
+    MEMBERLIST_TRANSPORTS_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/transports/recorded.json")
+
 # A program of its own, because it replaces operator new.
 memberlist_test_program(unit_api_cost api/cost/churn_cost_test.cpp)
 target_link_libraries(unit_api_cost PRIVATE memberlist::asio)

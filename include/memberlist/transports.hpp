@@ -1,0 +1,127 @@
+// Transports without UDP: that of Grafana's dskit (Mimir, Loki, Tempo), over TCP or TLS, and that
+// of Alertmanager, over TLS. Link memberlist::transports. docs/guide/transports.md is the guide.
+//
+//     Config config = transports::dskit_config();
+//     config.name = "guest";
+//     config.seeds = {"loki-memberlist:7946"};
+//     auto node = Memberlist::create(std::move(config));
+//
+// Each transport has one thread and one TCP port. What it drops is counted in Stats::drops and
+// logged by its node.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <system_error>
+
+#include "memberlist/config.hpp"
+#include "memberlist/transport.hpp"
+
+namespace memberlist::transports {
+
+/// How packets and streams share TCP connections.
+enum class Framing : std::uint8_t {
+    /// One connection for each packet. Go: dskit's kv/memberlist/tcp_transport.go.
+    dskit,
+    /// One lasting connection for all packets to a member, which is much cheaper with TLS. Go:
+    /// Alertmanager's cluster/tls_transport.go.
+    alertmanager,
+};
+
+/// Why a TLS connection failed. A join reports it for the address.
+enum class TlsErrc {
+    /// The peer's certificate has expired, or is not valid yet.
+    expired_certificate = 1,
+    /// The peer's certificate does not lead to one of TlsOptions::ca_file.
+    unknown_ca,
+    /// The peer's certificate is not for the address that we dialed, or TlsOptions::server_name.
+    wrong_name,
+    /// The peer's certificate is unusable for another reason, such as its purpose.
+    bad_certificate,
+    /// A client sent no certificate (TlsOptions::verifies_clients).
+    missing_certificate,
+    /// The peer refuses our certificate, or wants one.
+    refused_by_peer,
+    /// The peer does not speak TLS, or hung up before it said anything.
+    plaintext_peer,
+    /// Any other failure, such as no common version.
+    failed,
+};
+
+/// Makes a TlsErrc comparable with a std::error_code.
+std::error_code make_error_code(TlsErrc code) noexcept;
+
+/// Files in PEM format, and whom to trust.
+struct TlsOptions {
+    /// This node's certificate, followed by any intermediate ones. It serves for dialing, too.
+    std::string certificate_file;
+    /// Its private key, without a passphrase.
+    std::string key_file;
+    /// The certificates of the authorities that sign those of the members. No others are trusted.
+    std::string ca_file;
+    /// The name that the certificate of a dialed member must have. Empty: its IP address.
+    std::string server_name = {};
+    /// Whether those who dial us need a certificate. dskit asks for none, so turn this off if its
+    /// nodes have certificates that are valid only for servers.
+    bool verifies_clients = true;
+};
+
+/// Certificates for TLS 1.2 and 1.3. Transports may share them. Thread-safe.
+class Tls {
+public:
+    /// Reads the files. Without a certificate and a key, it can only dial. Errors:
+    /// - `invalid_argument`: the detail names the file and what is wrong with it.
+    static Result<std::shared_ptr<Tls>> create(TlsOptions options);
+
+    virtual ~Tls() = default;
+    /// Reads the files again, for new connections. After an error, which is one of create(), the
+    /// previous certificates stay in use.
+    virtual Result<void> reload() = 0;
+
+private:
+    friend class TlsContexts;
+    Tls() = default;
+};
+
+/// Bounds on what peers can make a transport hold. Config::limits bounds the size of a packet, and
+/// the streams once the node has them. All must be positive.
+struct TransportLimits {
+    /// Accepted connections that are no streams. At the limit, a new one replaces the oldest that
+    /// has yet to deliver a packet, or else the oldest. As many may be dialed for packets. With
+    /// Framing::alertmanager, keep it above the number of members.
+    std::size_t connections = 1'024;
+    /// The same for one IPv4 address or IPv6 /64 network.
+    std::size_t connections_per_source = 128;
+    /// Bytes of incomplete incoming packets; above it, the largest is dropped. As many may wait to
+    /// be sent, and a quarter of that, or a single larger packet, to one peer.
+    std::size_t held_bytes = 64 * 1024 * 1024;
+    /// Time for a connection with its handshake, for receiving a packet, and for sending one.
+    Duration timeout = std::chrono::seconds(5);
+};
+
+/// Returns a Config::transport, for a cluster of your own. `tls` may be null. Memberlist::create()
+/// fails with `bind_failed`, or with `invalid_argument` if `tls` has no certificate, a limit is
+/// zero, or another node has used the transport.
+std::shared_ptr<Transport> make_transport(Framing framing, std::shared_ptr<Tls> tls = nullptr,
+                                          const TransportLimits& limits = {});
+
+/// Returns the settings of a guest in a dskit cluster: its transport and timing, packets of up to
+/// 16 MiB, Snappy, relaying, and no topics. `tls` is null unless the cluster uses TLS.
+Config dskit_config(std::shared_ptr<Tls> tls = nullptr, const TransportLimits& limits = {});
+
+/// The same for Alertmanagers with TLS, on port 9094; without `tls`, none will answer. Choose a
+/// name that sorts after theirs, such as "~guest"; otherwise each of them delays its notifications
+/// by 15 s.
+Config alertmanager_config(std::shared_ptr<Tls> tls, const TransportLimits& limits = {});
+
+/// A Config::decompressor for the Snappy of Grafana's fork of memberlist.
+Result<void> decompress_snappy(std::uint8_t algorithm, BytesView data, std::size_t output_max, Bytes& out);
+
+}  // namespace memberlist::transports
+
+/// A TlsErrc converts to a std::error_code.
+template <>
+struct std::is_error_code_enum<memberlist::transports::TlsErrc> : std::true_type {};

@@ -1,0 +1,30 @@
+// Channel: the settings that Inbound and Outbound share.
+#pragma once
+
+#include <functional>
+
+#include "transports/route.hpp"
+#include "transports/tls_contexts.hpp"
+
+namespace memberlist::transports {
+
+struct Channel {
+    Framing framing = Framing::dskit;
+    std::shared_ptr<Tls> tls = {};
+    TransportLimits limits = {};
+    std::size_t packet_bytes_max = dskit_packet_bytes;
+    /// Takes what was dropped, and why.
+    std::function<void(const SocketAddress& peer, const Error& why)> on_drop = {};
+    /// Packets leave from this address, as with UDP, so that their receivers recognize the sender.
+    IpAddress source = {};
+
+    // Reports a connection that failed because of TLS. Other failures mean that a peer is gone,
+    // which is for the protocol to find.
+    void report_tls(const SocketAddress& peer, const std::error_code& error) const {
+        if (!is_tls_failure(error)) return;
+        const Errc reason = error == TlsErrc::plaintext_peer ? Errc::not_encrypted : Errc::refused_by_policy;
+        on_drop(peer, {reason, error.message()});
+    }
+};
+
+}  // namespace memberlist::transports

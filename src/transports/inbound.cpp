@@ -1,0 +1,194 @@
+#include "transports/inbound.hpp"
+
+#include <algorithm>
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
+#include <asio/ip/v6_only.hpp>
+#include <asio/redirect_error.hpp>
+#include <asio/use_awaitable.hpp>
+
+#include "transports/framing.hpp"
+
+namespace memberlist::transports {
+
+namespace {
+
+bool is_same_source(const IpAddress& a, const IpAddress& b) {
+    constexpr std::size_t network_bytes = 8;
+    if (a.is_v4() || b.is_v4()) return a == b;
+    return std::ranges::equal(a.mapped_bytes().first(network_bytes), b.mapped_bytes().first(network_bytes));
+}
+
+SocketAddress sender_of(const Frame& frame, SocketAddress peer) {
+    const auto claimed = HostPort::parse(frame.from);
+    if (claimed && claimed->port) peer.port = *claimed->port;
+    return peer;
+}
+
+}  // namespace
+
+// A connection's entry in the list, for as long as it is served.
+class Inbound::Place {
+public:
+    Place(std::shared_ptr<Inbound> owner, Connection connection)
+        : owner_(std::move(owner)),
+          entry_(owner_->connections_.insert(owner_->connections_.end(), std::move(connection))) {}
+    ~Place() {
+        owner_->held_ -= entry_->held;
+        owner_->connections_.erase(entry_);
+    }
+    Place(const Place&) = delete;
+    Place& operator=(const Place&) = delete;
+
+    Inbound& owner() const { return *owner_; }
+    Connection& connection() const { return *entry_; }
+
+private:
+    const std::shared_ptr<Inbound> owner_;
+    const Connections::iterator entry_;
+};
+
+Result<std::shared_ptr<Inbound>> Inbound::open(const asio::any_io_executor& executor, const SocketAddress& at,
+                                               Channel channel, Handlers handlers) {
+    if (channel.tls && !TlsContexts::of(*channel.tls).has_certificate())
+        return Error{Errc::invalid_argument, "accepting TLS connections needs a certificate and its key"};
+    const auto endpoint = endpoint_of(at);
+    asio::ip::tcp::acceptor acceptor(executor);
+    std::error_code error;
+    acceptor.open(endpoint.protocol(), error);
+    if (!error) close_on_exec(acceptor.native_handle());
+    if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);
+    if (!error && !at.ip.is_v4()) acceptor.set_option(asio::ip::v6_only(false), error);
+    if (!error) acceptor.bind(endpoint, error);
+    if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
+    if (error)
+        return Error{Errc::bind_failed, "cannot listen on TCP " + at.to_string() + ": " + error.message()};
+    auto inbound = std::make_shared<Inbound>(std::move(acceptor), std::move(channel), std::move(handlers));
+    asio::co_spawn(executor, accept_all(inbound), asio::detached);
+    return inbound;
+}
+
+Inbound::Inbound(asio::ip::tcp::acceptor acceptor, Channel channel, Handlers handlers)
+    : acceptor_(std::move(acceptor)),
+      channel_(std::move(channel)),
+      handlers_(std::move(handlers)),
+      address_(address_of(acceptor_.local_endpoint())) {}
+
+void Inbound::close() {
+    std::error_code ignored;
+    acceptor_.close(ignored);
+    for (Connection& connection : connections_) connection.link->close();
+}
+
+// After a lack of descriptors or memory, the waiting connection would fail again at once.
+asio::awaitable<void> Inbound::accept_all(std::shared_ptr<Inbound> self) {
+    asio::steady_timer pause(self->acceptor_.get_executor());
+    asio::ip::tcp::endpoint peer;
+    for (std::error_code error; self->acceptor_.is_open();) {
+        try {
+            if (error) {
+                pause.expires_after(std::chrono::milliseconds(100));
+                co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, error));
+            }
+            auto socket =
+                co_await self->acceptor_.async_accept(peer, asio::redirect_error(asio::use_awaitable, error));
+            if (!self->acceptor_.is_open()) break;
+            if (!error) self->admit(std::move(socket), address_of(peer));
+            if (error)
+                self->channel_.on_drop(self->address_,
+                                       {Errc::limit_exceeded, "cannot accept: " + error.message()});
+        } catch (const std::bad_alloc&) {
+            error = std::make_error_code(std::errc::not_enough_memory);
+        }
+    }
+}
+
+void Inbound::admit(asio::ip::tcp::socket socket, const SocketAddress& peer) {
+    make_room(peer);
+    const auto link = std::make_shared<Link>(std::move(socket));
+    link->expire_after(channel_.limits.timeout);
+    auto place = std::make_shared<Place>(shared_from_this(), Connection{.link = link, .peer = peer});
+    asio::co_spawn(acceptor_.get_executor(), serve(std::move(place)), asio::detached);
+}
+
+// A newcomer always gets in, because it may be a join. A member whose connection goes dials again.
+void Inbound::make_room(const SocketAddress& peer) {
+    const auto is_open = [](const Connection& any) { return !any.link->is_closed(); };
+    const auto is_sibling = [&](const Connection& any) {
+        return is_open(any) && is_same_source(any.peer.ip, peer.ip);
+    };
+    const auto reaches = [&](std::size_t limit, const auto& counts) {
+        return connections_.size() >= limit &&
+               static_cast<std::size_t>(std::ranges::count_if(connections_, counts)) >= limit;
+    };
+    const bool is_source_full = reaches(channel_.limits.connections_per_source, is_sibling);
+    if (!is_source_full && !reaches(channel_.limits.connections, is_open)) return;
+    const char* const limit = is_source_full ? "connections_per_source" : "connections";
+    const auto counts = [&](const Connection& any) {
+        return is_source_full ? is_sibling(any) : is_open(any);
+    };
+    const auto silent = std::ranges::find_if(
+        connections_, [&](const Connection& any) { return !any.has_delivered && counts(any); });
+    evict(silent != connections_.end() ? *silent : *std::ranges::find_if(connections_, counts), limit);
+}
+
+void Inbound::evict(Connection& connection, const char* limit) {
+    connection.link->close();
+    held_ -= std::exchange(connection.held, 0);
+    channel_.on_drop(connection.peer,
+                     {Errc::limit_exceeded, std::string("connection closed at TransportLimits::") + limit});
+}
+
+void Inbound::hold(Connection& connection, std::size_t bytes) {
+    held_ += bytes - std::exchange(connection.held, bytes);
+    while (held_ > channel_.limits.held_bytes)
+        evict(*std::ranges::max_element(connections_, {}, &Connection::held), "held_bytes");
+}
+
+asio::awaitable<void> Inbound::serve(std::shared_ptr<Place> place) {
+    Inbound& self = place->owner();
+    Connection& connection = place->connection();
+    std::error_code error;
+    if (self.channel_.tls) error = co_await connection.link->accept_tls(self.channel_.tls);
+    for (Bytes bytes; !error;) {
+        error = co_await connection.link->read(bytes);
+        const bool has_ended = error == Errc::stream_closed && !bytes.empty();
+        if ((!error || has_ended) && !self.take_frames(connection, bytes, has_ended)) co_return;
+    }
+    if (!self.acceptor_.is_open()) co_return;
+    self.channel_.report_tls(connection.peer, error);
+    if (error == std::errc::timed_out)
+        self.channel_.on_drop(connection.peer, {Errc::timed_out, "connection closed, because it stalled"});
+}
+
+// Returns whether to read on.
+bool Inbound::take_frames(Connection& connection, Bytes& bytes, bool has_ended) {
+    const bool was_idle = connection.has_delivered && connection.held == 0;
+    std::size_t taken = 0;
+    while (taken < bytes.size() && !connection.link->is_closed()) {
+        const BytesView rest = BytesView(bytes).subspan(taken);
+        const auto found = read_frame(channel_.framing, rest, has_ended, channel_.packet_bytes_max);
+        if (!found) channel_.on_drop(connection.peer, found.error());
+        if (!found) return false;
+        const std::optional<Frame>& frame = *found;
+        if (!frame) break;
+        if (frame->is_stream) {
+            connection.link->never_expire();
+            handlers_.on_stream(connection.peer, connection.link, to_bytes(rest.subspan(frame->size)));
+            return false;
+        }
+        handlers_.on_packet(sender_of(*frame, connection.peer), frame->packet);
+        taken += frame->size;
+    }
+    if (has_ended || connection.link->is_closed()) return false;
+    if (taken > 0) {
+        bytes = to_bytes(BytesView(bytes).subspan(taken));
+        if (!std::exchange(connection.has_delivered, true)) connection.link->keep_alive();
+    }
+    if (bytes.empty() && !was_idle) connection.link->never_expire();
+    if (!bytes.empty() && (taken > 0 || was_idle)) connection.link->expire_after(channel_.limits.timeout);
+    hold(connection, bytes.size());
+    return true;
+}
+
+}  // namespace memberlist::transports

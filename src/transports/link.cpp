@@ -1,0 +1,201 @@
+#include "transports/link.hpp"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <algorithm>
+#include <asio/redirect_error.hpp>
+#include <asio/ssl/error.hpp>
+#include <asio/ssl/stream.hpp>
+#include <asio/use_awaitable.hpp>
+#include <asio/write.hpp>
+
+#include "transports/framing.hpp"
+#include "transports/tls_contexts.hpp"
+
+namespace memberlist::transports {
+
+using asio::ip::tcp;
+
+struct Link::Secure {
+    Secure(tcp::socket& socket, SSL* connection) : stream(socket, connection) {}
+    asio::ssl::stream<tcp::socket&> stream;
+};
+
+Link::Link(const asio::any_io_executor& executor) : socket_(executor), deadline_(executor) {}
+
+Link::Link(tcp::socket accepted) : socket_(std::move(accepted)), deadline_(socket_.get_executor()) {
+    close_on_exec(socket_.native_handle());
+}
+
+Link::~Link() = default;
+
+std::error_code Link::open(const SocketAddress& to, const IpAddress& source) {
+    std::error_code error;
+    socket_.open(endpoint_of(to).protocol(), error);
+    if (error) return error;
+    close_on_exec(socket_.native_handle());
+    if (source.is_unspecified() || source.is_v4() != to.ip.is_v4()) return {};
+    // Without this option, each connection reserves a port for all peers, for a minute.
+    const int is_on = 1;
+    if (::setsockopt(socket_.native_handle(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &is_on, sizeof is_on) != 0)
+        return {};
+    socket_.bind(endpoint_of({.ip = source, .port = 0, .scope_id = to.scope_id}), error);
+    return error;
+}
+
+asio::awaitable<std::error_code> Link::dial(SocketAddress to, std::shared_ptr<Tls> tls, IpAddress source) {
+    if (closed_by_) co_return *closed_by_;
+    std::error_code error = open(to, source);
+    if (error) co_return explained(error);
+    const tcp::endpoint peer = endpoint_of(to);
+    co_await socket_.async_connect(peer, asio::redirect_error(asio::use_awaitable, error));
+    if (error || closed_by_ || !tls) co_return explained(error);
+    co_return co_await shake_hands(std::move(tls), to.ip);
+}
+
+asio::awaitable<std::error_code> Link::dial_stream(SocketAddress to, Route route) {
+    const std::error_code error = co_await dial(to, route.tls);
+    if (error || !route.framing) co_return error;
+    const BytesView opening = stream_opening(*route.framing);
+    if (!secure_) send_at_once();
+    co_return co_await write(opening);
+}
+
+asio::awaitable<std::error_code> Link::accept_tls(std::shared_ptr<Tls> tls) {
+    return shake_hands(std::move(tls), std::nullopt);
+}
+
+asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
+                                                   std::optional<IpAddress> dialed) {
+    SSL* const connection = TlsContexts::of(*tls).new_connection(dialed ? &*dialed : nullptr);
+    if (connection == nullptr) co_return std::make_error_code(std::errc::not_enough_memory);
+    secure_ = std::make_unique<Secure>(socket_, connection);
+    send_at_once();
+    std::error_code error;
+    const auto role = dialed ? asio::ssl::stream_base::client : asio::ssl::stream_base::server;
+    co_await secure_->stream.async_handshake(role, asio::redirect_error(asio::use_awaitable, error));
+    error = explained(error);
+    // A node without TLS takes our greeting for nonsense, and hangs up.
+    const bool has_hung_up = error == Errc::stream_closed || error == std::errc::connection_reset;
+    const bool was_silent = BIO_number_read(SSL_get_rbio(connection)) == 0;
+    co_return dialed&& has_hung_up&& was_silent ? make_error_code(TlsErrc::plaintext_peer) : error;
+}
+
+asio::awaitable<std::error_code> Link::read(Bytes& into) {
+    // Most packets are small, and many connections wait for long.
+    const std::size_t start = into.size();
+    into.resize(start + std::clamp<std::size_t>(start, 4 * 1024, secure_ ? 16 * 1024 : 256 * 1024));
+    const auto room = asio::buffer(into.data() + start, into.size() - start);
+    std::error_code error;
+    std::size_t bytes = 0;
+    if (secure_) {
+        bytes =
+            co_await secure_->stream.async_read_some(room, asio::redirect_error(asio::use_awaitable, error));
+    } else {
+        bytes = co_await socket_.async_read_some(room, asio::redirect_error(asio::use_awaitable, error));
+    }
+    into.resize(start + bytes);
+    co_return explained(error);
+}
+
+asio::awaitable<std::error_code> Link::write(BytesView bytes) {
+    const auto all = asio::buffer(bytes.data(), bytes.size());
+    std::error_code error;
+    if (secure_) {
+        co_await asio::async_write(secure_->stream, all, asio::redirect_error(asio::use_awaitable, error));
+    } else {
+        co_await asio::async_write(socket_, all, asio::redirect_error(asio::use_awaitable, error));
+    }
+    co_return explained(error);
+}
+
+asio::awaitable<std::error_code> Link::drain() {
+    Bytes ignored;
+    for (;; ignored.clear()) {
+        const std::error_code error = co_await read(ignored);
+        if (error) co_return error;
+    }
+}
+
+std::error_code Link::explained(const std::error_code& error) const {
+    if (closed_by_) return *closed_by_;
+    if (!error) return {};
+    if (error == asio::error::eof || error == asio::ssl::error::stream_truncated) return Errc::stream_closed;
+    if (error.category() == asio::error::get_system_category())
+        return {error.value(), std::system_category()};
+    if (!secure_) return error;
+    return tls_failure(*secure_->stream.native_handle(), static_cast<unsigned>(error.value()));
+}
+
+void Link::end_writing() {
+    std::error_code ignored;  // the next read reports a broken connection
+    socket_.shutdown(tcp::socket::shutdown_send, ignored);
+}
+
+void Link::close(std::error_code why) {
+    if (closed_by_) return;
+    closed_by_ = why;
+    std::error_code ignored;
+    socket_.close(ignored);
+    never_expire();
+}
+
+void Link::expire_after(Duration time) {
+    if (closed_by_) return;
+    deadline_.expires_after(time);
+    deadline_.async_wait([weak = weak_from_this()](std::error_code) {
+        const auto link = weak.lock();
+        if (link && link->deadline_.expiry() <= std::chrono::steady_clock::now())
+            link->close(std::make_error_code(std::errc::timed_out));
+    });
+}
+
+void Link::never_expire() { deadline_.expires_at(asio::steady_timer::time_point::max()); }
+
+// Without any of these options, the connection still works.
+void Link::keep_alive() {
+    std::error_code ignored;
+    socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+}
+
+void Link::limit_unacknowledged(Duration time) {
+    const auto milliseconds = static_cast<int>(
+        std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(time, std::chrono::hours(1)))
+            .count());
+    static_cast<void>(::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &milliseconds,
+                                   sizeof milliseconds));
+}
+
+void Link::send_at_once() {
+    std::error_code ignored;
+    socket_.set_option(tcp::no_delay(true), ignored);
+}
+
+SocketAddress Link::own_address() const {
+    std::error_code ignored;
+    return address_of(socket_.local_endpoint(ignored));
+}
+
+// It fails only for a descriptor that is not open.
+void close_on_exec(int descriptor) { static_cast<void>(::fcntl(descriptor, F_SETFD, FD_CLOEXEC)); }
+
+tcp::endpoint endpoint_of(const SocketAddress& address) {
+    asio::ip::address_v6::bytes_type bytes{};
+    std::ranges::copy(address.ip.mapped_bytes(), bytes.begin());
+    const asio::ip::address_v6 mapped(bytes, address.scope_id);
+    if (!address.ip.is_v4()) return {mapped, address.port};
+    return {asio::ip::make_address_v4(asio::ip::v4_mapped, mapped), address.port};
+}
+
+SocketAddress address_of(const tcp::endpoint& endpoint) {
+    const asio::ip::address ip = endpoint.address();
+    const auto bytes = ip.is_v4() ? IpAddress::from_bytes(ip.to_v4().to_bytes())
+                                  : IpAddress::from_bytes(ip.to_v6().to_bytes());
+    return {.ip = bytes.value_or(IpAddress()),
+            .port = endpoint.port(),
+            .scope_id = ip.is_v4() ? 0 : static_cast<std::uint32_t>(ip.to_v6().scope_id())};
+}
+
+}  // namespace memberlist::transports

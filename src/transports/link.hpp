@@ -1,0 +1,76 @@
+// Link: one TCP connection, with or without TLS, and with a deadline.
+//
+// Errors of the system equal std::errc. The caller of a coroutine keeps the link, and the bytes
+// that it passes, alive until it returns. One read and one write may run at a time. For the thread
+// that runs its executor.
+#pragma once
+
+#include <asio/awaitable.hpp>
+#include <asio/ip/tcp.hpp>
+#include <asio/steady_timer.hpp>
+#include <memory>
+#include <optional>
+
+#include "transports/route.hpp"
+
+namespace memberlist::transports {
+
+class Link : public std::enable_shared_from_this<Link> {
+public:
+    explicit Link(const asio::any_io_executor& executor);
+    explicit Link(asio::ip::tcp::socket accepted);
+    ~Link();
+    Link(const Link&) = delete;
+    Link& operator=(const Link&) = delete;
+
+    // Connects, with a handshake unless `tls` is null. The system replaces an unspecified `source`.
+    asio::awaitable<std::error_code> dial(SocketAddress to, std::shared_ptr<Tls> tls, IpAddress source = {});
+    // The same, followed by the opening of a stream, if the route has one.
+    asio::awaitable<std::error_code> dial_stream(SocketAddress to, Route route);
+    // The handshake of an accepted connection.
+    asio::awaitable<std::error_code> accept_tls(std::shared_ptr<Tls> tls);
+
+    // Appends at least one byte. Errc::stream_closed: the peer has ended.
+    asio::awaitable<std::error_code> read(Bytes& into);
+    // With TLS, the bytes end a record. Alertmanager discards what follows a frame in its record.
+    asio::awaitable<std::error_code> write(BytesView bytes);
+    // Reads and discards until the connection ends, and returns how.
+    asio::awaitable<std::error_code> drain();
+
+    // Shuts down our direction of TCP. TLS needs no notice: Go takes an end between records for
+    // one, as we do, and each framing shows whether its content is whole.
+    void end_writing();
+    // Pending and later operations fail with `why`. Only the first call counts.
+    void close(std::error_code why = Errc::operation_canceled);
+    bool is_closed() const { return closed_by_.has_value(); }
+    // Closes the link with std::errc::timed_out after this time, unless called again.
+    void expire_after(Duration time);
+    void never_expire();
+    // Lets the system find out if the peer of a silent connection is gone.
+    void keep_alive();
+    // Lets the system break the connection if what was written is not acknowledged in this time.
+    void limit_unacknowledged(Duration time);
+
+    SocketAddress own_address() const;
+
+private:
+    struct Secure;
+
+    asio::awaitable<std::error_code> shake_hands(std::shared_ptr<Tls> tls, std::optional<IpAddress> dialed);
+    std::error_code explained(const std::error_code& error) const;
+    std::error_code open(const SocketAddress& to, const IpAddress& source);
+    void send_at_once();
+
+    asio::ip::tcp::socket socket_;
+    asio::steady_timer deadline_;
+    std::unique_ptr<Secure> secure_;  // null without TLS
+    std::optional<std::error_code> closed_by_;
+};
+
+// A child process would otherwise keep the port, or hold a packet of dskit back.
+void close_on_exec(int descriptor);
+
+asio::ip::tcp::endpoint endpoint_of(const SocketAddress& address);
+SocketAddress address_of(const asio::ip::tcp::endpoint& endpoint);
+
+}  // namespace memberlist::transports

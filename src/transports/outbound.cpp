@@ -1,0 +1,160 @@
+#include "transports/outbound.hpp"
+
+#include <algorithm>
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
+
+namespace memberlist::transports {
+
+// One of the coroutines that empty a peer's queue. Keeps the accounts, however it ends.
+class Outbound::Writer {
+public:
+    Writer(std::shared_ptr<Outbound> outbound, const SocketAddress& address)
+        : owner(std::move(outbound)), to(address), peer(owner->peers_.at(to)) {
+        ++peer.writers;
+    }
+    ~Writer() {
+        owner->release(peer, frame.size());
+        if (--peer.writers == 0) drop_waiting();
+        owner->forget_if_idle(to);
+    }
+    Writer(const Writer&) = delete;
+    Writer& operator=(const Writer&) = delete;
+
+    bool take_next() {
+        if (peer.waiting.empty() || owner->is_closed_) return false;
+        owner->release(peer, frame.size());
+        frame = std::move(peer.waiting.front());
+        peer.waiting.pop_front();
+        return true;
+    }
+    void drop_waiting() {
+        for (const Bytes& waiting : peer.waiting) owner->release(peer, waiting.size());
+        peer.waiting.clear();
+    }
+
+    const std::shared_ptr<Outbound> owner;
+    const SocketAddress to;
+    Peer& peer;
+    Bytes frame;  // being sent
+};
+
+void Outbound::send(const SocketAddress& to, Bytes frame) {
+    constexpr std::size_t waiting_max = 1'024;
+    if (is_closed_) return;
+    Peer& peer = peers_[to];
+    const std::size_t limit = channel_.limits.held_bytes;
+    const bool is_peer_full = peer.held > 0 && peer.held + frame.size() > limit / 4;
+    if (is_peer_full || held_ + frame.size() > limit || peer.waiting.size() >= waiting_max) {
+        forget_if_idle(to);
+        return channel_.on_drop(
+            to, {Errc::limit_exceeded, "packet not sent: too much waits; see TransportLimits::held_bytes"});
+    }
+    peer.waiting.push_back(std::move(frame));
+    peer.held += peer.waiting.back().size();
+    held_ += peer.waiting.back().size();
+    // With a connection for each packet, one writer would manage only one per handshake.
+    const std::size_t writers_max = channel_.framing == Framing::dskit ? 4 : 1;
+    if (peer.writers < writers_max)
+        asio::co_spawn(executor_, write_all(std::make_shared<Writer>(shared_from_this(), to)),
+                       asio::detached);
+}
+
+asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
+    Outbound& self = *writer->owner;
+    std::error_code error;
+    while (!error && writer->take_next()) {
+        if (self.channel_.framing == Framing::dskit) {
+            error = co_await self.write_alone(writer->to, writer->frame);
+        } else {
+            error = co_await self.write_lasting(writer->to, writer->peer, writer->frame);
+        }
+    }
+    if (error) writer->drop_waiting();
+    if (error && !self.is_closed_) {
+        self.channel_.report_tls(writer->to, error);
+        if (error == std::errc::timed_out)
+            self.channel_.on_drop(writer->to,
+                                  {Errc::timed_out, "packets not sent, because the peer stalled"});
+        if (error == Errc::limit_exceeded || error == std::errc::too_many_files_open)
+            self.channel_.on_drop(writer->to,
+                                  {Errc::limit_exceeded, "packets not sent: too many connections"});
+    }
+    // Now, so that send() starts another writer for the next packet.
+    writer.reset();
+}
+
+asio::awaitable<std::error_code> Outbound::write_alone(SocketAddress to, BytesView frame) {
+    const auto link = new_link();
+    std::error_code error = co_await link->dial(to, channel_.tls, channel_.source);
+    if (!error) error = co_await link->write(frame);
+    if (!error) link->end_writing();
+    if (error || !channel_.tls) co_return error;
+    // Go's server sends a session ticket. If we closed with that unread, the reset could make it
+    // lose the packet.
+    error = co_await link->drain();
+    co_return error == Errc::stream_closed ? std::error_code() : error;
+}
+
+asio::awaitable<std::error_code> Outbound::write_lasting(SocketAddress to, Peer& peer, BytesView frame) {
+    constexpr std::chrono::hours idle_max{1};
+    std::shared_ptr<Link> link = peer.lasting;
+    if (!link || link->is_closed()) {
+        link = new_link();
+        const std::error_code refused = co_await link->dial(to, channel_.tls, channel_.source);
+        if (refused) co_return refused;
+        link->limit_unacknowledged(channel_.limits.timeout);
+        asio::co_spawn(executor_, await_end(shared_from_this(), to, link), asio::detached);
+        peer.lasting = link;
+    }
+    link->expire_after(channel_.limits.timeout);
+    const std::error_code error = co_await link->write(frame);
+    error ? link->close() : link->expire_after(idle_max);
+    co_return error;
+}
+
+// The peer sends nothing on this connection. When it ends, the next packet dials anew, where
+// Alertmanager would lose one first.
+asio::awaitable<void> Outbound::await_end(std::shared_ptr<Outbound> self, SocketAddress to,
+                                          std::shared_ptr<Link> link) {
+    const std::error_code error = co_await link->drain();
+    link->close();
+    self->forget_if_idle(to);
+    if (self->is_closed_) co_return;
+    self->channel_.report_tls(to, error);
+    if (error == std::error_code(ETIMEDOUT, std::system_category()))
+        self->channel_.on_drop(to, {Errc::timed_out, "packets lost, because the peer acknowledges none"});
+}
+
+// At the limit, the oldest connection makes room: it is a lasting one, or stalls.
+std::shared_ptr<Link> Outbound::new_link() {
+    std::erase_if(links_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
+    if (links_.size() >= channel_.limits.connections) {
+        links_.front().lock()->close(Errc::limit_exceeded);
+        links_.pop_front();
+    }
+    auto link = std::make_shared<Link>(executor_);
+    links_.push_back(link);
+    link->expire_after(channel_.limits.timeout);
+    return link;
+}
+
+void Outbound::release(Peer& peer, std::size_t bytes) {
+    peer.held -= bytes;
+    held_ -= bytes;
+}
+
+void Outbound::forget_if_idle(const SocketAddress& address) {
+    const auto found = peers_.find(address);
+    if (found == peers_.end() || found->second.writers > 0 || found->second.held > 0) return;
+    if (!found->second.lasting || found->second.lasting->is_closed()) peers_.erase(found);
+}
+
+void Outbound::close() {
+    is_closed_ = true;
+    for (const auto& any : links_) {
+        if (const auto link = any.lock()) link->close();
+    }
+}
+
+}  // namespace memberlist::transports

@@ -1,0 +1,54 @@
+// Outbound: sends packets over connections.
+//
+// Each peer has a queue and connections of its own, so one that is slow delays no other. If a
+// connection fails, the packets that wait for that peer are dropped, as a network would drop them.
+// For the thread that runs its executor.
+#pragma once
+
+#include <deque>
+#include <list>
+#include <map>
+
+#include "transports/channel.hpp"
+#include "transports/link.hpp"
+
+namespace memberlist::transports {
+
+class Outbound : public std::enable_shared_from_this<Outbound> {
+public:
+    Outbound(asio::any_io_executor executor, Channel channel)
+        : executor_(std::move(executor)), channel_(std::move(channel)) {}
+
+    // `frame` comes from packet_frame().
+    void send(const SocketAddress& to, Bytes frame);
+    bool is_idle() const { return held_ == 0; }
+    // Drops what waits, and closes the connections. Nothing is reported afterwards.
+    void close();
+
+private:
+    struct Peer {
+        std::deque<Bytes> waiting;
+        std::size_t held = 0;  // bytes that wait or are being sent
+        std::size_t writers = 0;
+        std::shared_ptr<Link> lasting;  // Alertmanager's framing only
+    };
+    class Writer;
+
+    static asio::awaitable<void> write_all(std::shared_ptr<Writer> writer);
+    asio::awaitable<std::error_code> write_alone(SocketAddress to, BytesView frame);
+    asio::awaitable<std::error_code> write_lasting(SocketAddress to, Peer& peer, BytesView frame);
+    static asio::awaitable<void> await_end(std::shared_ptr<Outbound> self, SocketAddress to,
+                                           std::shared_ptr<Link> link);
+    std::shared_ptr<Link> new_link();
+    void release(Peer& peer, std::size_t bytes);
+    void forget_if_idle(const SocketAddress& address);
+
+    const asio::any_io_executor executor_;
+    const Channel channel_;
+    std::map<SocketAddress, Peer> peers_;
+    std::list<std::weak_ptr<Link>> links_;  // oldest first; some have ended
+    std::size_t held_ = 0;                  // by all peers
+    bool is_closed_ = false;
+};
+
+}  // namespace memberlist::transports

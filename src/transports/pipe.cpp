@@ -1,0 +1,113 @@
+#include "transports/pipe.hpp"
+
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
+#include <asio/post.hpp>
+
+namespace memberlist::transports {
+
+class Pipe::Handle final : public TransportStream {
+public:
+    explicit Handle(std::shared_ptr<Pipe> pipe) : pipe_(std::move(pipe)) {}
+    ~Handle() override {
+        is_broken_ = false;
+        post(std::move(pipe_), [](Pipe& pipe) {
+            if (!pipe.is_lingering_) pipe.link_->close();
+        });
+    }
+    Handle(const Handle&) = delete;
+    Handle& operator=(const Handle&) = delete;
+
+    void write(Bytes data) override {
+        post(pipe_, [bytes = std::move(data)](Pipe& pipe) mutable {
+            pipe.unsent_.push_back(std::move(bytes));
+            pipe.start_writing();
+        });
+    }
+    void finish() override {
+        post(pipe_, [](Pipe& pipe) {
+            pipe.is_finishing_ = true;
+            pipe.start_writing();
+        });
+    }
+
+private:
+    // After a lack of memory, nothing more is sent, and the stream runs into its deadline.
+    template <class Task>
+    void post(std::shared_ptr<Pipe> pipe, Task task) {
+        try {
+            const asio::any_io_executor executor = pipe->executor_;
+            if (!is_broken_)
+                asio::post(executor,
+                           [kept = std::move(pipe), run = std::move(task)]() mutable { run(*kept); });
+        } catch (const std::bad_alloc&) {
+            is_broken_ = true;
+        }
+    }
+
+    std::shared_ptr<Pipe> pipe_;
+    bool is_broken_ = false;
+};
+
+Pipe::~Pipe() {
+    if (is_lingering_) ++lingering_->room;
+}
+
+std::unique_ptr<TransportStream> Pipe::handle() { return std::make_unique<Handle>(shared_from_this()); }
+
+void Pipe::start_accepted(StreamPort port, Bytes first) {
+    port_ = port;
+    asio::co_spawn(executor_, read_all(shared_from_this(), std::move(port), std::move(first)),
+                   asio::detached);
+}
+
+void Pipe::start_dialing(StreamPort port, const SocketAddress& to, Route route) {
+    port_ = port;
+    asio::co_spawn(executor_, dial(shared_from_this(), std::move(port), to, std::move(route)),
+                   asio::detached);
+}
+
+asio::awaitable<void> Pipe::dial(std::shared_ptr<Pipe> self, StreamPort port, SocketAddress to, Route route) {
+    const std::error_code error = co_await self->link_->dial_stream(to, std::move(route));
+    if (error) co_return port.closed(error);
+    port.connected();
+    Bytes nothing_yet;
+    co_await read_all(std::move(self), std::move(port), std::move(nothing_yet));
+}
+
+asio::awaitable<void> Pipe::read_all(std::shared_ptr<Pipe> self, StreamPort port, Bytes bytes) {
+    std::error_code error;
+    while (!error) {
+        if (!self->is_lingering_ && !port.received(bytes)) co_return self->link_->close();
+        bytes.clear();
+        error = co_await self->link_->read(bytes);
+    }
+    error == Errc::stream_closed ? port.ended() : port.closed(error);
+}
+
+void Pipe::start_writing() {
+    if (is_writing_) return;
+    is_writing_ = true;
+    asio::co_spawn(executor_, write_all(shared_from_this()), asio::detached);
+}
+
+asio::awaitable<void> Pipe::write_all(std::shared_ptr<Pipe> self) {
+    std::error_code error;
+    while (!error && !self->unsent_.empty()) {
+        error = co_await self->link_->write(self->unsent_.front());
+        self->unsent_.pop_front();
+    }
+    self->is_writing_ = false;
+    if (!error && self->is_finishing_) self->linger();
+    if (self->port_ && (error || self->is_finishing_)) self->port_->closed(error);
+}
+
+void Pipe::linger() {
+    link_->end_writing();
+    if (is_lingering_ || lingering_->room == 0) return;
+    link_->expire_after(std::chrono::seconds(2));
+    --lingering_->room;
+    is_lingering_ = true;
+}
+
+}  // namespace memberlist::transports

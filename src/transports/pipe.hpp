@@ -1,0 +1,51 @@
+// Pipe: joins a Link to the node's side of a stream. The node enforces the stream's deadlines.
+#pragma once
+
+#include <deque>
+
+#include "transports/link.hpp"
+
+namespace memberlist::transports {
+
+// For the transport's thread, except handle().
+class Pipe : public std::enable_shared_from_this<Pipe> {
+public:
+    // Streams that the node is done with wait a moment for the peer's end, because closing earlier
+    // could destroy the last bytes. This bounds them.
+    struct Lingering {
+        std::size_t room = 256;
+    };
+
+    Pipe(asio::any_io_executor executor, std::shared_ptr<Link> link, std::shared_ptr<Lingering> lingering)
+        : executor_(std::move(executor)), link_(std::move(link)), lingering_(std::move(lingering)) {}
+    ~Pipe();
+    Pipe(const Pipe&) = delete;
+    Pipe& operator=(const Pipe&) = delete;
+
+    // Returns the node's side, whose calls are posted to the transport's thread.
+    std::unique_ptr<TransportStream> handle();
+    // Call one of these, once.
+    void start_accepted(StreamPort port, Bytes first);
+    void start_dialing(StreamPort port, const SocketAddress& to, Route route);
+
+private:
+    class Handle;
+
+    static asio::awaitable<void> dial(std::shared_ptr<Pipe> self, StreamPort port, SocketAddress to,
+                                      Route route);
+    static asio::awaitable<void> read_all(std::shared_ptr<Pipe> self, StreamPort port, Bytes bytes);
+    static asio::awaitable<void> write_all(std::shared_ptr<Pipe> self);
+    void start_writing();
+    void linger();
+
+    const asio::any_io_executor executor_;
+    const std::shared_ptr<Link> link_;
+    const std::shared_ptr<Lingering> lingering_;
+    std::optional<StreamPort> port_;
+    std::deque<Bytes> unsent_;
+    bool is_writing_ = false;
+    bool is_finishing_ = false;
+    bool is_lingering_ = false;
+};
+
+}  // namespace memberlist::transports

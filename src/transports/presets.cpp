@@ -1,0 +1,45 @@
+// The settings of a guest in the clusters that use these transports.
+#include "transports/channel.hpp"
+
+namespace memberlist::transports {
+
+namespace {
+
+// These programs rely on every member to pass their gossip on, and warn about any other message.
+Config guest_config(Framing framing, std::shared_ptr<Tls> tls, const TransportLimits& limits) {
+    Config config = Config::lan();
+    config.transport = make_transport(framing, std::move(tls), limits);
+    config.relay = [](BytesView) { return true; };
+    config.topics = false;
+    return config;
+}
+
+}  // namespace
+
+// Go: dskit's kv/memberlist/memberlist_client.go buildMemberlistConfig. Differences: larger
+// messages than `udp_buffer_size` travel alone; rings are compressed already, so we do not try
+// again; and a repeated ping repairs nothing where TCP repeats what is lost.
+Config dskit_config(std::shared_ptr<Tls> tls, const TransportLimits& limits) {
+    Config config = guest_config(Framing::dskit, std::move(tls), limits);
+    config.probe_interval = std::chrono::seconds(5);
+    config.probe_timeout = std::chrono::seconds(2);
+    config.pings_per_probe = 1;
+    config.disable_tcp_pings = true;
+    config.tcp_timeout = std::chrono::seconds(2);
+    config.udp_buffer_size = 65'507;
+    config.limits.packet_bytes = dskit_packet_bytes;
+    config.compression = CompressionMethod::none;
+    config.decompressor = decompress_snappy;
+    return config;
+}
+
+// Go: Alertmanager's cluster/cluster.go Create.
+Config alertmanager_config(std::shared_ptr<Tls> tls, const TransportLimits& limits) {
+    Config config = guest_config(Framing::alertmanager, std::move(tls), limits);
+    config.bind_port = alertmanager_port;
+    config.push_pull_interval = std::chrono::seconds(60);
+    config.pings_per_probe = 1;
+    return config;
+}
+
+}  // namespace memberlist::transports

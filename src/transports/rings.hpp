@@ -1,0 +1,51 @@
+// Reads the hash rings in the state that a dskit node sends in a push/pull. Nothing here writes
+// one.
+//
+// The state is a sequence of `length:u32be | KeyValuePair`. The value of a ring is a Snappy block
+// that holds a `Desc` (dskit: kv/memberlist/kv.proto, ring/ring.proto).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "memberlist/bytes.hpp"
+#include "memberlist/result.hpp"
+
+namespace memberlist::transports {
+
+// Its texts come from the network.
+struct RingInstance {
+    static constexpr std::uint64_t left = 4;
+
+    std::string address;
+    std::string zone;
+    std::uint64_t state = 0;
+    std::int64_t heartbeat = 0;  ///< In Unix seconds.
+    std::size_t tokens = 0;
+    /// The part of all keys that its tokens own among those of its zone, from 0 to 1.
+    double share = 0;
+    std::uint64_t token_sum = 0;  ///< For comparing two records.
+
+    // "active", or the number if it is unknown.
+    std::string state_name() const;
+    // In seconds, at `now` in Unix seconds. Negative if the instance's clock is ahead.
+    std::int64_t heartbeat_age(std::int64_t now) const { return now - std::max<std::int64_t>(heartbeat, 0); }
+    // "4s ago", "3m ago", "5h ago", "9d ago", "2s ahead" or "never".
+    std::string heartbeat_age_text(std::int64_t now) const;
+};
+
+struct Rings {
+    /// Instances by their id, by the ring's key. Deleted rings are left out.
+    std::map<std::string, std::map<std::string, RingInstance>> rings;
+    /// The codecs of the keys that hold something else.
+    std::map<std::string, std::string> other_keys;
+};
+
+// Errors: `malformed_message`, `malformed_compression`, and `limit_exceeded` above 64 MiB of rings,
+// 4,194,304 tokens in one, or 100,000 keys and instances.
+Result<Rings> read_rings(BytesView state);
+
+}  // namespace memberlist::transports

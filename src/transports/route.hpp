@@ -1,0 +1,23 @@
+// Route: how the nodes of a cluster are reached.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "memberlist/transports.hpp"
+
+namespace memberlist::transports {
+
+// dskit fills packets up to 10 MiB.
+inline constexpr std::size_t dskit_packet_bytes = 16 * 1024 * 1024;
+inline constexpr std::uint16_t alertmanager_port = 9094;
+
+struct Route {
+    std::optional<Framing> framing = {};  ///< Absent: memberlist's own UDP and TCP.
+    std::shared_ptr<Tls> tls = {};        ///< May be null.
+};
+
+// Whether it is a TlsErrc.
+bool is_tls_failure(const std::error_code& error);
+
+}  // namespace memberlist::transports

@@ -1,0 +1,137 @@
+// Whom a node trusts, and what it says about the others.
+#include "unit/transports/test_nodes.hpp"
+
+namespace memberlist::transports::tls_test {
+namespace {
+
+using Catch::Contains;
+
+constexpr Framing framing = Framing::alertmanager;
+
+std::shared_ptr<Tls> load(const TlsOptions& options) { return Tls::create(options).value(); }
+
+TEST_CASE("each fault of a server's certificate has its own error") {
+    const Authority ours;
+    TlsOptions client = ours.issue("client");
+    TlsOptions server = ours.issue("server");
+    const Authority theirs("theirs");
+    std::error_code expected;
+    SECTION("none") {}
+    SECTION("an unknown CA") {
+        server = theirs.issue("server");
+        expected = TlsErrc::unknown_ca;
+    }
+    SECTION("another address") {
+        ours.issue("server", "subjectAltName=IP:127.0.0.2");
+        expected = TlsErrc::wrong_name;
+    }
+    SECTION("the right name") {
+        ours.issue("server", "subjectAltName=DNS:*.example.org");
+        client.server_name = "gossip.example.org";
+    }
+    SECTION("a name that only its subject has") {
+        client.server_name = "node";
+        expected = TlsErrc::wrong_name;
+    }
+    SECTION("only for clients") {
+        ours.issue("server", "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=clientAuth");
+        expected = TlsErrc::bad_certificate;
+    }
+    SECTION("an expired CA") {
+        ours.openssl("x509 -in ca.pem -key ca.key -days -1 -out expired.pem");
+        client.ca_file = ours.folder.path("expired.pem");
+        expected = TlsErrc::expired_certificate;
+    }
+    const TestNode seed("seed", framing, load(server));
+    TestNode joiner("joiner", framing, load(client));
+    CHECK(joiner.join(seed) == expected);
+    CHECK(seed.list.member_count() == (expected ? 1U : 2U));
+}
+
+TEST_CASE("a client needs a certificate of our CA") {
+    const Authority ours;
+    const Authority theirs(GENERATE("theirs", "ours"));
+    const TlsOptions server = ours.issue("server");
+    TlsOptions client = theirs.issue("client");
+    client.ca_file = server.ca_file;
+    const TestNode seed("seed", framing, load(server));
+    CHECK(TestNode("joiner", framing, load(client)).join(seed) == TlsErrc::refused_by_peer);
+    CHECK(seed.notes("signed by an unknown CA"));
+    CHECK(test::eventually([&] { return seed.drops(Errc::refused_by_policy) > 0; }));
+    CHECK(seed.list.member_count() == 1);
+}
+
+TEST_CASE("certificates that are only for servers work if clients are not verified") {
+    const Authority ours;
+    TlsOptions options = ours.issue("node", "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth");
+    options.verifies_clients = GENERATE(true, false);
+    const TestNode seed("seed", framing, load(options));
+    const std::error_code error = TestNode("joiner", framing, load(options)).join(seed);
+    CHECK(error == (options.verifies_clients ? TlsErrc::refused_by_peer : std::error_code()));
+}
+
+TEST_CASE("a node with TLS and one without name each other's fault") {
+    const Authority ours;
+    TestNode secure("secure", Framing::dskit, load(ours.issue("node")));
+    TestNode plain("plain", Framing::dskit, nullptr);
+    CHECK(secure.join(plain) == TlsErrc::plaintext_peer);
+    CHECK(plain.notes("the peer speaks TLS"));
+    CHECK(plain.join(secure));
+    CHECK(secure.notes("the peer does not speak TLS"));
+    CHECK(secure.list.member_count() == 1);
+}
+
+TEST_CASE("certificates are replaced while a node runs, but not by broken ones") {
+    const Authority ours;
+    const auto tls = load(ours.issue("server", "subjectAltName=IP:127.0.0.2"));
+    const TestNode seed("seed", framing, tls);
+    TestNode joiner("joiner", framing, load(ours.issue("client")));
+    CHECK(joiner.join(seed) == TlsErrc::wrong_name);
+    ours.issue("server");
+    REQUIRE(tls->reload());
+    CHECK_FALSE(joiner.join(seed));
+    ours.folder.write("", "server.key");
+    CHECK_FALSE(tls->reload());
+    CHECK_FALSE(joiner.join(seed));
+}
+
+TEST_CASE("an unusable file is named with its fault, and a key is not repeated") {
+    const Authority ours;
+    const TlsOptions good = ours.issue("good");
+    const TlsOptions other = ours.issue("other");
+    const auto why = [](const TlsOptions& options) { return Tls::create(options).error().detail; };
+    CHECK_THAT(why(ours.issue("old", "subjectAltName=IP:127.0.0.1", -1)), Contains("old.pem\" has expired"));
+    CHECK_THAT(why({good.certificate_file, other.key_file, good.ca_file}),
+               Contains("does not belong to the certificate"));
+    CHECK_THAT(why({good.key_file, good.certificate_file, good.ca_file}),
+               Contains("good.key\" holds no usable certificate"));
+    CHECK_THAT(why({good.certificate_file, good.key_file, good.key_file}),
+               Contains("CA") && Contains("holds no certificate"));
+    CHECK_THAT(why({good.certificate_file, good.key_file, ours.folder.path("")}),
+               Contains("is not a regular file"));
+    CHECK(why({good.certificate_file, good.key_file, ""}) == "the TLS CA is missing");
+    CHECK_THAT(why({good.certificate_file, ours.folder.read("good.key"), good.ca_file}),
+               Contains("the TLS key cannot be opened") && !Contains("BEGIN"));
+    ours.openssl("pkey -in good.key -aes128 -passout pass:secret -out locked.key");
+    CHECK_THAT(why({good.certificate_file, ours.folder.path("locked.key"), good.ca_file}),
+               Contains("passphrase"));
+    Config config = alertmanager_config(load({"", "", good.ca_file}));
+    config.name = "a";
+    CHECK_THAT(Memberlist::create(config).error().detail, Contains("needs a certificate"));
+}
+
+TEST_CASE("files that Windows saved are the same certificates") {
+    const Authority ours;
+    const TlsOptions options = ours.issue("node");
+    for (const char* const name : {"node.pem", "node.key", "ca.pem"}) {
+        std::string saved = "\xef\xbb\xbf";
+        for (const char c : ours.folder.read(name))
+            saved += c == '\n' ? std::string("\r\n") : std::string(1, c);
+        ours.folder.write(saved, name);
+    }
+    const TestNode seed("seed", framing, load(options));
+    CHECK_FALSE(TestNode("joiner", framing, load(options)).join(seed));
+}
+
+}  // namespace
+}  // namespace memberlist::transports::tls_test
