@@ -31,7 +31,7 @@ type delegate struct {
 func newDelegate(o *options, retransmitMult int, events *eventPrinter, counted *counters) *delegate {
 	d := &delegate{
 		name: o.name, events: events, counted: counted, showsUser: o.showMessages, refusal: o.refuseMerge,
-		listing: map[string]struct{}{}, state: []byte(o.state),
+		listing: map[string]struct{}{}, state: o.state,
 	}
 	d.meta.Store(&o.meta)
 	d.broadcasts = queueBroadcasts(o.name, o.broadcasts, retransmitMult, d.members)

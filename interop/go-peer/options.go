@@ -23,7 +23,7 @@ type options struct {
 	key              []byte // nil: plaintext
 	label            string
 	meta             string
-	state            string
+	state            ackPayload
 	compression      string
 	protocol         uint8
 	delegateVersions delegateVersions
@@ -153,7 +153,8 @@ func flagSet(o *options) *flag.FlagSet {
 		into(&o.onStreams, readStreamFile))
 	flags.Func("topics-every", "`DURATION` between rounds of messages on a topic, alternating between one to each member and "+
 		"one broadcast (default: none)", into(&o.topicsEvery, parseInterval))
-	flags.StringVar(&o.state, "state", "", "`TEXT` to send as the application's state in push/pulls")
+	flags.Func("state", "`BYTES` of the application's state in push/pulls: text, or hex:00ff (default: none)",
+		into(&o.state, parseAckPayload))
 	flags.Func("meta-file", "`FILE` with the metadata, at most 512 bytes; SIGHUP rereads it",
 		into(&o.metaFile, notEmpty))
 	flags.Func("refuse-merge", "refuse every join, in either direction, with `TEXT` as the reason",

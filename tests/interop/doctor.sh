@@ -5,6 +5,7 @@
 # else. `members`: faults of the members, on loopback. `network`: faults between hosts, which are
 # network namespaces and need root.
 source "$(dirname "$0")/shell_tests.sh"
+source "$(dirname "$0")/certificates.sh"
 
 bin=$1 part=$2
 program=$bin/memberlist-agent
@@ -152,6 +153,46 @@ check_alertmanager() {
     stop manager TERM
 }
 
+# ring_state ID ADDRESS HEARTBEAT TOKEN: prints the state of a dskit node with this one instance.
+ring_state() {
+    python3 - "$@" <<'PYTHON'
+import sys
+name, address, heartbeat, token = sys.argv[1:]
+varint = lambda n: bytes([n]) if n < 128 else bytes([n & 127 | 128]) + varint(n >> 7)
+field = lambda number, value: bytes([number << 3 | 2, len(value)]) + value
+instance = field(1, address.encode()) + b"\x10" + varint(int(heartbeat)) + field(6, varint(int(token)))
+ring = field(1, field(1, name.encode()) + field(2, instance))
+pair = field(1, b"ring") + field(2, bytes([len(ring), len(ring) - 1 << 2]) + ring) + field(3, b"ringDesc")
+print("hex:" + (len(pair).to_bytes(4, "big") + pair).hex())
+PYTHON
+}
+
+check_rings() {
+    local fresh=$((EPOCHSECONDS + 3600))  # for as long as the test may take
+    start_node old go-peer --state "$(ring_state old 127.0.0.1:9095 1000 1)"
+    finds "a heartbeat of long ago" 1 "stale-heartbeat" "instance old of ring ring was [0-9]+d ago" "${address[old]}"
+    start_node lone go-peer --state "$(ring_state gone 192.0.2.1:9095 "$fresh" 1)"
+    finds "an instance whose host is gone" 1 "instance-without-member" "instance gone" "${address[lone]}"
+    start_node one go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 1)"
+    start_node two go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 2)" --join "${address[one]}"
+    finds "members with other tokens" 2 "rings-differ" "other tokens" "${address[one]}"
+    for name in old lone one two; do stop "$name" KILL; done
+}
+
+check_tls() {
+    issue named IP:127.0.0.1,DNS:gossip
+    start_node named memberlist-agent --transport dskit "${tls[@]}"
+    issue other IP:127.0.0.9
+    finds "members refuse the doctor's certificate" 1 "no-way-back" "^named .* makes none to us" \
+        "${address[named]}" --transport dskit "${tls[@]}"
+    issue nameless IP:127.0.0.1
+    start_node nameless memberlist-agent --transport dskit "${tls[@]}" --join "${address[named]}"
+    finds "a member's certificate lacks the name" 2 "tls" "^nameless .* for another name" \
+        "${address[named]}" --transport dskit "${tls[@]}" --tls-server-name gossip
+    stop named KILL
+    stop nameless KILL
+}
+
 check_targets() {
     start_node sealed go-peer --encrypt "$key" --label blue
     finds "no key" 2 "target" "does not share our key" --label blue "${address[sealed]}"
@@ -247,6 +288,8 @@ case "$part" in
         check_replaced_members
         check_forged_incarnation
         check_alertmanager
+        check_rings
+        check_tls
         check_targets
         ;;
     network)

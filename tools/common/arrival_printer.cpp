@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdio>
 
+#include "common/frame_tree.hpp"
 #include "common/iso_time.hpp"
 #include "common/standard_streams.hpp"
 #include "common/tree_json.hpp"
@@ -44,8 +45,8 @@ void ArrivalPrinter::print(const Arrival& arrival) {
     const bool is_stream = arrival.carrier == Carrier::tcp;
     (is_stream ? streams_ : packets_) += 1;
     (is_stream ? stream_bytes_ : packet_bytes_) += arrival.bytes.size();
-    Layer tree =
-        is_stream ? reader_.stream(arrival.bytes, arrival.dialed_label) : reader_.packet(arrival.bytes);
+    Layer tree = is_stream ? connection_tree(reader_, arrival.bytes, arrival.dialed_label)
+                           : reader_.packet(arrival.bytes);
     if (arrival.missing != Missing::nothing) {
         ++cut_;
         mark_as_cut(arrival, tree);

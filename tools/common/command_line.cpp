@@ -6,6 +6,7 @@
 #include "common/arguments.hpp"
 #include "common/key_files.hpp"
 #include "common/text_codec.hpp"
+#include "memberlist/transports.hpp"
 
 namespace memberlist::tools {
 
@@ -120,6 +121,7 @@ frame::FrameConfig frame_config(const TreeOptions& options) {
     config.label = options.label.value_or("");
     config.compression = wire::Compression::none;
     config.accept_lz4 = true;
+    config.decompressor = transports::decompress_snappy;
     if (!options.keys.empty()) {
         const auto others = std::span(options.keys).subspan(1);
         config.keyring = Keyring::create(options.keys.front(), others).value();

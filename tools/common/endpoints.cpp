@@ -2,42 +2,20 @@
 
 #include <algorithm>
 
+#include "transports/link.hpp"
+
 namespace memberlist::tools {
 
-namespace {
-
-asio::ip::address asio_address(const SocketAddress& address) {
-    const BytesView mapped = address.ip.mapped_bytes();
-    if (address.ip.is_v4()) {
-        asio::ip::address_v4::bytes_type bytes{};
-        std::copy(mapped.end() - 4, mapped.end(), bytes.begin());
-        return asio::ip::address_v4(bytes);
-    }
-    asio::ip::address_v6::bytes_type bytes{};
-    std::copy(mapped.begin(), mapped.end(), bytes.begin());
-    return asio::ip::address_v6(bytes, address.scope_id);
-}
-
-}  // namespace
-
 asio::ip::udp::endpoint udp_endpoint(const SocketAddress& address) {
-    return {asio_address(address), address.port};
+    return {tcp_endpoint(address).address(), address.port};
 }
 
 asio::ip::tcp::endpoint tcp_endpoint(const SocketAddress& address) {
-    return {asio_address(address), address.port};
+    return transports::endpoint_of(address);
 }
 
 SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port) {
-    SocketAddress address;
-    address.port = port;
-    if (ip.is_v4()) {
-        address.ip = IpAddress::from_bytes(ip.to_v4().to_bytes()).value();
-    } else {
-        address.ip = IpAddress::from_bytes(ip.to_v6().to_bytes()).value();
-        address.scope_id = static_cast<std::uint32_t>(ip.to_v6().scope_id());
-    }
-    return address;
+    return transports::address_of({ip, port});
 }
 
 Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,

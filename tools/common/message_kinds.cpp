@@ -31,6 +31,8 @@ std::string_view kind_name(MessageType type) {
 bool is_wrapper(std::string_view kind) {
     const std::array wrappers{packet_kind,
                               stream_kind,
+                              dskit_kind,
+                              alertmanager_kind,
                               kind_name(MessageType::has_label),
                               kind_name(MessageType::encrypt),
                               kind_name(MessageType::has_crc),

@@ -3,6 +3,7 @@
 #include "common/coordinate.hpp"
 #include "common/field_trace.hpp"
 #include "common/message_kinds.hpp"
+#include "memberlist/transports.hpp"
 #include "wire/compound.hpp"
 #include "wire/compress.hpp"
 #include "wire/stream_header.hpp"
@@ -138,7 +139,8 @@ void MessageTree::unfold_compression(Slice message, std::size_t output_max, Byte
         if (!layer.problem) layer.problem = Problem{message.offset, compressed.error()};
         return;
     }
-    if (const auto expanded = wire::decompress(*compressed, output_max, expansion); !expanded) {
+    const Decompressor snappy = transports::decompress_snappy;
+    if (const auto expanded = wire::decompress(*compressed, output_max, expansion, &snappy); !expanded) {
         const Field* buffer = find_field(layer, "Buf");
         const bool has_place = buffer != nullptr && buffer->place;
         layer.problem = Problem{has_place ? buffer->place->offset : message.offset, expanded.error()};

@@ -111,12 +111,12 @@ std::optional<Slice> TreeReader::take_label(Slice rest, Layer& tree) {
 }
 
 // Go: net.go ingestPacket.
-Layer TreeReader::packet(BytesView datagram) {
+Layer TreeReader::packet(BytesView datagram, const wire::Limits& limits) {
     const Slice whole{datagram, 0};
     Layer tree;
     tree.kind = packet_kind;
     tree.place = whole.place();
-    if (datagram.empty() || datagram.size() > options_.limits.datagram_bytes) {
+    if (datagram.empty() || datagram.size() > limits.datagram_bytes) {
         const bool is_empty = datagram.empty();
         tree.problem = Problem{0, is_empty ? Error(Errc::empty_message, "the packet is empty")
                                            : Error(Errc::limit_exceeded, "larger than any datagram")};
@@ -127,7 +127,7 @@ Layer TreeReader::packet(BytesView datagram) {
     if (!packet) return tree;
     if (tree.inner.empty()) note_other_label({}, tree);
 
-    MessageTree messages(options_.limits);
+    MessageTree messages(limits);
     Layer sealed = sealed_packet(*packet, messages);
     Layer& inside = innermost(tree);
     if (!sealed.problem) {

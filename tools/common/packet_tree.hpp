@@ -31,7 +31,9 @@ public:
     TreeReader(const TreeReader&) = delete;  // the ciphers refer to nonces_
     TreeReader& operator=(const TreeReader&) = delete;
 
-    Layer packet(BytesView datagram);
+    Layer packet(BytesView datagram) { return packet(datagram, options_.limits); }
+    // The same for a transport that has other limits than UDP.
+    Layer packet(BytesView datagram, const wire::Limits& limits);
 
     // Decodes what one side of a stream sent. A reply has no label header of its own;
     // `dialed_label` is the label that the dialer sent, if known.

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "common/descriptor.hpp"
+#include "common/frame_tree.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
 #include "common/tree_json.hpp"
@@ -80,7 +81,7 @@ ExitCode decode(const DecodeOptions& options) {
         return ExitCode::usage;
     }
     TreeReader reader(options.tree);
-    const Layer tree = options.is_stream ? reader.stream(*bytes) : reader.packet(*bytes);
+    const Layer tree = options.is_stream ? connection_tree(reader, *bytes) : reader.packet(*bytes);
     const bool is_ok = is_whole(tree);
     if (options.json) {
         print_line(to_line({{"ok", is_ok}, {"tree", to_json(tree)}}));
@@ -100,7 +101,8 @@ Manual decode_manual() {
             "plaintext or of the decompressed bytes. Broken input is shown up to the point where it breaks, "
             "with the reason.\n"
             "\n"
-            "A reply on a stream has no label header of its own, but needs --label to be decrypted.",
+            "A reply on a stream has no label header of its own, but needs --label to be decrypted. With "
+            "--stream, the frames of dskit's and Alertmanager's transports are recognized, too.",
         .sections = {{"JSON",
                       "{\"ok\": BOOL, \"tree\": LAYER}; a LAYER has kind, offset and length, and where they "
                       "apply fields, unfolds {as, bytes}, layers and problem {offset, code, message}. Bytes "

@@ -2,11 +2,15 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <ctime>
 
 #include "common/command_line.hpp"
 #include "common/endpoints.hpp"
+#include "common/route_options.hpp"
 #include "common/text_codec.hpp"
 #include "debug/member_list.hpp"
+#include "debug/other_transport.hpp"
+#include "debug/ring_list.hpp"
 #include "debug/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
@@ -17,8 +21,10 @@ constexpr const char* program = "memberlist-debug-members";
 
 struct MembersOptions {
     TreeOptions security;
+    RouteOptions route;
     std::string target;
     bool json = false;
+    bool shows_rings = false;
     Duration timeout = std::chrono::seconds(10);
 };
 
@@ -26,12 +32,16 @@ void add_options(CLI::App& app, MembersOptions& options) {
     app.add_option("TARGET", options.target,
                    "HOST[:PORT] of any member of the cluster (required); the default port is 7946")
         ->required();
-    app.add_flag("--json", options.json, "Print one JSON line per member (default: a table)");
+    app.add_flag("--json", options.json, "Print one JSON line per member or instance (default: a table)");
     add_parsed(
         app, "--timeout", "DURATION", parse_duration, [&](Duration time) { options.timeout = time; },
         "Time to wait for the answer, in ms, s, m or h, from 1ms to 1000000h (default 10s)");
     add_security_options(app, options.security, KeyUse::both,
                          "Label of the cluster, at most 255 bytes (default: none)");
+    add_route_options(app, options.route);
+    app.add_flag("--rings", options.shows_rings,
+                 "With --transport dskit: print the hash rings. A share is that of all keys, within the "
+                 "instance's zone (default: print the members)");
 }
 
 Manual members_manual() {
@@ -54,6 +64,7 @@ Manual members_manual() {
                         "2  the command line is invalid, or the host name has no address"},
         .examples = {"memberlist-debug-members 10.0.0.1",
                      "memberlist-debug-members 10.0.0.1:8301 --keys-file keys",
+                     "memberlist-debug-members 10.0.0.1 --transport dskit --rings",
                      "memberlist-debug-members 10.0.0.1 --label blue --json | jq -r 'select(.state == "
                      "\"dead\").name'"},
     };
@@ -64,20 +75,21 @@ bool wants_color() {
     return isatty(STDOUT_FILENO) == 1 && (no_color == nullptr || *no_color == '\0');
 }
 
-void print_members(const wire::PushPull& state, bool as_json) {
-    for (const std::string& line : as_json ? member_lines(state) : member_table(state, wants_color()))
-        print_line(line);
+Result<std::vector<std::string>> lines_for(const wire::StreamMessage& answer, const MembersOptions& options) {
+    const auto* state = std::get_if<wire::PushPull>(&answer);
+    if (state == nullptr) return Error{Errc::malformed_message, "received an unexpected kind of answer"};
+    if (!options.shows_rings)
+        return options.json ? member_lines(*state) : member_table(*state, wants_color());
+    const auto rings = transports::read_rings(state->user_state);
+    if (!rings) return rings.error();
+    return (options.json ? ring_lines : ring_tables)(*rings, std::time(nullptr));
 }
 
 ExitCode list_members(const MembersOptions& options, asio::io_context& io,
-                      const std::vector<SocketAddress>& addresses) {
-    ExitCode code = ExitCode::failure;
+                      const std::vector<SocketAddress>& addresses, const Route& route) {
+    Result<std::vector<std::string>> lines = Error{Errc::timed_out, "no answer in time"};
     bool is_connected = false;
-    const auto fail = [&](const std::string& why) {
-        // The key and the label matter only once we are connected.
-        complain(program, options.target + ": " + why +
-                              (is_connected ? "; check --keys-file or --encrypt, and --label" : ""));
-    };
+    bool is_answered = false;
     const auto config = frame_config(options.security);
     StreamExchange::Handlers handlers;
     handlers.request = [&](const SocketAddress&) {
@@ -87,22 +99,39 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
         return message;
     };
     handlers.on_answer = [&](const wire::StreamMessage& answer) {
-        const auto* state = std::get_if<wire::PushPull>(&answer);
-        if (state == nullptr) return fail("received an unexpected kind of answer");
-        print_members(*state, options.json);
-        code = ExitCode::success;
+        is_answered = std::holds_alternative<wire::PushPull>(answer);
+        lines = lines_for(answer, options);
     };
-    handlers.on_failure = [&](const Error& why) { fail(why.message()); };
-    handlers.on_timeout = [&] { fail("no answer in time"); };
-    std::make_shared<StreamExchange>(io, config, std::move(handlers))->start(addresses, options.timeout);
+    handlers.on_failure = [&](const Error& why) { lines = why; };
+    std::make_shared<StreamExchange>(io, config, std::move(handlers), route)
+        ->start(addresses, options.timeout);
     io.run();
-    return code;
+    if (lines) {
+        for (const std::string& line : *lines) print_line(line);
+        return ExitCode::success;
+    }
+    const Error& why = lines.error();
+    std::string advice;
+    if (!is_answered && (is_connected || route.tls) && may_be_other_transport(why.code))
+        advice = other_transport(addresses, config, route, options.timeout);
+    // The key and the label matter only once we are connected.
+    if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code))
+        advice = "check --keys-file or --encrypt, and --label";
+    complain(program, options.target + ": " + why.message() + (advice.empty() ? "" : "; " + advice));
+    return ExitCode::failure;
 }
 
 ExitCode run(const MembersOptions& options) {
+    auto route = options.route.open(false);
+    if (options.shows_rings && options.route.framing != transports::Framing::dskit)
+        route = Error{Errc::invalid_argument, "--rings needs --transport dskit"};
+    if (!route) {
+        complain(program, route.error().message());
+        return ExitCode::usage;
+    }
     asio::io_context io;
-    const auto addresses = resolve(io, options.target);
-    if (addresses) return list_members(options, io, *addresses);
+    const auto addresses = resolve(io, options.target, default_port(route->framing));
+    if (addresses) return list_members(options, io, *addresses, *route);
     complain(program, "TARGET: " + addresses.error().message());
     return ExitCode::usage;
 }

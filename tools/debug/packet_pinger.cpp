@@ -16,7 +16,8 @@ public:
             {.on_message = [this](const wire::PacketMessage& message,
                                   const SocketAddress& from) { take(message, from); },
              .on_unreadable = [this](const std::string& why,
-                                     const SocketAddress& from) { report_.on_unreadable(from, why); }});
+                                     const SocketAddress& from) { report_.on_unreadable(from, why); }},
+            target_.route);
         if (!socket) return socket.error();
         socket_ = std::move(*socket);
         return {};

@@ -2,6 +2,7 @@
 //
 // It is bound to the local address that routes to the node, because a ping must carry an address
 // for the answer. It is not connected: a node with several addresses may answer from another one.
+// With another transport than UDP, it listens for the connections that bring the answers.
 // Single-threaded: everything happens on the thread that runs `io`.
 #pragma once
 
@@ -13,6 +14,8 @@
 #include "common/nonces.hpp"
 #include "frame/packet_reader.hpp"
 #include "frame/packet_writer.hpp"
+#include "transports/inbound.hpp"
+#include "transports/outbound.hpp"
 
 namespace memberlist::tools {
 
@@ -26,9 +29,13 @@ public:
             [](const std::string&, const SocketAddress&) {};
     };
 
-    // Opens a socket for packets to `peer`. `io` and `config` must outlive it.
+    // Opens a socket for packets to `peer`. `io` must outlive it.
     static Result<std::unique_ptr<PacketSocket>> open(asio::io_context& io, const frame::FrameConfig& config,
-                                                      const SocketAddress& peer, Handlers handlers);
+                                                      const SocketAddress& peer, Handlers handlers,
+                                                      const transports::Route& route = {});
+    ~PacketSocket();
+    PacketSocket(const PacketSocket&) = delete;
+    PacketSocket& operator=(const PacketSocket&) = delete;
 
     // Where answers arrive.
     SocketAddress address() const;
@@ -40,10 +47,16 @@ public:
 private:
     PacketSocket(asio::ip::udp::socket socket, const frame::FrameConfig& config, Handlers handlers);
 
+    Result<void> listen(const SocketAddress& own, const transports::Route& route);
     void receive();
-    void read(BytesView packet);
+    void read(const SocketAddress& from, BytesView packet);
 
-    asio::ip::udp::socket socket_;
+    asio::ip::udp::socket socket_;  // open only for UDP
+    // Both are null for UDP.
+    std::shared_ptr<transports::Inbound> inbound_;
+    std::shared_ptr<transports::Outbound> outbound_;
+    transports::Framing framing_{};
+    const frame::FrameConfig config_;
     const Handlers handlers_;
     Nonces nonces_;
     security::MessageCipher cipher_;

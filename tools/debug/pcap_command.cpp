@@ -97,7 +97,8 @@ Manual pcap_manual() {
         .arguments = "[OPTIONS] FILE",
         .description =
             "Prints one line per packet, in the order of the capture, and one line per direction of a TCP "
-            "connection when that direction ends. The last line gives totals.\n"
+            "connection when that direction ends. The frames of dskit's and Alertmanager's transports are "
+            "recognized, but TLS cannot be read. The last line gives totals.\n"
             "\n"
             "FILE is a pcap or pcapng capture, as tcpdump and Wireshark write it, plain or gzipped. "
             "Frames may be Ethernet (with VLAN tags), Linux cooked, loopback or raw IP. Other traffic is "

@@ -5,7 +5,9 @@
 
 #include "common/command_line.hpp"
 #include "common/endpoints.hpp"
+#include "common/route_options.hpp"
 #include "common/text_codec.hpp"
+#include "debug/other_transport.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
 
@@ -18,6 +20,7 @@ constexpr const char* program = "memberlist-debug-ping";
 
 struct PingOptions {
     TreeOptions security;
+    RouteOptions route;
     std::string target;
     std::string via;
     std::string node;
@@ -55,6 +58,7 @@ void add_options(CLI::App& app, PingOptions& options) {
     app.add_flag("--json", options.json, "Print a JSON object per line (default: text)");
     add_security_options(app, options.security, KeyUse::both,
                          "Label of the cluster, at most 255 bytes (default: none)");
+    add_route_options(app, options.route);
 }
 
 Manual ping_manual() {
@@ -123,7 +127,7 @@ private:
 std::string headline(const PingOptions& options, const PingTarget& target) {
     std::string line = "PING " + target.address.to_string();
     if (!target.node.empty()) line += " node " + render_text(target.node, name_bytes_shown, TextForm::quoted);
-    line += options.tcp ? " over tcp" : " over udp";
+    line += " over " + std::string(options.tcp ? "tcp" : transport_name(target.route.framing));
     if (target.via) line += " through " + target.via->to_string();
     if (options.security.label)
         line += ", label " + render_text(*options.security.label, name_bytes_shown, TextForm::quoted);
@@ -146,40 +150,56 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
         pinger = std::move(*made);
     }
     asio::signal_set signals(io, SIGINT, SIGTERM);
-    signals.async_wait([&](std::error_code, int) { io.stop(); });
+    bool is_interrupted = false;
+    signals.async_wait([&](std::error_code, int) {
+        is_interrupted = true;
+        io.stop();
+    });
     if (!options.json) print_line(headline(options, target));
     if (output_error()) return ExitCode::failure;
     Schedule schedule(io, options, *pinger, report);
     schedule.send_next();
     io.run();
+    signals.clear();
     report.print_statistics();
-    return report.was_answered() ? ExitCode::success : ExitCode::failure;
+    if (report.was_answered()) return ExitCode::success;
+    const std::string advice = is_interrupted ? ""
+                                              : other_transport({target.via.value_or(target.address)}, config,
+                                                                target.route, options.timeout);
+    if (!advice.empty()) complain(program, options.target + ": " + advice);
+    return ExitCode::failure;
 }
 
 // Resolves TARGET or --indirect. Port 0 is invalid, because no node can answer from it.
-Result<SocketAddress> resolve_peer(asio::io_context& io, const std::string& text) {
+Result<SocketAddress> resolve_peer(asio::io_context& io, const std::string& text, const Route& route) {
     const auto parts = HostPort::parse(text);
     const bool is_port_at_fault =
         parts ? parts->port == 0 : HostPort::parse(text.substr(0, text.rfind(':'))).has_value();
     if (is_port_at_fault)
         return Error(Errc::invalid_argument, "'" + text + "': the port must be a number from 1 to 65535");
-    const auto addresses = resolve(io, text);
+    const auto addresses = resolve(io, text, default_port(route.framing));
     if (!addresses) return addresses.error();
     return addresses->front();
 }
 
 ExitCode run(const PingOptions& options) {
     asio::io_context io;
+    const auto route = options.route.open(!options.tcp);
+    if (!route) {
+        complain(program, route.error().message());
+        return ExitCode::usage;
+    }
     PingTarget target;
+    target.route = *route;
     target.node = options.node;
-    const auto address = resolve_peer(io, options.target);
+    const auto address = resolve_peer(io, options.target, *route);
     if (!address) {
         complain(program, "TARGET: " + address.error().message());
         return ExitCode::usage;
     }
     target.address = *address;
     if (!options.via.empty()) {
-        const auto via = resolve_peer(io, options.via);
+        const auto via = resolve_peer(io, options.via, *route);
         if (!via) {
             complain(program, "--indirect: " + via.error().message());
             return ExitCode::usage;

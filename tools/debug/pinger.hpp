@@ -12,6 +12,7 @@
 #include "common/nonces.hpp"
 #include "debug/ping_report.hpp"
 #include "memberlist/time.hpp"
+#include "transports/route.hpp"
 
 namespace memberlist::tools {
 
@@ -19,6 +20,7 @@ struct PingTarget {
     SocketAddress address;
     std::string node;                  ///< Name that the node must have; empty: any.
     std::optional<SocketAddress> via;  ///< Node that relays the ping; absent: ping directly.
+    transports::Route route;
 };
 
 inline constexpr std::string_view source_name = "memberlist-debug-ping";

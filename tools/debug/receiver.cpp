@@ -10,10 +10,7 @@ namespace memberlist::tools {
 
 namespace {
 
-constexpr std::size_t connections_max = 256;
-constexpr std::size_t buffered_bytes_max = 128 * 1024 * 1024;
 constexpr std::size_t read_bytes = 64 * 1024;
-constexpr std::chrono::seconds silence_max{10};
 constexpr int bind_attempts = 16;  // a port that is free for TCP may be in use for UDP
 
 WallTime wall_now() { return std::chrono::system_clock::now(); }

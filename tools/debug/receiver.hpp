@@ -19,6 +19,10 @@ namespace memberlist::tools {
 
 class Receiver {
 public:
+    static constexpr std::size_t connections_max = 256;
+    static constexpr std::size_t buffered_bytes_max = 128 * 1024 * 1024;
+    static constexpr std::chrono::seconds silence_max{10};
+
     // Opens both sockets at `address`. Port 0 picks a port that is free for both. `io` must outlive
     // the receiver.
     static Result<std::unique_ptr<Receiver>> open(asio::io_context& io, const SocketAddress& address);

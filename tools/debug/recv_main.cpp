@@ -7,9 +7,11 @@
 #include "common/arrival_printer.hpp"
 #include "common/command_line.hpp"
 #include "common/endpoints.hpp"
+#include "common/route_options.hpp"
 #include "common/text_codec.hpp"
 #include "common/tree_json.hpp"
 #include "debug/capture_writer.hpp"
+#include "debug/framed_receiver.hpp"
 #include "debug/receiver.hpp"
 
 namespace memberlist::tools {
@@ -19,6 +21,7 @@ constexpr const char* program = "memberlist-debug-recv";
 
 struct RecvOptions {
     TreeOptions tree;
+    RouteOptions route;
     PrintOptions print;
     std::string bind;
     std::string write;
@@ -49,6 +52,7 @@ void add_options(CLI::App& app, RecvOptions& options) {
     add_security_options(app, options.tree, KeyUse::decrypt,
                          "Label of the cluster, at most 255 bytes; any other label counts as broken "
                          "(default: any label is accepted)");
+    add_route_options(app, options.route);
 }
 
 Manual recv_manual() {
@@ -63,7 +67,7 @@ Manual recv_manual() {
             "The first line gives the address. After it comes one line per packet and per stream:\n"
             "  15:04:05.123 udp 10.0.0.1:7946 > 10.0.0.9:7946 69 bytes: ping SeqNo=1 Node=\"b\"\n"
             "A capture has synthetic IP, UDP and TCP headers around the real addresses, ports, times and "
-            "contents.",
+            "contents. With --transport, each packet counts as a stream, and a capture has no TLS.",
         .sections =
             {{"JSON",
               "{\"event\": \"listening\", \"address\"}, then {\"time\", \"carrier\", \"from\", \"to\", "
@@ -87,7 +91,8 @@ void print_listening(const SocketAddress& address, bool json) {
 }
 
 // Receives until a signal, the count, the time limit or a failed write stops it.
-ExitCode receive(asio::io_context& io, Receiver& receiver, std::optional<CaptureWriter>& capture,
+template <class AnyReceiver>
+ExitCode receive(asio::io_context& io, AnyReceiver& receiver, std::optional<CaptureWriter>& capture,
                  const RecvOptions& options) {
     TreeReader reader(options.tree);
     ArrivalPrinter printer(reader, options.print);
@@ -115,14 +120,9 @@ ExitCode receive(asio::io_context& io, Receiver& receiver, std::optional<Capture
     return ExitCode::failure;
 }
 
-ExitCode run(const RecvOptions& options) {
-    asio::io_context io;
-    const auto addresses = resolve(io, options.bind);
-    if (!addresses) {
-        complain(program, "--bind: " + addresses.error().message());
-        return ExitCode::usage;
-    }
-    auto receiver = Receiver::open(io, addresses->front());
+// `receiver`: the result of opening one.
+template <class Opened>
+ExitCode run_with(asio::io_context& io, const Opened& receiver, const RecvOptions& options) {
     if (!receiver) {
         complain(program, "--bind: " + receiver.error().message());
         return ExitCode::usage;
@@ -139,6 +139,25 @@ ExitCode run(const RecvOptions& options) {
     print_listening((*receiver)->address(), options.print.json);
     if (output_error()) return ExitCode::failure;
     return receive(io, **receiver, capture, options);
+}
+
+ExitCode run(const RecvOptions& options) {
+    asio::io_context io;
+    const auto route = options.route.open(true);
+    const auto addresses = resolve(io, options.bind, default_port(options.route.framing));
+    if (!route || !addresses) {
+        complain(program, route ? "--bind: " + addresses.error().message() : route.error().message());
+        return ExitCode::usage;
+    }
+    const std::optional<transports::Framing> framing = route->framing;
+    if (!framing) return run_with(io, Receiver::open(io, addresses->front()), options);
+    const auto on_drop = [](const SocketAddress& peer, const Error& why) {
+        complain(program, peer.to_string() + ": " + why.message());
+    };
+    return run_with(io,
+                    FramedReceiver::open(io, addresses->front(),
+                                         {.framing = *framing, .tls = route->tls, .on_drop = on_drop}),
+                    options);
 }
 
 }  // namespace

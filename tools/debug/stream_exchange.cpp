@@ -1,97 +1,85 @@
 #include "debug/stream_exchange.hpp"
 
-#include <asio/buffer.hpp>
-#include <asio/write.hpp>
+#include <asio/co_spawn.hpp>
 
-#include "common/endpoints.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::tools {
 
-StreamExchange::StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers)
-    : socket_(io),
-      deadline_(io),
+StreamExchange::StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers,
+                               transports::Route route)
+    : io_(io),
+      route_(std::move(route)),
       handlers_(std::move(handlers)),
       cipher_(config.keyring, nonces_),
       writer_(config, cipher_),
       reader_(config, cipher_, frame::StreamRole::dialed) {}
 
 void StreamExchange::start(std::vector<SocketAddress> addresses, Duration timeout) {
-    deadline_.expires_after(timeout);
-    deadline_.async_wait([self = shared_from_this()](std::error_code canceled) {
-        if (canceled) return;
-        self->close();
-        self->handlers_.on_timeout();
-    });
-    connect(std::move(addresses));
+    asio::co_spawn(io_, run(shared_from_this(), std::move(addresses), timeout),
+                   [](const std::exception_ptr& failure) {
+                       if (failure) std::rethrow_exception(failure);
+                   });
+}
+
+asio::awaitable<void> StreamExchange::run(std::shared_ptr<StreamExchange> self,
+                                          std::vector<SocketAddress> addresses, Duration timeout) {
+    const std::error_code refusal = co_await self->connect(std::move(addresses), timeout);
+    Error why = refusal;
+    if (!refusal) why = co_await self->converse();
+    const bool is_late = self->link_->is_closed();
+    self->link_->close();
+    if (why.code) is_late ? self->handlers_.on_timeout() : self->handlers_.on_failure(why);
 }
 
 // If all addresses fail, the first one says why. Hosts often have another that nobody can reach.
-void StreamExchange::connect(std::vector<SocketAddress> addresses) {
-    std::error_code ignored;
-    socket_.close(ignored);
-    const auto to = tcp_endpoint(addresses.front());
-    addresses.erase(addresses.begin());
-    socket_.async_connect(
-        to, [self = shared_from_this(), others = std::move(addresses)](std::error_code error) mutable {
-            if (!error) return self->write();
-            if (!self->refusal_) self->refusal_ = error;
-            if (others.empty() || self->is_over_) return self->fail(self->refusal_);
-            self->connect(std::move(others));
-        });
+asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddress> addresses,
+                                                         Duration timeout) {
+    const auto began = std::chrono::steady_clock::now();
+    std::error_code first;
+    for (const SocketAddress& address : addresses) {
+        link_ = std::make_shared<transports::Link>(io_.get_executor());
+        link_->expire_after(timeout - (std::chrono::steady_clock::now() - began));
+        const std::error_code error = co_await link_->dial_stream(address, route_);
+        if (!error || link_->is_closed()) co_return error;
+        if (!first) first = error;
+    }
+    co_return first;
 }
 
-void StreamExchange::write() {
-    std::error_code error;
-    const auto own = socket_.local_endpoint(error);
-    const Bytes message = handlers_.request(socket_address(own.address(), own.port()));
-    if (const auto written = writer_.write(message, frame::StreamRole::dialed, stream_); !written)
-        return fail(written.error());
-    asio::async_write(socket_, asio::buffer(stream_),
-                      [self = shared_from_this()](std::error_code failed, std::size_t) {
-                          failed ? self->fail(failed) : self->read();
-                      });
+asio::awaitable<Error> StreamExchange::converse() {
+    const Bytes message = handlers_.request(link_->own_address());
+    Bytes bytes;
+    if (const auto written = writer_.write(message, frame::StreamRole::dialed, bytes); !written)
+        co_return written.error();
+    // A peer that refuses our certificate says so, and closes. So read even if writing fails.
+    const std::error_code unsent = co_await link_->write(bytes);
+    std::error_code error = route_.tls ? std::error_code() : unsent;
+    while (!error) {
+        bytes.clear();
+        error = co_await link_->read(bytes);
+        const Result<bool> is_answered = error ? Result<bool>(false) : take(bytes);
+        if (!is_answered) co_return is_answered.error();
+        if (*is_answered) co_return Error(Errc::ok);
+    }
+    co_return error == Errc::stream_closed ? Error(error, "the stream was closed without an answer")
+                                           : Error(error);
 }
 
-void StreamExchange::read() {
-    piece_.resize(std::size_t{64} * 1024);
-    socket_.async_read_some(
-        asio::buffer(piece_), [self = shared_from_this()](std::error_code failed, std::size_t bytes) {
-            if (failed == asio::error::eof)
-                return self->fail({Errc::stream_closed, "the stream was closed without an answer"});
-            if (failed) return self->fail(failed);
-            self->on_read(BytesView(self->piece_).first(bytes));
-        });
-}
-
-void StreamExchange::on_read(BytesView bytes) {
+Result<bool> StreamExchange::take(BytesView bytes) {
     auto message = reader_.feed(bytes);
     while (message && !message->has_value() && reader_.has_work()) message = reader_.feed({});
     // With a key, the reader refuses all plain text, but another program's says nothing about keys.
     if (!message && reader_.message_type() > static_cast<std::uint8_t>(wire::MessageType::error) &&
         message.error().code == Errc::not_encrypted)
-        return fail({Errc::unknown_message_type, "the answer is not a message of memberlist"});
-    if (!message) return fail(message.error());
-    if (!message->has_value()) return read();
+        return Error{Errc::unknown_message_type, "the answer is not a message of memberlist"};
+    if (!message) return message.error();
+    if (!message->has_value()) return false;
     if (const auto* error = std::get_if<wire::ErrorReply>(&**message))
-        return fail({Errc::remote_error,
-                     "remote error: " + render_text(error->error, error_bytes_shown, TextForm::quoted)});
-    close();
+        return Error{Errc::remote_error,
+                     "remote error: " + render_text(error->error, error_bytes_shown, TextForm::quoted)};
     handlers_.on_answer(**message);
-}
-
-// After the deadline, on_timeout() has been called already.
-void StreamExchange::fail(const Error& why) {
-    if (is_over_) return;
-    close();
-    handlers_.on_failure(why);
-}
-
-void StreamExchange::close() {
-    is_over_ = true;
-    std::error_code ignored;
-    socket_.close(ignored);
-    deadline_.cancel();
+    return true;
 }
 
 }  // namespace memberlist::tools

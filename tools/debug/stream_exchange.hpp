@@ -5,8 +5,7 @@
 // runs `io`.
 #pragma once
 
-#include <asio/ip/tcp.hpp>
-#include <asio/steady_timer.hpp>
+#include <asio/io_context.hpp>
 #include <functional>
 #include <memory>
 #include <string>
@@ -16,6 +15,7 @@
 #include "frame/stream_reader.hpp"
 #include "frame/stream_writer.hpp"
 #include "memberlist/time.hpp"
+#include "transports/link.hpp"
 
 namespace memberlist::tools {
 
@@ -27,39 +27,36 @@ public:
         /// Takes the answer, whose views are valid during the call. It is never an ERROR message.
         std::function<void(const wire::StreamMessage& answer)> on_answer;
         /// Takes the reason why there is no answer: `stream_closed` if the peer closed the stream
-        /// without one, `remote_error` if it answered with an error, or any error of the system or
-        /// of StreamReader.
+        /// without one, `remote_error` if it answered with an error, or any error of the system, of
+        /// TLS or of StreamReader.
         std::function<void(const Error& why)> on_failure;
         /// The timeout has passed.
         std::function<void()> on_timeout = [] {};
     };
 
     // `config` must outlive the exchange.
-    StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers);
+    StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers,
+                   transports::Route route = {});
 
     // Tries the addresses of the node in turn until one accepts the connection. Call it once. One
     // of the last three handlers is then called, once.
     void start(std::vector<SocketAddress> addresses, Duration timeout);
 
 private:
-    void connect(std::vector<SocketAddress> addresses);
-    void write();
-    void read();
-    void on_read(BytesView bytes);
-    void fail(const Error& why);
-    void close();
+    static asio::awaitable<void> run(std::shared_ptr<StreamExchange> self,
+                                     std::vector<SocketAddress> addresses, Duration timeout);
+    asio::awaitable<std::error_code> connect(std::vector<SocketAddress> addresses, Duration timeout);
+    asio::awaitable<Error> converse();
+    Result<bool> take(BytesView bytes);
 
-    asio::ip::tcp::socket socket_;
-    asio::steady_timer deadline_;
+    asio::io_context& io_;
+    const transports::Route route_;
+    std::shared_ptr<transports::Link> link_;
     Handlers handlers_;
     Nonces nonces_;
     security::MessageCipher cipher_;
     frame::StreamWriter writer_;
     frame::StreamReader reader_;
-    Bytes stream_;
-    Bytes piece_;
-    std::error_code refusal_;  // of the first address
-    bool is_over_ = false;
 };
 
 }  // namespace memberlist::tools

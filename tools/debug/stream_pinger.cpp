@@ -20,7 +20,8 @@ public:
                 .request = [this, seq_no](const SocketAddress& own) { return ping(seq_no, own); },
                 .on_answer = [this, seq_no](const wire::StreamMessage& answer) { take(seq_no, answer); },
                 .on_failure = [this,
-                               seq_no](const Error& why) { report_.on_failure(seq_no, why.message()); }});
+                               seq_no](const Error& why) { report_.on_failure(seq_no, why.message()); }},
+            target_.route);
         exchange->start({target_.address}, timeout);
     }
 

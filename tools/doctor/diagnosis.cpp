@@ -7,6 +7,7 @@
 #include "common/alertmanager.hpp"
 #include "doctor/finding_text.hpp"
 #include "doctor/reach_diagnosis.hpp"
+#include "doctor/ring_diagnosis.hpp"
 #include "doctor/view_diagnosis.hpp"
 
 namespace memberlist::tools {
@@ -24,7 +25,17 @@ Explanation explain(const ObservedTarget& target) {
     const std::string node = "The node at " + target.text;
     if (!target.is_resolved)
         return {"The host is unknown: " + target.error + ".", "Check its name and this host's DNS."};
+    if (const std::size_t end = target.other_transport.find("; "); !target.other_transport.empty()) {
+        return {"The program at " + target.text +
+                    " does not understand us: " + target.other_transport.substr(0, end) + ".",
+                end == std::string::npos ? "Pass the port that a memberlist node gossips on."
+                                         : "To reach it, " + target.other_transport.substr(end + 2) + "."};
+    }
     switch (target.answer) {
+        case StreamAnswer::tls_failed:
+            return {"TLS with the node at " + target.text + " fails: " + target.error + ".",
+                    "Pass the cluster's files with --tls-ca, --tls-cert and --tls-key, and the name in its "
+                    "certificates with --tls-server-name."};
         case StreamAnswer::understood:
             return {node + " lists no members, so it has probably left its cluster.",
                     "Try another member, or start the node again."};
@@ -171,6 +182,7 @@ std::vector<Finding> diagnose(const Observations& seen) {
     diagnose_accusers(seen, findings);
     diagnose_views(seen, findings);
     diagnose_alertmanager_names(seen, findings);
+    diagnose_rings(seen, findings);
     sort_by_importance(findings);
     limit_each_kind(findings);
     return findings;

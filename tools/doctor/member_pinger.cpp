@@ -53,7 +53,8 @@ MemberPinger::MemberPinger(asio::io_context& io, const Settings& settings, const
     : io_(io), settings_(settings), member_(member) {
     auto opened = PacketSocket::open(
         io, settings.frame, member.address,
-        {.on_message = [this](const wire::PacketMessage& message, const SocketAddress&) { take(message); }});
+        {.on_message = [this](const wire::PacketMessage& message, const SocketAddress&) { take(message); }},
+        settings.route);
     if (!opened) return;
     socket_ = std::move(*opened);
     own_ = socket_->address();

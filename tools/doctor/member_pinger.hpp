@@ -1,4 +1,4 @@
-// MemberPinger: asks one member over UDP, from a socket of its own.
+// MemberPinger: asks one member with packets, from a socket of its own.
 //
 // Each question is sent three times before it counts as unanswered, so that a single lost packet
 // is no finding. Answers carry gossip; the suspicions in it are collected. Nothing that is sent
@@ -21,6 +21,7 @@ public:
         const frame::FrameConfig& frame;
         Duration timeout;  ///< For all three attempts together.
         std::set<Accusation>& accusations;
+        transports::Route route = {};
     };
 
     // What `settings` refers to, `io` and `member` must outlive the pinger.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "memberlist/node.hpp"
+#include "transports/rings.hpp"
 
 namespace memberlist::tools {
 
@@ -29,22 +30,24 @@ using View = std::map<std::string, Listed, std::less<>>;
 
 // What became of a question over TCP.
 enum class StreamAnswer : std::uint8_t {
-    none,           ///< There was no connection.
-    refused,        ///< The host refused the connection: usually, no process listens.
-    silent,         ///< The node accepted the connection, but did not answer in time.
-    understood,     ///< The node answered.
-    closed,         ///< The node closed the connection, as it does if the label differs.
-    other_key,      ///< One side encrypts and the other does not, or the keys differ.
-    not_memberlist  ///< The answer is not one of a memberlist node.
+    none,            ///< There was no connection.
+    refused,         ///< The host refused the connection: usually, no process listens.
+    silent,          ///< The node accepted the connection, but did not answer in time.
+    understood,      ///< The node answered.
+    closed,          ///< The node closed the connection, as it does if the label differs.
+    other_key,       ///< One side encrypts and the other does not, or the keys differ.
+    not_memberlist,  ///< The answer is not one of a memberlist node.
+    tls_failed       ///< One side does not accept the other's certificate, or has no TLS.
 };
 
 // One of the addresses from the command line.
 struct ObservedTarget {
     std::string text;
     StreamAnswer answer = StreamAnswer::none;
-    std::string error = {};     ///< Why there was no proper answer.
-    bool is_resolved = true;    ///< Its host has an address.
-    bool lists_members = true;  ///< Its list has members that did not leave.
+    std::string error = {};            ///< Why there was no proper answer.
+    bool is_resolved = true;           ///< Its host has an address.
+    bool lists_members = true;         ///< Its list has members that did not leave.
+    std::string other_transport = {};  ///< What it speaks instead, and what to do.
 };
 
 // A name at an address, as the targets list it.
@@ -66,6 +69,9 @@ struct ObservedMember {
     /// was not asked.
     std::optional<std::uint64_t> buffer_drops = {};
     bool is_alertmanager = false;  ///< Its application state is that of an Alertmanager.
+    /// Its hash rings, at the beginning and at the end; empty unless it runs dskit.
+    transports::Rings first_rings = {};
+    transports::Rings last_rings = {};
 };
 
 // How packets pass between two members, given by their positions in Observations::members.
@@ -94,6 +100,8 @@ struct Observations {
     std::vector<ObservedPath> paths;
     std::set<Accusation> accusations;
     std::size_t packet_bytes = 0;  ///< Size of the largest packets that the cluster sends.
+    bool uses_udp = true;          ///< Otherwise, packets travel over TCP.
+    std::int64_t time = 0;         ///< When the members were first asked, in Unix seconds.
 };
 
 }  // namespace memberlist::tools

@@ -4,10 +4,13 @@
 #include <asio/co_spawn.hpp>
 #include <asio/redirect_error.hpp>
 #include <asio/use_awaitable.hpp>
+#include <ctime>
 #include <random>
 
 #include "common/endpoints.hpp"
+#include "common/route_options.hpp"
 #include "common/udp_drops.hpp"
+#include "debug/other_transport.hpp"
 #include "doctor/member_pinger.hpp"
 #include "doctor/other_program.hpp"
 #include "doctor/stream_question.hpp"
@@ -20,6 +23,7 @@ using Tasks = std::vector<asio::awaitable<void>>;
 
 constexpr std::size_t every_pair_up_to = 16;  // members
 constexpr std::size_t helpers = 3;            // asked about each member of a larger cluster
+constexpr std::size_t misunderstood_max = 3;  // targets that are asked for their transport
 constexpr std::size_t listed_max = 100'000;
 constexpr std::size_t answers_bytes_max = 128 * 1024 * 1024;  // of all members together
 constexpr std::size_t entries_max = 200'000;                  // in all lists together
@@ -28,7 +32,8 @@ class Observer {
 public:
     explicit Observer(const ObserveOptions& options) : options_(options), frame_(options.frame) {
         frame_.limits.push_pull_nodes = listed_max;
-        seen_.packet_bytes = options.packet_bytes;
+        seen_.uses_udp = !options.route.framing;
+        seen_.packet_bytes = seen_.uses_udp ? options.packet_bytes : 0;  // TCP carries any size
     }
 
     Observations run() {
@@ -36,11 +41,13 @@ public:
         seen_.members = choose_sample(std::move(listed_), options_.members_max);
         for (const ObservedMember& member : seen_.members)
             pingers_.push_back(std::make_unique<MemberPinger>(
-                io_, MemberPinger::Settings{frame_, options_.timeout, seen_.accusations}, member));
+                io_, MemberPinger::Settings{frame_, options_.timeout, seen_.accusations, options_.route},
+                member));
+        seen_.time = std::time(nullptr);
         ask_members();
         watch_members();
         look_again();
-        read_buffer_drops();
+        if (seen_.uses_udp) read_buffer_drops();
         return std::move(seen_);
     }
 
@@ -63,7 +70,7 @@ private:
         Tasks tasks;
         for (const std::string& text : options_.targets) {
             ObservedTarget& target = seen_.targets.emplace_back(ObservedTarget{.text = text});
-            auto addresses = resolve(io_, text);
+            auto addresses = resolve(io_, text, default_port(options_.route.framing));
             if (addresses) {
                 tasks.push_back(ask_target(target, std::move(*addresses)));
             } else {
@@ -73,14 +80,19 @@ private:
         }
         run_all(std::move(tasks));
         seen_.listed = listed_.size();
+        for (const auto& [target, addresses] : misunderstood_)
+            target->other_transport = other_transport(addresses, frame_, options_.route, options_.timeout);
     }
 
     asio::awaitable<void> ask_target(ObservedTarget& target, std::vector<SocketAddress> addresses) {
-        const StreamReply reply = co_await ask_for_members(io_, frame_, addresses, options_.timeout);
+        const StreamReply reply =
+            co_await ask_for_members(io_, frame_, addresses, options_.timeout, options_.route);
         target.answer = reply.answer;
         target.error = reply.error;
         const bool is_listening = reply.answer != StreamAnswer::none && reply.answer != StreamAnswer::refused;
-        if (is_listening && (!reply.view || reply.view->empty())) {
+        if (is_listening && !reply.view && misunderstood_.size() < misunderstood_max)
+            misunderstood_.emplace_back(&target, addresses);
+        if (is_listening && seen_.uses_udp && (!reply.view || reply.view->empty())) {
             std::string other = co_await recognize_other_program(io_, std::move(addresses), options_.timeout);
             if (!other.empty()) {
                 target.answer = StreamAnswer::not_memberlist;
@@ -137,14 +149,16 @@ private:
         std::vector<SocketAddress> addresses{member.address};
         StreamReply reply;
         if (for_members) {
-            reply = co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout);
+            reply =
+                co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout, options_.route);
         } else {
-            reply = co_await ping_over_stream(io_, frame_, member.address, options_.timeout);
+            reply = co_await ping_over_stream(io_, frame_, member.address, options_.timeout, options_.route);
         }
         member.stream = reply.answer;
         member.stream_error = std::move(reply.error);
         member.is_alertmanager = reply.is_alertmanager;
         member.first_view = std::move(reply.view);
+        member.first_rings = std::move(reply.rings);
     }
 
     // Tries paths and packet sizes, and listens to gossip, all at once.
@@ -156,7 +170,7 @@ private:
         for (ObservedPath& path : seen_.paths) tasks.push_back(try_path(path));
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
             if (!seen_.members[i].answers_packets) continue;
-            for (std::size_t eighths = 2; eighths <= 8; ++eighths)
+            for (std::size_t eighths = 2; eighths <= 8 && seen_.uses_udp; ++eighths)
                 tasks.push_back(try_packet_size(i, options_.packet_bytes * eighths / 8));
             tasks.push_back(listen(i, end));
         }
@@ -191,6 +205,10 @@ private:
     }
 
     asio::awaitable<void> try_path(ObservedPath& path) {
+        // dskit has three writers, and drops a packet that waits for one for a quarter of a second.
+        const auto turn = static_cast<int>(path.to % every_pair_up_to);
+        if (!seen_.uses_udp)
+            co_await wait_until(std::chrono::steady_clock::now() + turn * std::chrono::milliseconds(100));
         MemberPinger& from = *pingers_[path.from];
         MemberPinger& to = *pingers_[path.to];
         path.is_answered = co_await from.reaches(seen_.members[path.to]);
@@ -230,8 +248,10 @@ private:
 
     asio::awaitable<void> ask_again(ObservedMember& member) {
         std::vector<SocketAddress> addresses{member.address};
-        StreamReply reply = co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout);
+        StreamReply reply =
+            co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout, options_.route);
         member.last_view = std::move(reply.view);
+        member.last_rings = std::move(reply.rings);
     }
 
     void read_buffer_drops() {
@@ -246,6 +266,7 @@ private:
     Observations seen_;
     std::set<std::pair<std::string, SocketAddress>> names_;
     std::vector<ObservedMember> listed_;
+    std::vector<std::pair<ObservedTarget*, std::vector<SocketAddress>>> misunderstood_;
     std::size_t view_bytes_ = 0;  // of the longest list from a target
     asio::io_context io_;
     std::vector<std::unique_ptr<MemberPinger>> pingers_;  // one per member

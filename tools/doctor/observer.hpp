@@ -8,12 +8,14 @@
 #include "doctor/observations.hpp"
 #include "frame/frame_config.hpp"
 #include "memberlist/time.hpp"
+#include "transports/route.hpp"
 
 namespace memberlist::tools {
 
 struct ObserveOptions {
     std::vector<std::string> targets;  ///< HOST[:PORT]
     frame::FrameConfig frame;
+    transports::Route route;
     /// A larger cluster is sampled. At most 400: each takes two of the 1024 descriptors that most
     /// systems allow.
     std::size_t members_max = 50;

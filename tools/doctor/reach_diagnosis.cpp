@@ -141,6 +141,9 @@ Finding about_member(const Observations& seen, std::size_t index) {
                          "accepts TCP connections, but closes them without an answer, as nodes with a "
                          "different label do",
                          "Compare its label with that of another member.");
+        case StreamAnswer::tls_failed:
+            return about(member, Severity::error, "tls", "fails in TLS: " + member.stream_error,
+                         "Compare its certificate and its CA with those of another member.");
         case StreamAnswer::understood:
             if (!reached.empty()) return about_cut_off_host(member, "over UDP", reached);
             return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
@@ -154,6 +157,28 @@ Finding about_member(const Observations& seen, std::size_t index) {
     }
     if (!reached.empty()) return about_cut_off_host(member, "over UDP or TCP", reached);
     return about_silence(member);
+}
+
+// A node answers a packet on a connection of its own, so it has to reach us.
+Finding about_member_without_udp(const Observations& seen, std::size_t index) {
+    const ObservedMember& member = seen.members[index];
+    if (member.stream == StreamAnswer::understood && !member.is_other_node)
+        return about(member, Severity::warning, "no-way-back",
+                     "answers on our connections, but makes none to us for its packets",
+                     "Run the doctor where members can dial it on any port, and with a certificate that they "
+                     "accept. If theirs are valid only for servers, add --tls-verify-clients false.");
+    Finding finding = about_member(seen, index);
+    for (std::string* text : {&finding.problem, &finding.advice}) {
+        for (const auto& [with_udp, without] :
+             {std::pair{"answers neither over UDP nor over TCP", "does not answer"},
+              {"UDP and TCP", "TCP"},
+              {"UDP or TCP", "TCP"},
+              {"over UDP", "packets"}}) {
+            if (const std::size_t at = text->find(with_udp); at != std::string::npos)
+                text->replace(at, std::string_view(with_udp).size(), without);
+        }
+    }
+    return finding;
 }
 
 // Packets that get lost between members, by their positions in Observations::members.
@@ -222,13 +247,13 @@ void diagnose_paths(const Observations& seen, std::vector<Finding>& findings) {
 }  // namespace
 
 void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
-    const bool is_udp_blocked = is_udp_blocked_for_all(seen);
+    const bool is_udp_blocked = seen.uses_udp && is_udp_blocked_for_all(seen);
     if (is_udp_blocked) findings.push_back(about_blocked_udp(seen));
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
         const bool answers_streams = member.stream == StreamAnswer::understood;
         if (answers_streams && (member.answers_packets || is_udp_blocked)) continue;
-        findings.push_back(about_member(seen, i));
+        findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
     }
     diagnose_paths(seen, findings);
 }

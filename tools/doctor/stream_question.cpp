@@ -1,6 +1,5 @@
 #include "doctor/stream_question.hpp"
 
-#include <asio/error.hpp>
 #include <asio/redirect_error.hpp>
 #include <asio/use_awaitable.hpp>
 
@@ -29,13 +28,13 @@ struct Pending {
     StreamReply reply;
 };
 
-// Compares errors of the system with Asio's own, because those do not equal std::errc.
 StreamAnswer meaning(const Error& why, bool is_connected) {
+    if (transports::is_tls_failure(why.code)) return StreamAnswer::tls_failed;
     if (!is_connected)
-        return why.code == asio::error::connection_refused ? StreamAnswer::refused : StreamAnswer::none;
+        return why.code == std::errc::connection_refused ? StreamAnswer::refused : StreamAnswer::none;
     // A peer that closes the connection without reading everything resets it.
-    if (why.code == Errc::stream_closed || why.code == asio::error::connection_reset ||
-        why.code == asio::error::broken_pipe)
+    if (why.code == Errc::stream_closed || why.code == std::errc::connection_reset ||
+        why.code == std::errc::broken_pipe)
         return StreamAnswer::closed;
     for (const Errc code :
          {Errc::decrypt_failed, Errc::not_encrypted, Errc::not_decryptable, Errc::remote_error}) {
@@ -61,6 +60,7 @@ bool take_members(const wire::StreamMessage& answer, StreamReply& reply) {
     if (state == nullptr) return false;
     reply.view.emplace();
     reply.is_alertmanager = is_alertmanager_state(state->user_state);
+    if (auto rings = transports::read_rings(state->user_state)) reply.rings = std::move(*rings);
     reply.view_bytes = state->user_state.size();
     for (const wire::PushNodeState& node : state->nodes) {
         reply.view_bytes += field_bytes + node.name.size() + node.meta.bytes.size();
@@ -75,7 +75,7 @@ bool take_ack(const wire::StreamMessage& answer, StreamReply&) {
 
 asio::awaitable<StreamReply> ask(asio::io_context& io, const frame::FrameConfig& config,
                                  std::vector<SocketAddress> addresses, Bytes message, TakeAnswer take,
-                                 Duration timeout) {
+                                 Duration timeout, transports::Route route) {
     const auto pending = std::make_shared<Pending>(io);
     StreamExchange::Handlers handlers;
     handlers.request = [pending, message](const SocketAddress&) {
@@ -93,7 +93,8 @@ asio::awaitable<StreamReply> ask(asio::io_context& io, const frame::FrameConfig&
         pending->finish(pending->is_connected ? StreamAnswer::silent : StreamAnswer::none,
                         "no answer in time");
     };
-    std::make_shared<StreamExchange>(io, config, std::move(handlers))->start(std::move(addresses), timeout);
+    std::make_shared<StreamExchange>(io, config, std::move(handlers), std::move(route))
+        ->start(std::move(addresses), timeout);
     std::error_code canceled;
     co_await pending->done.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
     co_return std::move(pending->reply);
@@ -102,17 +103,19 @@ asio::awaitable<StreamReply> ask(asio::io_context& io, const frame::FrameConfig&
 }  // namespace
 
 asio::awaitable<StreamReply> ask_for_members(asio::io_context& io, const frame::FrameConfig& config,
-                                             std::vector<SocketAddress> addresses, Duration timeout) {
+                                             std::vector<SocketAddress> addresses, Duration timeout,
+                                             const transports::Route& route) {
     Bytes message;
     wire::encode_push_pull_header(false, 0, 0, message);
-    return ask(io, config, std::move(addresses), std::move(message), take_members, timeout);
+    return ask(io, config, std::move(addresses), std::move(message), take_members, timeout, route);
 }
 
 asio::awaitable<StreamReply> ping_over_stream(asio::io_context& io, const frame::FrameConfig& config,
-                                              SocketAddress address, Duration timeout) {
+                                              SocketAddress address, Duration timeout,
+                                              const transports::Route& route) {
     Bytes message;
     wire::encode(wire::Ping{.seq_no = 1, .node = {}, .source = {}}, message);
-    return ask(io, config, {address}, std::move(message), take_ack, timeout);
+    return ask(io, config, {address}, std::move(message), take_ack, timeout, route);
 }
 
 }  // namespace memberlist::tools

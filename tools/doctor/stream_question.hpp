@@ -14,14 +14,17 @@ struct StreamReply {
     std::optional<View> view;      ///< The node's list of members.
     std::size_t view_bytes = 0;    ///< About the size of that list on the wire.
     bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.
+    transports::Rings rings;       ///< Or with these.
 };
 
 // Sends a push/pull without members, to which the node answers with its own list.
 asio::awaitable<StreamReply> ask_for_members(asio::io_context& io, const frame::FrameConfig& config,
-                                             std::vector<SocketAddress> addresses, Duration timeout);
+                                             std::vector<SocketAddress> addresses, Duration timeout,
+                                             const transports::Route& route = {});
 
 // Sends a ping.
 asio::awaitable<StreamReply> ping_over_stream(asio::io_context& io, const frame::FrameConfig& config,
-                                              SocketAddress address, Duration timeout);
+                                              SocketAddress address, Duration timeout,
+                                              const transports::Route& route = {});
 
 }  // namespace memberlist::tools

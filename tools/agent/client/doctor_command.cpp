@@ -22,10 +22,12 @@ constexpr const char* program = "memberlist-agent doctor";
 struct DoctorOptions {
     tools::ObserveOptions observe;
     tools::TreeOptions security;
+    tools::RouteOptions route;
     std::optional<std::size_t> packet_bytes;
     std::string control;          // empty: not given
     std::uint16_t http_port = 0;  // 0: remote agents are not asked
     bool as_json = false;
+    bool has_transport = false;
 };
 
 tools::Manual doctor_manual() {
@@ -37,14 +39,16 @@ tools::Manual doctor_manual() {
             "and what to do. It finds members that do not answer, packets that get lost in one direction or "
             "because of their size, members that disagree about who is alive, duplicate names, odd "
             "incarnations, mixed versions, keys and labels that differ, members that often suspect healthy "
-            "ones, full buffers, and names that delay an Alertmanager's notifications.\n"
+            "ones, full buffers, names that delay an Alertmanager's notifications, and stale or differing "
+            "rings of dskit.\n"
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
             "does not join the cluster or change anything in it. If the cluster may have split, pass one "
             "member from each side.\n"
             "\n"
             "Without TARGET, it starts at the agent that runs on this host, and uses that agent's keys, "
-            "label and packet size unless options name others. --control does the same for a TARGET.",
+            "label, transport and packet size unless options name others. --control does the same for a "
+            "TARGET.",
         .exit_status =
             {"0  no problems were found", "1  there are warnings",
              "2  there are errors, the command line is invalid, or the output could not be written"},
@@ -74,6 +78,8 @@ void add_options(CLI::App& app, DoctorOptions& options) {
         ->type_name("PATH");
     add_security_options(app, options.security, KeyUse::both,
                          "Label of the cluster, at most 255 bytes (default: none)");
+    add_route_options(app, options.route);
+    app.get_option("--transport")->each([&](const std::string&) { options.has_transport = true; });
     // The running agent's keys come before the variable, whose key a rotation may have replaced.
     // Besides, CLI11 would read it even for other subcommands.
     app.get_option("--encrypt")->envname("");
@@ -116,6 +122,16 @@ Result<ClusterAccess> ask_for_access(const std::string& control) {
     return Error{Errc::remote_error, has_reason ? refusal["error"].get<std::string>() : "the agent refuses"};
 }
 
+void complete_route(const tools::RouteOptions& of_agent, DoctorOptions& options) {
+    tools::RouteOptions& route = options.route;
+    if (!options.has_transport) route.framing = of_agent.framing;
+    if (!route.framing) return;
+    route.tls.verifies_clients = route.tls.verifies_clients && of_agent.tls.verifies_clients;
+    for (const tools::TlsOption& option : tools::tls_options) {
+        if ((route.tls.*option.field).empty()) route.tls.*option.field = of_agent.tls.*option.field;
+    }
+}
+
 // Takes from the running agent what the command line leaves open.
 Result<void> complete_from_agent(DoctorOptions& options) {
     const auto access = ask_for_access(options.control);
@@ -125,6 +141,7 @@ Result<void> complete_from_agent(DoctorOptions& options) {
             access.error().message() + ". Or pass TARGET, a member's address, with its key and label"};
     if (options.observe.targets.empty()) options.observe.targets = {access->address};
     if (!options.packet_bytes) options.packet_bytes = access->frame.packet_bytes_max;
+    complete_route(access->route, options);
     frame::FrameConfig& frame = options.observe.frame;
     if (!options.security.label) frame.label = access->frame.label;
     if (frame.keyring) return {};
@@ -150,10 +167,12 @@ int diagnose(DoctorOptions& options) {
     options.observe.frame = tools::frame_config(options.security);
     const bool uses_agent = options.observe.targets.empty() || !options.control.empty();
     const auto completed = uses_agent ? complete_from_agent(options) : complete_from_environment(options);
-    if (!completed) {
-        tools::complain(program, completed.error().message());
+    const auto route = completed ? options.route.open(true) : completed.error();
+    if (!route) {
+        tools::complain(program, route.error().message());
         return 2;
     }
+    options.observe.route = *route;
     options.observe.packet_bytes = options.packet_bytes.value_or(options.observe.packet_bytes);
     tools::Observations seen = tools::observe(options.observe);
     if (options.http_port != 0) ask_agents(options.http_port, options.observe.timeout, seen.members);

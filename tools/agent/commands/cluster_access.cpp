@@ -2,6 +2,8 @@
 
 #include <sys/stat.h>
 
+#include <filesystem>
+
 #include "agent/system/wiped.hpp"
 #include "memberlist/encoding.hpp"
 
@@ -18,11 +20,20 @@ bool is_only_for_owner(const std::string& socket) {
 
 std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Memberlist& list,
                                                                      const Config& config,
+                                                                     const tools::RouteOptions& route,
                                                                      const std::string& socket) {
-    const nlohmann::ordered_json settings{{"label", to_base64(as_bytes(config.label))},
-                                          {"verify_incoming", config.gossip_verify_incoming},
-                                          {"verify_outgoing", config.gossip_verify_outgoing},
-                                          {"udp_buffer_size", config.udp_buffer_size}};
+    nlohmann::ordered_json settings{{"label", to_base64(as_bytes(config.label))},
+                                    {"verify_incoming", config.gossip_verify_incoming},
+                                    {"verify_outgoing", config.gossip_verify_outgoing},
+                                    {"udp_buffer_size", config.udp_buffer_size},
+                                    {"transport", tools::transport_name(route.framing)},
+                                    {"tls_verify_clients", route.tls.verifies_clients}};
+    for (const tools::TlsOption& option : tools::tls_options) {
+        std::string value = route.tls.*option.field;
+        std::error_code ignored;  // doctor runs in another folder
+        if (!value.empty() && option.names_file()) value = std::filesystem::absolute(value, ignored);
+        settings["tls"].push_back(to_base64(as_bytes(value)));
+    }
     return [list, settings, socket, ring = config.keyring]() -> Result<nlohmann::ordered_json> {
         const Wiped keys(ring ? ring->keys() : std::vector<Bytes>());
         if (!keys->empty() && !is_only_for_owner(socket))
@@ -51,6 +62,15 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         access.frame.verify_incoming = incoming && outgoing;
         access.frame.verify_outgoing = incoming || outgoing;
         access.frame.packet_bytes_max = fields.at("udp_buffer_size").get<std::uint16_t>();
+        const auto framing = tools::parse_transport(fields.value("transport", "udp"));
+        if (!framing) return unusable;
+        access.route.framing = *framing;
+        access.route.tls.verifies_clients = fields.value("tls_verify_clients", true);
+        for (std::size_t i = 0; i < tools::tls_options.size() && access.route.framing; ++i) {
+            const auto value = parse_base64(fields.at("tls").at(i).get<std::string>());
+            if (!value) return unusable;
+            access.route.tls.*tools::tls_options.at(i).field = as_text(*value);
+        }
         const auto ring = std::make_shared<Keyring>();
         for (const auto& text : fields.at("keys")) {
             const auto key = parse_key(text.get<std::string>());

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "common/route_options.hpp"
 #include "frame/frame_config.hpp"
 #include "memberlist/memberlist.hpp"
 
@@ -18,12 +19,14 @@ inline constexpr const char* cluster_access_path = "/v1/cluster-access";  // POS
 struct ClusterAccess {
     std::string address;       ///< Where the agent gossips.
     frame::FrameConfig frame;  ///< Its label, keys and packet size.
+    tools::RouteOptions route = {};
 };
 
 // Returns the function that answers on the control socket at `socket`. Its error is
 // `invalid_argument`, if there are keys and the socket's mode lets other users in.
 std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Memberlist& list,
                                                                      const Config& config,
+                                                                     const tools::RouteOptions& route,
                                                                      const std::string& socket);
 
 // Reads that answer. Errors: `remote_error`, if it is something else.

@@ -23,10 +23,11 @@ using Json = nlohmann::ordered_json;
 // The node that the commands control, and what belongs to it.
 struct Controlled {
     Memberlist list;
-    std::shared_ptr<Keyring> keyring;     ///< Null without encryption.
-    std::optional<serf::Serf> serf = {};  ///< With --serf.
-    std::string tags_file = {};           ///< With --tags-file.
-    bool is_in_consul = false;            ///< With --consul.
+    std::shared_ptr<Keyring> keyring;             ///< Null without encryption.
+    std::optional<serf::Serf> serf = {};          ///< With --serf.
+    std::string tags_file = {};                   ///< With --tags-file.
+    bool is_in_consul = false;                    ///< With --consul.
+    std::optional<std::uint16_t> seed_port = {};  ///< The default of its transport.
     /// Returns the handlers of --event-handler, which SIGHUP may change.
     std::function<std::vector<EventHandler>()> handlers = [] { return std::vector<EventHandler>(); };
     LogHistory* log = nullptr;            ///< With --serf.

@@ -25,7 +25,8 @@ SeedsTried join_seeds(Controlled& node, const std::vector<std::string>& seeds, b
     std::vector<std::string> complete;
     for (const std::string& seed : seeds) {
         // A malformed one fails alone, as in Go.
-        complete.push_back(parse_seed(seed, gossip_port(node.is_in_consul)).value_or(seed));
+        complete.push_back(
+            parse_seed(seed, node.seed_port.value_or(gossip_port(node.is_in_consul))).value_or(seed));
         if (node.is_in_consul && is_consul_wan_address(complete.back()))
             return refused(wan_port_refused("seed " + seed));
     }

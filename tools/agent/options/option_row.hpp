@@ -43,12 +43,16 @@ using OptionRows = std::vector<OptionRow>;
 // The rows of each subject.
 OptionRows address_options(const std::function<std::uint16_t()>& port);  // returns the default port
 OptionRows node_options();
+OptionRows transport_options();
 OptionRows output_options();
 OptionRows http_options();
 OptionRows serf_options();
 OptionRows consul_options();
 OptionRows test_options();
 OptionRows setting_options();
+
+// Reads the files for TLS, and gives `options` the transport and the defaults that come with it.
+Result<void> complete_transport(Options& options);
 
 // Returns the part of `options` that has this type.
 template <class Owner>

@@ -111,6 +111,7 @@ Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
     if (!options.serf.is_on && !parsed.for_serf.empty())
         return Error{Errc::invalid_argument, parsed.for_serf + " requires --serf"};
     if (auto checked = complete_serf(options); !checked) return checked.error();
+    if (auto checked = complete_transport(options); !checked) return checked.error();
     if (auto checked = complete_sources(app, options); !checked) return checked.error();
     return options;
 }
@@ -118,13 +119,17 @@ Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
 }  // namespace
 
 std::function<Result<Options>()> add_agent_options(CLI::App& app) {
-    // The row of --consul may be read after those that ask for the port.
+    // The rows of --consul and --transport may be read after those that ask for the port.
     const auto port = [&app] {
+        if (app.count("--transport") > 0) {
+            const auto framing = tools::parse_transport(app["--transport"]->results().back());
+            if (framing && *framing) return tools::default_port(*framing);
+        }
         return gossip_port(app.count("--consul") > 0 && app["--consul"]->as<bool>());
     };
-    const OptionRows subjects[] = {address_options(port), node_options(), output_options(),
-                                   http_options(),        serf_options(), setting_options(),
-                                   consul_options(),      test_options()};
+    const OptionRows subjects[] = {address_options(port), transport_options(), node_options(),
+                                   output_options(),      http_options(),      serf_options(),
+                                   setting_options(),     consul_options(),    test_options()};
     const auto parsed = std::make_shared<ParsedOptions>();
     add_config_file(app);  // first, because it sets the others
     for (const OptionRows& rows : subjects) {

@@ -14,6 +14,7 @@
 #include "agent/options/serf_options.hpp"
 #include "agent/system/stop_request.hpp"
 #include "common/manual.hpp"
+#include "common/route_options.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::agent {
@@ -29,6 +30,8 @@ struct Options {
     std::optional<std::string> control;  ///< Path of the control socket; empty: none; absent: the
                                          ///< usual one.
     HttpOptions http;
+    tools::RouteOptions route_options;
+    tools::Route route;                               ///< With the files of `route_options` read.
     std::size_t payload_bytes = payload_bytes_shown;  ///< Bytes of a payload that an event shows.
     bool shows_user_messages = true;
     std::optional<bool> relays;  ///< Absent: only in an Alertmanager cluster.

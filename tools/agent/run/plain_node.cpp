@@ -5,6 +5,7 @@
 #include "agent/node/test_traffic.hpp"
 #include "agent/options/meta_file.hpp"
 #include "agent/run/agent_node.hpp"
+#include "agent/run/seed_advice.hpp"
 #include "agent/system/worker.hpp"
 #include "memberlist/broadcast_queue.hpp"
 
@@ -71,7 +72,14 @@ public:
         list_ = Memberlist::create(std::move(config));
         if (!list_) return list_.error();
         Controlled node = process_.control(*list_, options_);
-        node.why_no_topics = [this] { return guest_.why_no_topics(); };
+        node.seed_port = tools::default_port(options_.route.framing);
+        node.why_no_topics = [this] {
+            const bool is_guest = options_.route.framing && !options_.config.topics;
+            return is_guest
+                       ? "with --transport, this agent sends nothing on topics, because Alertmanager and "
+                         "dskit warn about such messages; in a cluster of your own, add --topics true"
+                       : guest_.why_no_topics();
+        };
         return node;
     }
 
@@ -104,6 +112,7 @@ public:
 private:
     void on_event(const Memberlist& list, const Event& event) {
         guest_.on_event(list, event);
+        if (const auto* const tried = std::get_if<SeedsTried>(&event)) seed_advice_.on_seeds_tried(*tried);
         if (!options_.shows_user_messages && std::holds_alternative<UserMessage>(event)) return;
         const std::size_t members = list.member_count();
         delegate_->set_members(members);
@@ -122,6 +131,7 @@ private:
     const Options& options_;
     AgentProcess& process_;
     Guest guest_{options_.relays, options_.config};
+    SeedAdvice seed_advice_{options_};
     const std::shared_ptr<AgentDelegate> delegate_ = std::make_shared<AgentDelegate>(options_, guest_);
     Result<Memberlist> list_ = Errc::shutting_down;  // last, because it calls the others
 };

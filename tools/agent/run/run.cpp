@@ -82,17 +82,26 @@ void reload_config(AgentNode& node, const Controlled& controlled, const Options&
                                  : "SIGHUP: reloaded the log level");
 }
 
+void reread_certificates(const Options& options) {
+    if (const auto read = options.route.tls->reload(); !read)
+        return complain("SIGHUP: keeping the previous certificates: " + read.error().message(),
+                        LogLevel::error);
+    Logger(options.config.log, LogLevel::info, options.config.name).info("SIGHUP: reloaded the certificates");
+}
+
 void reload(AgentNode& node, const Controlled& controlled, const Options& options, AgentProcess& process) {
     if (!options.sources.paths.empty()) {
         reload_config(node, controlled, options, process);
     } else if (!options.serf.keyring_file.empty()) {
         complain("SIGHUP: --keyring-file is not read again; change the keys with the command keys");
-    } else if (options.meta_file.empty() && options.keys_file.empty() && options.serf.tags_file.empty()) {
+    } else if (options.meta_file.empty() && options.keys_file.empty() && options.serf.tags_file.empty() &&
+               !options.route.tls) {
         complain(std::string("SIGHUP: there is nothing to read again without --config, ") +
                  (options.serf.is_on ? "--tags-file" : "--meta-file") + " or --keys-file");
     }
     node.reload(controlled);
     if (!options.keys_file.empty()) reread_keys(options, process.events);
+    if (options.route.tls) reread_certificates(options);
 }
 
 // Works until there is a reason to stop, then leaves the cluster.
@@ -141,6 +150,7 @@ AgentProcess::AgentProcess(Options& options)
     warn_about_permissions("--keyring-file", options.serf.keyring_file, "keys");
     warn_about_permissions("--http-token-file", options.http.token_file, "token");
     warn_about_permissions("--rpc-auth-file", options.serf.rpc_key_file, "key");
+    warn_about_permissions("--tls-key", options.route_options.tls.key_file, "key");
     for (const std::string& warning : options.sources.warnings) complain(warning);
     if (!options.http.address.empty()) feed.keep_history();
     options.config.metrics = metrics;

@@ -31,7 +31,7 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
         if (!options.control) report_no_control(options.config);
         return std::unique_ptr<ControlServer>();
     }
-    node.cluster_access = offer_cluster_access(node.list, options.config, path);
+    node.cluster_access = offer_cluster_access(node.list, options.config, options.route_options, path);
     auto server = ControlServer::open(path, std::move(node));
     if (server) return server;
     const std::string text = path + ": " + server.error().message();

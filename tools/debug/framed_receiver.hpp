@@ -1,0 +1,36 @@
+// FramedReceiver: a Receiver for dskit's and Alertmanager's transports.
+//
+// Each packet and each stream is one arrival over TCP, in its frame and without TLS. The frame of a
+// packet names the sender's real IP address. Single-threaded, like Receiver.
+#pragma once
+
+#include <asio/io_context.hpp>
+
+#include "common/arrival.hpp"
+#include "transports/inbound.hpp"
+
+namespace memberlist::tools {
+
+class FramedReceiver : public std::enable_shared_from_this<FramedReceiver> {
+public:
+    // `channel.on_drop` takes what cannot be read.
+    static Result<std::shared_ptr<FramedReceiver>> open(asio::io_context& io, const SocketAddress& address,
+                                                        transports::Channel channel);
+    explicit FramedReceiver(transports::Framing framing) : framing_(framing) {}
+
+    void start(std::function<void(const Arrival&)> on_arrival) { on_arrival_ = std::move(on_arrival); }
+    SocketAddress address() const { return inbound_->address(); }
+
+private:
+    static asio::awaitable<void> read_stream(std::shared_ptr<FramedReceiver> self, SocketAddress from,
+                                             std::shared_ptr<transports::Link> link, Bytes bytes);
+    void deliver(const SocketAddress& from, Bytes bytes) const;
+
+    const transports::Framing framing_;
+    std::shared_ptr<transports::Inbound> inbound_;
+    std::function<void(const Arrival&)> on_arrival_;
+    std::size_t streams_ = 0;
+    std::size_t stream_bytes_ = 0;
+};
+
+}  // namespace memberlist::tools
