@@ -39,6 +39,7 @@ nav:
   - docs/guide/kubernetes.md
   - docs/guide/migrating.md
   - docs/guide/joining.md
+  - docs/guide/transports.md
 - Reference:
   - API: api/index.html
   - Events: docs/events.md

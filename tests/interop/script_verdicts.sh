@@ -59,7 +59,7 @@ prepares "installs <demo>.*build demo memberlist-agent go_peer" full --preset de
 prepares "installs <>.*build dev memberlist-agent memberlist-debug-members go_peer" full
 prepares "installs <>" udp-only
 prepares "installs <old-peers>" old-peers
-prepares "installs <old-peers>.*build dev .*-codec .*-ping go_peer go_serf datacenter"
+prepares "installs <old-peers>.*build dev .*-codec .*-ping .*-recv go_peer go_serf datacenter"
 prepares "^FAIL: no memberlist-agent" basic --bin /nowhere
 
 # ---- several at a time ----

@@ -1,16 +1,17 @@
-"""The part of guest.sh about Alertmanager."""
+"""The parts of guest.sh about Alertmanager."""
 
 import json
 import math
 import subprocess
 import threading
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
+from certificates import Certificates
 from harness import (
     ADDED,
     MESSAGES,
@@ -20,10 +21,12 @@ from harness import (
     call_json,
     compare_bytes,
     count_warnings,
+    read_metric,
     side_by_side,
 )
 
 ALERTS = 10
+ALL_BYTES = "bytes sent in all, with the joins"
 PEER_TIMEOUT_SECONDS = 15  # Alertmanager's wait for each member that sorts before it
 
 
@@ -66,6 +69,7 @@ class Alertmanager:
             f"--cluster.listen-address=127.0.0.1:{port}",
             f"--web.listen-address=127.0.0.1:{port + 1000}",
             "--log.level=debug",
+            *run.go_flags,
         ]
         if seed is not None:
             command.append(f"--cluster.peer=127.0.0.1:{seed}")
@@ -74,6 +78,12 @@ class Alertmanager:
 
     def call(self, path: str, body: object = None) -> Any:
         return call_json(self._api + path, body)
+
+    def sent_bytes(self, sent: SentBytes) -> tuple[int, int]:
+        """In packets, and in answers on streams. With TLS, only it knows which are packets."""
+        url = f"http://127.0.0.1:{self.port + 1000}/metrics"
+        over_udp, over_tcp = sent.of(self.port)
+        return over_udp or read_metric(url, "alertmanager_tls_transport_packet_bytes_sent_total"), over_tcp
 
     def is_ready(self) -> bool:
         cluster = self.call("status")["cluster"]
@@ -100,6 +110,7 @@ class Outcome:
     delay: float
     duplicates: int
     packet_bytes: int
+    all_bytes: int  # from its start, with the joins
     stream_bytes: int
     warnings: int
     state_wait: float
@@ -147,14 +158,14 @@ def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> O
         else:
             Alertmanager(run, other, port, webhook)
     run.wait_until("the cluster has settled", lambda: first.is_ready() and second.is_ready())
-    before = sent.of(port)
+    before = first.sent_bytes(sent)
     if has_agents:
         try_broadcast(run, added[0])
     fired = fire_alerts(run, [first, second])
     second_is_done = time.monotonic() + PEER_TIMEOUT_SECONDS + 2
     late = run.count_late(0.7, first.add_silence, lambda silence: silence in second.silences())
     run.pause(second_is_done - time.monotonic())
-    after = sent.of(port)
+    after = first.sent_bytes(sent)
     arrivals = webhook.arrivals
     delay = max(arrivals.get(name, [math.inf])[0] - began for name, began in fired.items())
     duplicates = sum(len(times) - 1 for times in arrivals.values())
@@ -167,6 +178,7 @@ def measure_cluster(run: Run, sent: SentBytes, port: int, has_agents: bool) -> O
         delay=round(delay, 2),
         duplicates=duplicates,
         packet_bytes=after[0] - before[0],
+        all_bytes=sum(after),
         stream_bytes=sent.of(port)[1] - before[1],
         warnings=warnings,
         state_wait=state_wait,
@@ -182,7 +194,20 @@ def measure(run: Run) -> list[Figure]:
         Figure("longest notification delay in s", go.delay, cpp.delay, go.delay + 1),
         Figure(f"duplicate notifications, of {ALERTS}", go.duplicates, cpp.duplicates, go.duplicates),
         compare_bytes("bytes sent in packets", go.packet_bytes, cpp.packet_bytes),
+        compare_bytes(ALL_BYTES, go.all_bytes, cpp.all_bytes),
         Figure("warnings", go.warnings, cpp.warnings, go.warnings),
         Figure("bytes answered on streams", go.stream_bytes, cpp.stream_bytes),
         Figure("s until a newcomer has silences (inf: not yet)", go.state_wait, cpp.state_wait),
     ]
+
+
+def use_tls(run: Run) -> None:
+    certificates = Certificates(run.folder)
+    run.go_flags = certificates.alertmanager_flags()
+    run.agent_flags = [*run.agent_flags, "--transport", "alertmanager-tls", *certificates.our_flags()]
+
+
+def measure_with_tls(run: Run) -> list[Figure]:
+    """All bytes are only reported: they include TCP's acknowledgements of what the agents repeat."""
+    use_tls(run)
+    return [replace(figure, limit=None) if figure.name == ALL_BYTES else figure for figure in measure(run)]

@@ -43,6 +43,7 @@ class Run:
     agent_flags: list[str]
     state_seconds: int
     folder: Path
+    go_flags: list[str] = field(default_factory=list)
     processes: dict[str, subprocess.Popen[bytes]] = field(default_factory=dict)
     stopped: threading.Event = field(default_factory=threading.Event)
     lock: threading.Lock = field(default_factory=threading.Lock)
@@ -135,6 +136,13 @@ def side_by_side(measure_cluster: Callable[[SentBytes, int, bool], T]) -> tuple[
     with_go = pool.submit(measure_cluster, sent, 9100, False)
     with_cpp = pool.submit(measure_cluster, sent, 9200, True)
     return with_go.result(), with_cpp.result()
+
+
+def read_metric(url: str, name: str) -> int:
+    """Returns the value of a metric without labels."""
+    with HTTP.open(url, timeout=10) as answer:
+        found = re.search(rf"^{name} (\S+)$", answer.read().decode(), re.MULTILINE)
+    return int(float(found[1])) if found else 0
 
 
 def compare_bytes(name: str, go: int, cpp: int) -> Figure:

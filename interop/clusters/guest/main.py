@@ -9,15 +9,23 @@ import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 import alertmanager
 import consul
+import dskit
 from harness import Figure, Run
 
 import serf
 
-PARTS = {"alertmanager": alertmanager.measure, "serf": serf.measure, "consul": consul.measure}
+PARTS: dict[str, Callable[[Run], list[Figure]]] = {
+    "alertmanager": alertmanager.measure,
+    "alertmanager-tls": alertmanager.measure_with_tls,
+    "serf": serf.measure,
+    "consul": consul.measure,
+    **dskit.PARTS,
+}
 
 
 def report(part: str, figures: list[Figure]) -> list[str]:
@@ -34,11 +42,13 @@ def main() -> int:
     parser.add_argument("agent")
     parser.add_argument("--part", action="append", choices=PARTS)
     parser.add_argument("--consul", default="consul")
+    parser.add_argument("--dskit", default="dskit-node")
     parser.add_argument("--relay")
     parser.add_argument("--state-seconds", type=int, default=3)
     parser.add_argument("--keep", action="store_true")
     options = parser.parse_args()
-    programs = {"alertmanager": "prometheus-alertmanager", "serf": "serf", "consul": options.consul}
+    known = {"alertmanager": "prometheus-alertmanager", "consul": options.consul, "dskit": options.dskit}
+    programs = {part: known.get(part.split("-")[0], part) for part in PARTS}
     parts = []
     for part in dict.fromkeys(options.part or PARTS):
         if shutil.which(programs[part]):

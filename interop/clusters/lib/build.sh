@@ -21,6 +21,20 @@ build_programs() {
     use_sanitizer_options
 }
 
+# build_dskit_node: sets `dskit_node`, which does not exist without Go or its modules.
+build_dskit_node() {
+    dskit_node=$PWD/build/dskit-node
+    interop/dskit/build.sh || (($? == 77)) || end_with_failure "interop/dskit does not build"
+}
+
+# become_isolated COMMAND...: runs it in a network namespace with only loopback.
+become_isolated() {
+    local isolated=(unshare --net)
+    ((EUID == 0)) || isolated+=(--map-root-user)
+    "${isolated[@]}" true 2>/dev/null || skip "cannot create a network namespace"
+    exec "${isolated[@]}" sh -c 'ip link set lo up && exec "$@"' sh "$@"
+}
+
 # need_program NAME: fails unless $bin holds it.
 need_program() {
     [[ -x "$bin/$1" ]] || end_with_failure "no $1 in '$bin'; without --bin it is built"

@@ -9,7 +9,7 @@ quick=(
 matrix=(
     "${quick[@]}" protocol-versions ghost plaintext-to-encrypted udp-only tcp-only pause partition-heal
     partition-heal-go packet-loss-10 packet-loss-25 packet-loss-40 delay-200 delay-262 delay-525
-    upgrade old-peers serf guest twenty soak
+    upgrade old-peers serf guest transports twenty soak
 )
 # For --jobs: the scenarios that take longest, in that order, and those that need the machine for
 # themselves, because no node may be suspected even for a moment.
@@ -17,7 +17,7 @@ longest=(
     soak twenty old-peers delay-525 delay-262 packet-loss-40 packet-loss-10 packet-loss-25 serf
     partition-heal-go udp-only partition-heal pause large-meta tcp-only upgrade delay-200
 )
-solitary=(key-rotation guest)
+solitary=(key-rotation guest transports)
 
 # is_among NAME OTHER...
 is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
@@ -29,6 +29,7 @@ add_targets_of() {
         full) targets+=(memberlist-debug-members) ;;
         old-peers) targets+=(memberlist-debug-codec memberlist-debug-ping) packages=old-peers ;;
         guest) packages=old-peers ;;
+        transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;
         serf) go_targets+=(go_serf datacenter) ;;
     esac
 }
@@ -45,7 +46,7 @@ command_of() {
         partition-heal-go) options=(partition-heal --nodes-go 4 --nodes-cpp 0) ;;
         twenty) options=(soak --nodes-go 10 --nodes-cpp 10 --seconds 600) ;;
         soak) options=(soak --seconds 3600) ;;
-        old-peers | serf | consul | guest) command=("interop/clusters/$1.sh"); return ;;
+        old-peers | serf | consul | guest | transports) command=("interop/clusters/$1.sh"); return ;;
         *) options=("$1") ;;
     esac
     command=(interop/clusters/cluster.sh "${options[@]}")
@@ -64,11 +65,12 @@ print_names() {
     printf '  %-24s%s\n' old-peers "Debian's serf and alertmanager, with older versions of memberlist."
     printf '  %-24s%s\n' serf "Our nodes as members of Serf clusters, with the newest Serf and Debian's."
     printf '  %-24s%s\n' consul "Our nodes as clients in a Consul datacenter. Needs a Consul, see --help."
-    printf '  %-24s%s\n' guest "Compares added agents with added Go members in Alertmanager, Serf and Consul."
+    printf '  %-24s%s\n' guest "Compares added agents with added Go members in Alertmanager, Serf, Consul and dskit."
+    printf '  %-24s%s\n' transports "Our programs with dskit's transport, and with Alertmanager's for TLS."
     printf '\nScenarios with options set:\n'
     for name in "${matrix[@]}"; do
         command_of "$name"
-        [[ "${command[*]}" == "interop/clusters/cluster.sh $name" || "$name" =~ ^(old-peers|serf|guest)$ ]] ||
+        [[ "${command[*]}" == "interop/clusters/cluster.sh $name" || "$name" =~ ^(old-peers|serf|guest|transports)$ ]] ||
             printf '  %-24s%s\n' "$name" "${command[*]:1}"
     done
     printf '\nThe matrix, beginning with those of --quick:\n'

@@ -44,7 +44,7 @@ PROJECT = pathlib.Path(__file__).resolve().parents[3]
 GUIDE = PROJECT / "docs/guide"
 SHOWN = re.compile(r"(?<=^```console\n).*?(?=^```$)", re.MULTILINE | re.DOTALL)
 HIDDEN = re.compile(r"(^<!-- console\n(.*?)-->\n```text\n)(.*?)(?=^```$)", re.MULTILINE | re.DOTALL)
-LOOKS = re.compile(r"(cat|grep|tail|curl -s|memberlist-agent (members|stats|keys|doctor|compare) |memberlist-debug-members|serf members)")
+LOOKS = re.compile(r"(cat|grep|tail|curl -s|memberlist-agent (members|stats|keys|doctor|compare) |memberlist-debug-members|memberlist-debug-ping|serf members)")
 # It fails without effect until the agent lists the receiver.
 SENDS = re.compile(r"memberlist-agent send ")
 SECONDS = 60
@@ -68,7 +68,7 @@ class Shell:
             os.symlink(program, f"{self.folder}/{program.name.removeprefix('example_')}")
         environment = {name: value for name, value in os.environ.items() if name not in ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")}
         environment["MEMBERLIST_SOCKET_DIR"] = ""
-        environment["PATH"] = f"{programs}:{environment['PATH']}"
+        environment["PATH"] = f"{programs}:{PROJECT}/build:{environment['PATH']}"
         self.process = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
                                         cwd=self.folder, env=environment, start_new_session=True)
 
