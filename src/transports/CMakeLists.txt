@@ -19,3 +19,8 @@ target_link_libraries(memberlist_transports
     PRIVATE OpenSSL::SSL OpenSSL::Crypto Snappy::snappy $<BUILD_INTERFACE:Asio::Asio> $<BUILD_INTERFACE:memberlist_warnings>)
 # GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators.
 target_compile_options(memberlist_transports PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+# Asio 1.22 does not see that clang has coroutines.
+target_compile_definitions(memberlist_transports PRIVATE
+    "$<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT=1;ASIO_HAS_STD_COROUTINE=1>")
+# clang 14 cannot compile coroutines with this check of UBSan.
+target_compile_options(memberlist_transports PRIVATE $<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>)
