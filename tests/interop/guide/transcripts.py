@@ -103,7 +103,8 @@ class Shell:
             self.wait_until(f"! kill -0 {job}")
         elif command.rstrip().endswith("&"):
             control = re.search(r"--control (\S+)", command)
-            listens = 'ss -Hlunp | grep "pid=$!,"' + (f" && test -S {control[1]}" if control else "")
+            protocol = "t" if re.search("dskit|tls", command) else "u"
+            listens = f'ss -Hl{protocol}np | grep "pid=$!,"' + (f" && test -S {control[1]}" if control else "")
             self.wait_until(f"! kill -0 $! || {{ {listens}; }}")
         return output
 
