@@ -72,12 +72,21 @@ def odd_versions(context):
             ghost.close()
 
 
-def forge_lives(context, port):
+def forge_lives(context, port, agents):
     """Says that 50 members at this port were alive and are dead."""
     for i in range(50):
         context.packet(wire.alive(f"forged-{i}", port, 1))
         context.packet(wire.accusation(wire.DEAD, f"forged-{i}", "peer-1", 1))
-    time.sleep(2)  # probes that have begun may go on
+    # A node that hears of a death before the life lists the member until its own probes fail.
+    def is_over():
+        was_listed = lists_forged(agents)
+        time.sleep(2)  # probes that have begun may go on
+        return not was_listed and not lists_forged(agents)
+    live.wait_until("no node lists a forged member", is_over, 6 * live.PATIENCE)
+
+
+def lists_forged(agents):
+    return any(name.startswith("forged-") for agent in agents for name in agent.members.copy())
 
 
 def crash(context, agent):
@@ -119,7 +128,7 @@ def taken_addresses(context):
     crash(context, dead)
     heir = context.cluster.start("heir", "--join", f"127.0.0.1:{context.victim.port}", port=dead.port)
     try:
-        forge_lives(context, int(nowhere.address.rsplit(":", 1)[1]))
+        forge_lives(context, int(nowhere.address.rsplit(":", 1)[1]), [*context.cluster.agents, heir])
         before, complaints_before = len(nowhere.streams), complaints(heir)
         time.sleep(HEALING)
         # A probe that began while one of them was alive may still ping it over a stream, once.
