@@ -1,7 +1,6 @@
 # Builds the Go programs into bin/, beside ours.
 
-# is_recent_go(RESULT PROGRAM): sets RESULT to whether PROGRAM is a Go that can build interop/. It
-# is also a VALIDATOR for find_program.
+# is_recent_go(RESULT PROGRAM): sets RESULT to whether PROGRAM is a Go that can build interop/.
 function(is_recent_go result program)
     execute_process(COMMAND ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local "${program}" env GOVERSION
         RESULT_VARIABLE exit_code OUTPUT_VARIABLE version ERROR_QUIET)
@@ -14,7 +13,7 @@ endfunction()
 # The Go programs of interop/ are built wherever a suitable Go is found: by scripts/build, or else
 # by CMake in the same places. It is checked each time, because it may have been replaced or removed
 # since.
-find_program(GO_EXECUTABLE go PATHS /usr/local/go/bin VALIDATOR is_recent_go)
+find_program(GO_EXECUTABLE go PATHS /usr/local/go/bin)
 set(go_offline ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off)
 set(go_builds_peer FALSE)
 is_recent_go(go_is_recent "${GO_EXECUTABLE}")

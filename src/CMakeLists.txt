@@ -1,9 +1,8 @@
 # The modules, lowest first. scripts/checks/layering says which may use which.
-foreach(module base msgpack wire security frame core endpoint net api)
-    if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/CMakeLists.txt)
-        add_subdirectory(${module})
-    endif()
+foreach(module os base msgpack wire security frame core endpoint net api)
+    add_subdirectory(${module})
 endforeach()
+set(memberlist_os_libraries ${memberlist_os_libraries} PARENT_SCOPE)
 
 get_property(modules GLOBAL PROPERTY memberlist_modules)
 get_property(links GLOBAL PROPERTY memberlist_links)
@@ -44,18 +43,18 @@ add_library(memberlist_asio INTERFACE)
 add_library(memberlist::asio ALIAS memberlist_asio)
 target_link_libraries(memberlist_asio INTERFACE memberlist::memberlist Asio::Asio)
 
-add_subdirectory(status)
-add_subdirectory(transports)
-add_subdirectory(serf)
+foreach(component status transports serf)
+    if(has_${component})
+        add_subdirectory(${component})
+    endif()
+endforeach()
 
 # Not part of the library: memberlist::testing, with which applications test code built on the
 # library. Static only, because it uses internals.
-if(MEMBERLIST_DEVELOPER_MODE OR MEMBERLIST_INSTALL)
-    add_subdirectory(testing)
-    add_library(memberlist_testing_library STATIC ${on_demand}
-        $<TARGET_OBJECTS:memberlist_sim_world> $<TARGET_OBJECTS:memberlist_testing>)
-    add_library(memberlist::testing ALIAS memberlist_testing_library)
-    target_link_libraries(memberlist_testing_library PUBLIC memberlist)
-    set_target_properties(memberlist_testing_library PROPERTIES
-        OUTPUT_NAME memberlist_testing EXPORT_NAME testing LINKER_LANGUAGE CXX)
-endif()
+add_subdirectory(testing)
+add_library(memberlist_testing_library STATIC ${on_demand}
+    $<TARGET_OBJECTS:memberlist_sim_world> $<TARGET_OBJECTS:memberlist_testing>)
+add_library(memberlist::testing ALIAS memberlist_testing_library)
+target_link_libraries(memberlist_testing_library PUBLIC memberlist)
+set_target_properties(memberlist_testing_library PROPERTIES
+    OUTPUT_NAME memberlist_testing EXPORT_NAME testing LINKER_LANGUAGE CXX)

@@ -1,4 +1,4 @@
-find_package(Catch2 2 REQUIRED)
+list(APPEND CMAKE_MODULE_PATH ${Catch2_DIR})
 include(Catch)
 include(Tests)
 

@@ -1,14 +1,26 @@
 get_directory_property(library_options COMPILE_OPTIONS)
 # Optimizing doubles the time that these files take to compile, and makes no check better.
-add_compile_options($<$<CONFIG:Debug>:-O0>)
+add_compile_options($<$<AND:$<CONFIG:Debug>,$<NOT:$<BOOL:${MSVC}>>>:-O0>)
 add_subdirectory(common)
-add_subdirectory(doctor)
-add_subdirectory(agent)
 add_subdirectory(debug)
-set(programs memberlist-agent)
+set(programs)
+if(memberlist_builds_agent)
+    add_subdirectory(doctor)
+    add_subdirectory(agent)
+    list(APPEND programs memberlist-agent)
+    install(FILES agent/memberlist-agent.service DESTINATION lib/systemd/system COMPONENT tools)
+endif()
+if(memberlist_builds_debug)
+    list(APPEND programs memberlist-debug-codec memberlist-debug-recv memberlist-debug-ping memberlist-debug-members)
+endif()
 if(MEMBERLIST_DEVELOPER_MODE)
     add_subdirectory(sim)
-    list(APPEND programs memberlist-debug-codec memberlist-debug-recv memberlist-debug-ping memberlist-debug-members)
+endif()
+
+# cmake --install BUILD --component tools [--prefix DIR]
+install(TARGETS ${programs} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT tools)
+if(CMAKE_CROSSCOMPILING OR WIN32)  # the programs cannot run here, or have no use for the rest
+    return()
 endif()
 
 # Manual pages and completions for shells, from the option tables of the programs.
@@ -25,11 +37,6 @@ foreach(program IN LISTS programs)
 endforeach()
 add_custom_target(tool_manuals ALL DEPENDS ${generated})
 
-# cmake --install BUILD --component tools [--prefix DIR]
-include(GNUInstallDirs)
-install(TARGETS ${programs} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT tools)
-set(folder ${PROJECT_BINARY_DIR}/generated)
 install(DIRECTORY ${folder}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT tools)
 install(DIRECTORY ${folder}/bash/ DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT tools)
 install(DIRECTORY ${folder}/zsh/ DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions COMPONENT tools)
-install(FILES agent/memberlist-agent.service DESTINATION lib/systemd/system COMPONENT tools)

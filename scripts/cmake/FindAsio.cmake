@@ -19,6 +19,9 @@ if(Asio_FOUND AND NOT TARGET Asio::Asio)
     # another allocated with malloc. The same holds between the library and a program that includes
     # memberlist/asio.hpp, because one runs and frees what the other posts.
     target_compile_definitions(Asio::Asio INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECATED ASIO_DISABLE_STD_ALIGNED_ALLOC)
+    if(WIN32)
+        target_link_libraries(Asio::Asio INTERFACE ws2_32 mswsock)
+    endif()
     find_package(Threads REQUIRED)
     target_link_libraries(Asio::Asio INTERFACE Threads::Threads)
 endif()

@@ -1,6 +1,6 @@
 # Defines Pcap::Pcap, which is libpcap. Debian ships no CMake config for it.
 find_path(Pcap_INCLUDE_DIR pcap.h)
-find_library(Pcap_LIBRARY pcap)
+find_library(Pcap_LIBRARY NAMES pcap wpcap)
 include(FindPackageHandleStandardArgs)
 find_package_handle_standard_args(Pcap REQUIRED_VARS Pcap_LIBRARY Pcap_INCLUDE_DIR)
 if(Pcap_FOUND AND NOT TARGET Pcap::Pcap)

@@ -1,4 +1,4 @@
-# Defines Re2::Re2. Debian ships no CMake config for it.
+# Defines Re2::Re2. Debian 12 ships no CMake config for it.
 find_path(Re2_INCLUDE_DIR re2/re2.h)
 find_library(Re2_LIBRARY re2)
 include(FindPackageHandleStandardArgs)
@@ -7,4 +7,12 @@ if(Re2_FOUND AND NOT TARGET Re2::Re2)
     add_library(Re2::Re2 UNKNOWN IMPORTED)
     set_target_properties(Re2::Re2 PROPERTIES IMPORTED_LOCATION ${Re2_LIBRARY})
     target_include_directories(Re2::Re2 SYSTEM INTERFACE ${Re2_INCLUDE_DIR})
+    # Since 2023, it is made of Abseil, whose libraries its own files list.
+    file(STRINGS ${Re2_INCLUDE_DIR}/re2/re2.h Re2_abseil REGEX "include \"absl/" LIMIT_COUNT 1)
+    if(Re2_abseil)
+        find_package(re2 CONFIG QUIET)
+        if(TARGET re2::re2)
+            target_link_libraries(Re2::Re2 INTERFACE re2::re2)
+        endif()
+    endif()
 endif()

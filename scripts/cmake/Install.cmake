@@ -13,6 +13,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/memberlist ${PROJECT_SOURCE_DIR}
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library FILES_MATCHING PATTERN "*.hpp")
 install(TARGETS memberlist memberlist_shared memberlist_testing_library EXPORT memberlist-targets
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
+    RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT runtime NAMELINK_COMPONENT library)
 
 # Each has a file of its own, because only programs that use it need its libraries.
@@ -31,6 +32,7 @@ set(serf_module)
 if(TARGET memberlist_serf)
     install(TARGETS memberlist_serf memberlist_serf_shared memberlist_serf_testing EXPORT memberlist-serf-targets
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
+        RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT serf_runtime
         LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT serf_runtime NAMELINK_COMPONENT library)
     install(EXPORT memberlist-serf-targets NAMESPACE memberlist:: DESTINATION ${config_folder} COMPONENT library)
     install(FILES ${CMAKE_CURRENT_LIST_DIR}/FindRe2.cmake DESTINATION ${config_folder} COMPONENT library)
@@ -47,6 +49,7 @@ install(FILES
     ${PROJECT_BINARY_DIR}/package/memberlist-config.cmake
     ${PROJECT_BINARY_DIR}/package/memberlist-config-version.cmake
     ${CMAKE_CURRENT_LIST_DIR}/FindAsio.cmake
+    ${CMAKE_CURRENT_LIST_DIR}/FindCares.cmake
     ${CMAKE_CURRENT_LIST_DIR}/FindLz4.cmake
     DESTINATION ${config_folder} COMPONENT library)
 
@@ -55,6 +58,9 @@ install(FILES
 # files, so that the folder can be moved.
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
     BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE include_from_pc)
+list(TRANSFORM memberlist_os_libraries PREPEND -l OUTPUT_VARIABLE os_flags)
+list(JOIN os_flags " " os_flags)
+string(REPLACE Cares::Cares cares os_flags "${os_flags}")
 foreach(name memberlist memberlist-static memberlist-asio memberlist-testing ${static_modules} ${serf_module})
     configure_file(${CMAKE_CURRENT_LIST_DIR}/package/${name}.pc.in ${PROJECT_BINARY_DIR}/package/${name}.pc @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/package/${name}.pc

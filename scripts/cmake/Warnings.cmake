@@ -1,6 +1,11 @@
 # memberlist_warnings: the compiler warnings of all our targets; errors if MEMBERLIST_WERROR is on.
 add_library(memberlist_warnings INTERFACE)
+if(MSVC)
+    target_compile_options(memberlist_warnings INTERFACE /W3 /utf-8 /bigobj)
+    return()
+endif()
 target_compile_options(memberlist_warnings INTERFACE
+    $<$<PLATFORM_ID:Windows>:-Wa,-mbig-obj>
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Wold-style-cast
     # GCC 12 wrongly reports overlapping copies in optimized std::string operator+ (GCC bug 105651).
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>

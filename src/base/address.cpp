@@ -1,10 +1,9 @@
 #include "memberlist/address.hpp"
 
-#include <arpa/inet.h>
-#include <net/if.h>
-
 #include <algorithm>
 #include <charconv>
+
+#include "os/sockets.hpp"
 
 namespace memberlist {
 
@@ -32,7 +31,7 @@ std::optional<Number> parse_number(std::string_view text) {
 // interface.
 std::uint32_t parse_zone(std::string_view text) {
     if (const auto index = parse_number<std::uint32_t>(text)) return *index;
-    return text.find('\0') == std::string_view::npos ? if_nametoindex(std::string(text).c_str()) : 0;
+    return text.find('\0') == std::string_view::npos ? os::interface_index(std::string(text)) : 0;
 }
 
 constexpr std::string_view port_range = "the port must be a number from 0 to 65535";

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/overloaded.hpp"
+#include "os/process.hpp"
 
 namespace memberlist {
 
@@ -83,8 +84,7 @@ std::string render(const LogRecord& record) {
 
 std::string log_line(const LogRecord& record) {
     const std::time_t time = std::chrono::system_clock::to_time_t(record.time);
-    std::tm local{};
-    localtime_r(&time, &local);
+    const std::tm local = os::local_time(time);
     std::array<char, 32> stamp{};
     const std::size_t length = std::strftime(stamp.data(), stamp.size(), "%Y/%m/%d %H:%M:%S", &local);
 

@@ -1,20 +1,17 @@
 #include "memberlist/result.hpp"
 
-#include <unistd.h>
-
 #include <cstdlib>
 #include <string>
 
 #include "memberlist/text.hpp"
+#include "os/process.hpp"
 
 namespace memberlist::detail {
 
 namespace {
 
-// Does not use stdio, whose locks another thread may hold.
 [[noreturn]] void stop(const std::string& message) noexcept {
-    const std::string line = "memberlist: " + message + "\n";
-    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
+    os::write_last_words("memberlist: " + message + "\n");
     std::abort();
 }
 

@@ -49,7 +49,7 @@ template <class Owner>
 struct Setting {
     // Fundamental types, because std::size_t is one of them and differs between platforms.
     using Field = std::variant<bool Owner::*, unsigned char Owner::*, unsigned Owner::*,
-                               unsigned long Owner::*, Duration Owner::*>;
+                               unsigned long Owner::*, unsigned long long Owner::*, Duration Owner::*>;
 
     std::string_view group;  ///< A heading of the agent's help.
     std::string_view name;   ///< That of the field.

@@ -17,6 +17,7 @@
 
 #include "msgpack/reader.hpp"
 #include "msgpack/writer.hpp"
+#include "os/compiler.hpp"
 
 namespace memberlist::msgpack {
 
@@ -65,8 +66,7 @@ constexpr bool schema_is_sound() {
 template <class Struct, class Function>
 [[gnu::always_inline]] inline auto with_fields(const Function& function) {
     constexpr std::size_t fields = std::tuple_size_v<decltype(Schema<Struct>::fields)>;
-    const auto call = [&]<std::size_t... index>(std::index_sequence<index...>)
-        __attribute__((always_inline)) {
+    const auto call = [&]<std::size_t... index>(std::index_sequence<index...>) MEMBERLIST_INLINED {
         return function(std::get<index>(Schema<Struct>::fields)...);
     };
     return call(std::make_index_sequence<fields>());
@@ -116,11 +116,11 @@ template <class Struct>
 void write_struct(Writer& writer, const Struct& value) {
     static_assert(schema_is_sound<Struct>());
     static_assert(std::tuple_size_v<decltype(Schema<Struct>::fields)> < 0x10);
-    with_fields<Struct>([&](const auto&... field) __attribute__((always_inline)) {
+    with_fields<Struct>([&](const auto&... field) MEMBERLIST_INLINED {
         const std::size_t bytes = (1 + ... + written_bytes(field, value));
         std::uint8_t* at = writer.room_for(bytes);
         *at++ = static_cast<std::uint8_t>((0x80u + ... + static_cast<unsigned>(is_written(field, value))));
-        const auto write_field = [&](const auto& next) __attribute__((always_inline)) {
+        const auto write_field = [&](const auto& next) MEMBERLIST_INLINED {
             if (!is_written(next, value)) return;
             at = put_key(at, next.key);
             const auto& member = next.of(value);
@@ -156,7 +156,7 @@ std::uint64_t read_ordered_fields(Reader& reader, Struct& value, std::uint64_t s
     std::uint64_t left = size;
     // Stays in registers, because only inlined functions see it.
     Reader next = reader;
-    const auto read_if_next = [&](const auto& field) __attribute__((always_inline)) {
+    const auto read_if_next = [&](const auto& field) MEMBERLIST_INLINED {
         if (left == 0 || !next.take_key(field.key)) return;
         --left;
         auto& member = field.of(value);
@@ -168,8 +168,7 @@ std::uint64_t read_ordered_fields(Reader& reader, Struct& value, std::uint64_t s
         next = reader;
         if (reader.has_failed()) left = 0;
     };
-    with_fields<Struct>([&](const auto&... field)
-                            __attribute__((always_inline)) { (read_if_next(field), ...); });
+    with_fields<Struct>([&](const auto&... field) MEMBERLIST_INLINED { (read_if_next(field), ...); });
     reader = next;
     return size - left;
 }
@@ -182,7 +181,7 @@ std::size_t usual_struct_bytes(BytesView input) {
     if (input.empty() || input.front() != (0x80u | fields)) return 0;
     Reader next(input.subspan(1), 0);
     Struct unused;
-    const bool is_usual = with_fields<Struct>([&](const auto&... field) __attribute__((always_inline)) {
+    const bool is_usual = with_fields<Struct>([&](const auto&... field) MEMBERLIST_INLINED {
         return ((next.take_key(field.key) && next.read_usual(field.of(unused))) && ...);
     });
     return is_usual ? input.size() - next.rest().size() : 0;

@@ -18,6 +18,7 @@
 #include "net/socket_carrier.hpp"
 #include "net/step_loop.hpp"
 #include "net/transport_carrier.hpp"
+#include "os/process.hpp"
 
 namespace memberlist::net {
 
@@ -82,7 +83,7 @@ void warn_about_family(const EngineConfig& config, const SocketAddress& bound,
 void fit_streams(EngineConfig& config) {
     endpoint::StreamLimits& streams = config.endpoint.streams;
     const std::size_t wanted = streams.accepted_max;
-    const std::size_t descriptors = descriptors_max();
+    const std::size_t descriptors = os::descriptors_max();
     streams = fit_to_descriptors(streams, descriptors);
     if (streams.accepted_max == wanted) return;
     config.log.warn(

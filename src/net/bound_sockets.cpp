@@ -1,7 +1,5 @@
 #include "net/bound_sockets.hpp"
 
-#include <fcntl.h>
-
 #include <asio/ip/v6_only.hpp>
 
 #include "net/tcp_endpoint.hpp"
@@ -24,7 +22,7 @@ template <class Socket>
 void open(Socket& socket, const typename Socket::protocol_type& protocol, std::error_code& error) {
     socket.open(protocol, error);
     if (error) return;
-    close_on_exec(socket.native_handle());
+    os::keep_from_children(socket.native_handle());
     // Set explicitly because the system's default differs between hosts.
     if (protocol.family() == AF_INET6) socket.set_option(asio::ip::v6_only(false), error);
 }
@@ -32,9 +30,7 @@ void open(Socket& socket, const typename Socket::protocol_type& protocol, std::e
 std::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
     std::error_code error;
     open(acceptor, endpoint.protocol(), error);
-    // As in Go on Linux, a restarted node need not wait until its predecessor's connections leave
-    // TIME_WAIT.
-    if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
+    if (!error) error = os::prepare_for_listening(acceptor.native_handle());
     if (!error) acceptor.bind(endpoint, error);
     if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
     return error;
@@ -44,6 +40,7 @@ std::error_code bind(udp::socket& socket, const tcp::endpoint& same) {
     std::error_code error;
     const udp::endpoint endpoint(same.address(), same.port());
     open(socket, endpoint.protocol(), error);
+    if (!error) error = os::prepare_for_datagrams(socket.native_handle());
     if (!error) socket.bind(endpoint, error);
     return error;
 }
@@ -68,11 +65,6 @@ Result<BoundSockets> bind_sockets(const asio::any_io_executor& executor, const S
     // A port that is free for TCP may be in use for UDP.
     for (int tries = 1; !sockets && tries < free_port_tries; ++tries) sockets = bind_once(executor, wanted);
     return sockets;
-}
-
-void close_on_exec(int descriptor) {
-    const int flags = ::fcntl(descriptor, F_GETFD);
-    if (flags >= 0) ::fcntl(descriptor, F_SETFD, flags | FD_CLOEXEC);
 }
 
 }  // namespace memberlist::net

@@ -21,8 +21,4 @@ struct BoundSockets {
 // left open then.
 Result<BoundSockets> bind_sockets(const asio::any_io_executor& executor, const SocketAddress& wanted);
 
-// Keeps child processes of the application from inheriting the socket. Go sets this on every
-// socket.
-void close_on_exec(int descriptor);
-
 }  // namespace memberlist::net

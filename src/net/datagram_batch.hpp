@@ -1,5 +1,4 @@
-// Receives and sends datagrams, up to `datagrams_max` per system call on Linux (recvmmsg, sendmmsg)
-// and one per call elsewhere.
+// Receives and sends datagrams, several at a time.
 #pragma once
 
 #include <array>
@@ -15,17 +14,17 @@ namespace memberlist::net {
 
 class ReceiveBatch {
 public:
-    static constexpr std::size_t datagrams_max = 16;
+    static constexpr std::size_t datagrams_max = os::datagrams_per_call_max;
 
     ReceiveBatch();
 
     // Receives up to `datagrams_max` datagrams; the views are valid until the next call. An empty
     // result without an error means that nothing more has arrived.
-    std::span<const InboundDatagram> receive(int descriptor, std::error_code& error);
+    std::span<const InboundDatagram> receive(os::Socket socket, std::error_code& error);
 
 private:
     std::unique_ptr<std::uint8_t[]> bytes_;
-    std::array<sockaddr_storage, datagrams_max> senders_{};
+    std::array<os::Datagram, datagrams_max> places_{};
     std::vector<InboundDatagram> received_;
 };
 
@@ -37,6 +36,6 @@ struct SendResult {
 // Sends `datagrams` in order through a socket of `family`, until all are sent or one fails. Sends
 // at most `ReceiveBatch::datagrams_max` per call; if the count is lower and there is no error, call
 // again with the rest.
-SendResult send_batch(int descriptor, int family, std::span<const OutboundDatagram> datagrams);
+SendResult send_batch(os::Socket socket, int family, std::span<const OutboundDatagram> datagrams);
 
 }  // namespace memberlist::net

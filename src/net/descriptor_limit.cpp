@@ -1,9 +1,6 @@
 #include "net/descriptor_limit.hpp"
 
-#include <sys/resource.h>
-
 #include <algorithm>
-#include <limits>
 
 namespace memberlist::net {
 
@@ -13,12 +10,6 @@ endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::si
     for (std::size_t* const limit : {&limits.accepted_per_source_max, &limits.push_pulls_max})
         *limit = std::max<std::size_t>(1, *limit * limits.accepted_max / wanted);
     return limits;
-}
-
-std::size_t descriptors_max() {
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return std::numeric_limits<std::size_t>::max();
-    return limit.rlim_cur;
 }
 
 }  // namespace memberlist::net

@@ -13,7 +13,4 @@ namespace memberlist::net {
 // push/pulls shrink in proportion.
 endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::size_t descriptors);
 
-// How many descriptors the process may open now (the soft limit RLIMIT_NOFILE).
-std::size_t descriptors_max();
-
 }  // namespace memberlist::net

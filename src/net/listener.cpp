@@ -1,11 +1,8 @@
 #include "net/listener.hpp"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <asio/error.hpp>
 
-#include "net/bound_sockets.hpp"
 #include "net/tcp_endpoint.hpp"
 
 namespace memberlist::net {
@@ -29,7 +26,17 @@ Listener::Listener(asio::ip::tcp::acceptor bound, Observer& observer, Logger log
     : acceptor_(std::move(bound)),
       pause_timer_(acceptor_.get_executor()),
       observer_(observer),
-      log_(std::move(log)) {}
+      log_(std::move(log)),
+      spare_(acceptor_.get_executor()) {
+    take_spare();
+}
+
+// No effect if the process has no descriptor left.
+void Listener::take_spare() {
+    std::error_code error;
+    spare_.open(acceptor_.local_endpoint(error).protocol(), error);
+    if (!error) os::keep_from_children(spare_.native_handle());
+}
 
 void Listener::accept() {
     const auto on_accept = [self = shared_from_this()](const std::error_code& error,
@@ -37,7 +44,7 @@ void Listener::accept() {
         if (!self->acceptor_.is_open()) return;
         if (error) return self->on_error(error);
         self->backoff_ = {};
-        close_on_exec(socket.native_handle());
+        os::keep_from_children(socket.native_handle());
         const SocketAddress from = from_tcp_endpoint(self->peer_);
         self->accept();  // first, because a lack of memory may interrupt the report
         self->observer_.on_accepted(std::move(socket), from);
@@ -55,20 +62,23 @@ void Listener::on_error(const std::error_code& error) {
     log_.error("Error accepting TCP connection: {error}", {{"error", error}});
 }
 
-// Go leaves them waiting. The acceptor does not block: Asio has begun to use it.
+// Go leaves them waiting.
 void Listener::refuse_waiting() {
-    spare_.release();
-    for (int i = 0; i < refused_per_turn; ++i) {
-        const int connection = ::accept(acceptor_.native_handle(), nullptr, nullptr);
-        if (connection < 0) break;
-        ::close(connection);
+    std::error_code error;
+    spare_.close(error);
+    acceptor_.native_non_blocking(true, error);
+    for (int i = 0; i < refused_per_turn && !error; ++i) {
+        const os::Socket connection = ::accept(acceptor_.native_handle(), nullptr, nullptr);
+        if (connection == os::no_socket) break;
+        os::close_socket(connection);
     }
-    spare_.take();
+    take_spare();
 }
 
 void Listener::close() {
     std::error_code ignored;
     acceptor_.close(ignored);
+    spare_.close(ignored);
     pause_timer_.cancel();
 }
 

@@ -4,40 +4,15 @@
 // need not wait for a timeout. Lives on one strand. Reports nothing after close().
 #pragma once
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
-#include <utility>
 
 #include "base/logger.hpp"
 #include "net/standing_operation.hpp"
 
 namespace memberlist::net {
-
-// A file descriptor kept open so that one can be freed when the process has no more. Not
-// thread-safe.
-class SpareDescriptor {
-public:
-    SpareDescriptor() { take(); }
-    ~SpareDescriptor() { release(); }
-    SpareDescriptor(const SpareDescriptor&) = delete;
-    SpareDescriptor& operator=(const SpareDescriptor&) = delete;
-
-    void release() {
-        if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
-    }
-    // No effect if the process has none left.
-    void take() {
-        if (descriptor_ < 0) descriptor_ = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-    }
-
-private:
-    int descriptor_ = -1;
-};
 
 // The pauses after failed accepts (Go: net_transport.go tcpListen). Without them, running out of
 // file descriptors would turn the accept loop into a busy loop.
@@ -68,6 +43,7 @@ private:
     void accept();
     void on_error(const std::error_code& error);
     void refuse_waiting();
+    void take_spare();
 
     asio::ip::tcp::acceptor acceptor_;
     asio::steady_timer pause_timer_;
@@ -77,7 +53,7 @@ private:
     asio::ip::tcp::endpoint peer_;
     StandingOperation accepting_;
     StandingOperation pausing_;
-    SpareDescriptor spare_;
+    asio::ip::tcp::socket spare_;  // a descriptor to free when there is no other
 };
 
 }  // namespace memberlist::net

@@ -4,12 +4,10 @@
 // v4-mapped.
 #pragma once
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-
 #include <optional>
 
 #include "memberlist/address.hpp"
+#include "os/sockets.hpp"
 
 namespace memberlist::net {
 

@@ -1,7 +1,5 @@
 #include "net/resolver.hpp"
 
-#include <netdb.h>
-
 #include <algorithm>
 #include <cstring>
 #include <deque>
@@ -14,6 +12,7 @@
 #include "base/start_thread.hpp"
 #include "net/raw_address.hpp"
 #include "net/srv_lookup.hpp"
+#include "os/service_records.hpp"
 
 namespace memberlist::net {
 
@@ -46,7 +45,7 @@ Result<std::vector<SocketAddress>> look_up_targets(const std::string& service) {
     Rng rng(static_cast<std::uint64_t>(start.time_since_epoch().count()));
     auto targets = look_up_service(service, rng);
     if (!targets) return targets.error();
-    std::ifstream hosts("/etc/hosts");
+    std::ifstream hosts(os::hosts_file());
     const HostLookup lookup{.hosts = parse_hosts(hosts), .look_up = look_up_host, .elapsed = [start] {
                                 return std::chrono::steady_clock::now() - start;
                             }};

@@ -1,47 +1,17 @@
 #include "net/srv_lookup.hpp"
 
-#include <arpa/nameser.h>
-#include <netdb.h>
-#include <resolv.h>
-
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <span>
 #include <sstream>
+
+#include "os/service_records.hpp"
 
 namespace memberlist::net {
 
 namespace {
 
-// Larger than any answer over UDP. The resolver repeats a truncated one over TCP.
-constexpr std::size_t answer_bytes_max = 65'535;
-constexpr std::size_t fixed_bytes = 6;  // priority, weight and port, before the target's name
-
-struct Record {
-    unsigned priority = 0;
-    unsigned weight = 0;
-    ServiceTarget target;
-};
-
-Result<Record> parse_record(const ns_msg& message, const ns_rr& record) {
-    const unsigned char* const data = ns_rr_rdata(record);
-    std::array<char, NS_MAXDNAME> name{};
-    if (ns_rr_type(record) != ns_t_srv || ns_rr_rdlen(record) <= fixed_bytes ||
-        ns_name_uncompress(ns_msg_base(message), ns_msg_end(message), data + fixed_bytes, name.data(),
-                           name.size()) < 0)
-        return Errc::malformed_message;
-    const auto port = static_cast<std::uint16_t>(ns_get16(data + 4));
-    return Record{ns_get16(data), ns_get16(data + 2), {name.data(), port}};
-}
-
-const char* reason_for_failure() {
-    switch (h_errno) {
-        case HOST_NOT_FOUND: return "the name does not exist";
-        case NO_DATA: return "the name has no SRV records";
-        default: return "no name server answered";
-    }
-}
+using Record = os::ServiceRecord;
 
 // RFC 2782: each place goes to one of the remaining records, with a chance in proportion to its
 // weight. A weight of 0 means a very small chance.
@@ -84,21 +54,16 @@ Result<std::vector<SocketAddress>> addresses_of_target(const ServiceTarget& targ
 }  // namespace
 
 std::vector<ServiceTarget> parse_service_answer(BytesView answer, Rng& rng) {
-    ns_msg message{};
-    if (ns_initparse(answer.data(), static_cast<int>(answer.size()), &message) < 0) return {};
     std::map<unsigned, std::vector<Record>> by_priority;
-    for (int i = 0; i < ns_msg_count(message, ns_s_an); ++i) {
-        ns_rr raw{};
-        if (ns_parserr(&message, ns_s_an, i, &raw) < 0) break;
-        auto record = parse_record(message, raw);
+    for (Record& record : os::parse_service_records(answer)) {
         // "." says that there is no such service.
-        if (record && !record->target.host.empty() && record->target.host != "." && record->target.port != 0)
-            by_priority[record->priority].push_back(std::move(*record));
+        if (!record.host.empty() && record.host != "." && record.port != 0)
+            by_priority[record.priority].push_back(std::move(record));
     }
     std::vector<ServiceTarget> targets;
     for (auto& [priority, records] : by_priority) {
         order_by_weight(records, rng);
-        for (Record& record : records) targets.push_back(std::move(record.target));
+        for (Record& record : records) targets.push_back({std::move(record.host), record.port});
     }
     return targets;
 }
@@ -140,13 +105,10 @@ Result<std::vector<SocketAddress>> addresses_of_targets(std::vector<ServiceTarge
 }
 
 Result<std::vector<ServiceTarget>> look_up_service(const std::string& name, Rng& rng) {
-    std::vector<std::uint8_t> answer(answer_bytes_max);
-    const int size =
-        ::res_search(name.c_str(), ns_c_in, ns_t_srv, answer.data(), static_cast<int>(answer.size()));
-    if (size < 0) return Error{Errc::resolve_failed, reason_for_failure()};
-    const auto bytes = std::min(static_cast<std::size_t>(size), answer.size());
-    auto targets = parse_service_answer(BytesView(answer).first(bytes), rng);
-    if (targets.empty()) return Error{Errc::resolve_failed, "the name has no SRV records"};
+    const auto answer = os::ask_for_service(name);
+    if (!answer) return answer.error();
+    auto targets = parse_service_answer(*answer, rng);
+    if (targets.empty()) return Error{Errc::resolve_failed, os::no_service_records};
     return targets;
 }
 

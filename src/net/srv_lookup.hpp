@@ -1,7 +1,4 @@
 // SRV records, which name the hosts and ports of a service.
-//
-// Uses the system's resolver library instead of one more dependency: it reads the same resolv.conf
-// as getaddrinfo(), which has no way to ask for these records.
 #pragma once
 
 #include <functional>

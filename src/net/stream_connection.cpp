@@ -4,7 +4,6 @@
 #include <asio/post.hpp>
 #include <asio/write.hpp>
 
-#include "net/bound_sockets.hpp"
 #include "net/tcp_endpoint.hpp"
 
 namespace memberlist::net {
@@ -14,10 +13,9 @@ namespace {
 // Limits how long a fast sender can occupy the strand.
 constexpr int reads_per_turn = 4;
 
-// System errors in Asio's category do not compare equal to std::errc; those in std::system_category
-// do.
+// System errors in Asio's category do not compare equal to std::errc.
 std::error_code as_std(const std::error_code& error) {
-    if (error.category() == asio::system_category()) return {error.value(), std::system_category()};
+    if (error.category() == asio::system_category()) return os::socket_error(error.value());
     return error;
 }
 
@@ -45,7 +43,7 @@ void StreamConnection::open_and_connect(const SocketAddress& to, std::error_code
     const auto endpoint = to_tcp_endpoint(to);
     socket_.open(endpoint.protocol(), error);
     if (error) return;
-    close_on_exec(socket_.native_handle());
+    os::keep_from_children(socket_.native_handle());
     socket_.async_connect(endpoint,
                           while_open([this](const std::error_code& result) { on_connect(result); }));
 }

@@ -14,8 +14,9 @@ inline asio::ip::tcp::endpoint to_tcp_endpoint(const SocketAddress& address) {
     const auto raw = to_raw(address, address_family(address.ip));
     MEMBERLIST_ASSERT(raw.has_value());
     asio::ip::tcp::endpoint endpoint;
-    std::memcpy(endpoint.data(), &raw->storage, raw->size);
-    endpoint.resize(raw->size);
+    const auto size = static_cast<std::size_t>(raw->size);
+    std::memcpy(endpoint.data(), &raw->storage, size);
+    endpoint.resize(size);
     return endpoint;
 }
 

@@ -10,6 +10,7 @@
 #include <array>
 
 #include "memberlist/capabilities.hpp"
+#include "os/process.hpp"
 
 namespace memberlist::security {
 
@@ -25,9 +26,10 @@ public:
 private:
     bool refill();
 
-    std::array<std::uint8_t, 256> pool_{};  // as many as the system gives at once
-    std::size_t left_ = 0;                  // at the end of the pool
-    unsigned forks_ = 0;                    // when the pool was filled
+    const std::atomic<unsigned>* const fork_count_ = os::fork_count();  // null: nothing is kept
+    std::array<std::uint8_t, os::random_bytes_max> pool_{};
+    std::size_t left_ = 0;  // at the end of the pool
+    unsigned forks_ = 0;    // when the pool was filled
 };
 
 }  // namespace memberlist::security

@@ -2,12 +2,11 @@
 // if it is killed. Not thread-safe.
 #pragma once
 
-#include <cstdio>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "memberlist/result.hpp"
+#include "os/log_file.hpp"
 
 namespace memberlist::serf {
 
@@ -23,7 +22,7 @@ public:
     // - `invalid_argument`: it is a pipe or a device, or larger than `bytes_max`.
     // - Those of the system.
     static Result<SnapshotFile> open(const std::string& path);
-    bool is_open() const { return file_ != nullptr; }
+    bool is_open() const { return file_.is_open(); }
     std::size_t bytes() const { return bytes_; }
     Result<std::string> read() const;
 
@@ -37,20 +36,11 @@ public:
     Result<void> sync() const;
 
 private:
-    struct Close {
-        void operator()(std::FILE* file) const { std::fclose(file); }
-    };
-    using File = std::unique_ptr<std::FILE, Close>;  // only owns the descriptor
-
-    static File open_file(const std::string& path, int flags, unsigned mode);
-    int descriptor() const;
     Error system_error(const std::string& what) const;
-    bool replace_by_renaming(std::string_view content);
     Result<void> replace_in_place(std::string_view content);
 
     std::string path_;
-    std::string real_path_;  // absolute and without links; empty if unknown
-    File file_;
+    os::LogFile file_;
     std::size_t bytes_ = 0;
 };
 

@@ -1,22 +1,15 @@
 # memberlist::transports: TCP and TLS in the place of UDP. Static only, and optional, because the
-# library itself needs none of these packages.
-find_package(OpenSSL 3.0 QUIET COMPONENTS SSL)
-find_package(Snappy QUIET CONFIG)
-find_path(Protozero_INCLUDE_DIR protozero/pbf_reader.hpp)
-if(NOT TARGET OpenSSL::SSL OR NOT Snappy_FOUND OR NOT Protozero_INCLUDE_DIR)
-    message(STATUS "memberlist::transports is left out: it needs libssl-dev, libsnappy-dev and libprotozero-dev")
-    return()
-endif()
+# library itself needs neither Snappy nor protozero.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
-add_library(memberlist_transports STATIC ${on_demand} ${sources})
+add_library(memberlist_transports STATIC ${on_demand} ${sources} $<TARGET_OBJECTS:memberlist_os>)
 add_library(memberlist::transports ALIAS memberlist_transports)
 set_target_properties(memberlist_transports PROPERTIES EXPORT_NAME transports)
 target_include_directories(memberlist_transports PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_include_directories(memberlist_transports SYSTEM PRIVATE ${Protozero_INCLUDE_DIR})
 # It links only the public API, so that programs may link it to the shared library, too.
 target_link_libraries(memberlist_transports
     PUBLIC $<BUILD_INTERFACE:memberlist> $<INSTALL_INTERFACE:memberlist::memberlist>
-    PRIVATE OpenSSL::SSL OpenSSL::Crypto Snappy::snappy $<BUILD_INTERFACE:Asio::Asio> $<BUILD_INTERFACE:memberlist_warnings>)
+    PRIVATE OpenSSL::SSL OpenSSL::Crypto Snappy::snappy ${memberlist_os_libraries}
+        $<BUILD_INTERFACE:memberlist_headers::Protozero> $<BUILD_INTERFACE:Asio::Asio> $<BUILD_INTERFACE:memberlist_warnings>)
 # GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators.
 target_compile_options(memberlist_transports PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 # Asio 1.22 does not see that clang has coroutines.

@@ -7,6 +7,7 @@
 #include <asio/redirect_error.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include "os/sockets.hpp"
 #include "transports/framing.hpp"
 
 namespace memberlist::transports {
@@ -56,8 +57,8 @@ Result<std::shared_ptr<Inbound>> Inbound::open(const asio::any_io_executor& exec
     asio::ip::tcp::acceptor acceptor(executor);
     std::error_code error;
     acceptor.open(endpoint.protocol(), error);
-    if (!error) close_on_exec(acceptor.native_handle());
-    if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);
+    if (!error) os::keep_from_children(acceptor.native_handle());
+    if (!error) error = os::prepare_for_listening(acceptor.native_handle());
     if (!error && !at.ip.is_v4()) acceptor.set_option(asio::ip::v6_only(false), error);
     if (!error) acceptor.bind(endpoint, error);
     if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);

@@ -1,9 +1,5 @@
 #include "transports/link.hpp"
 
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-
 #include <algorithm>
 #include <asio/redirect_error.hpp>
 #include <asio/ssl/error.hpp>
@@ -11,6 +7,7 @@
 #include <asio/use_awaitable.hpp>
 #include <asio/write.hpp>
 
+#include "os/sockets.hpp"
 #include "transports/framing.hpp"
 #include "transports/tls_contexts.hpp"
 
@@ -26,7 +23,7 @@ struct Link::Secure {
 Link::Link(const asio::any_io_executor& executor) : socket_(executor), deadline_(executor) {}
 
 Link::Link(tcp::socket accepted) : socket_(std::move(accepted)), deadline_(socket_.get_executor()) {
-    close_on_exec(socket_.native_handle());
+    os::keep_from_children(socket_.native_handle());
 }
 
 Link::~Link() = default;
@@ -35,12 +32,11 @@ std::error_code Link::open(const SocketAddress& to, const IpAddress& source) {
     std::error_code error;
     socket_.open(endpoint_of(to).protocol(), error);
     if (error) return error;
-    close_on_exec(socket_.native_handle());
+    os::keep_from_children(socket_.native_handle());
     if (source.is_unspecified() || source.is_v4() != to.ip.is_v4()) return {};
-    // Without this option, each connection reserves a port for all peers, for a minute.
-    const int is_on = 1;
-    if (::setsockopt(socket_.native_handle(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &is_on, sizeof is_on) != 0)
-        return {};
+    // Some sandboxes lack the option. Then the system chooses the source, or we would run out of
+    // ports.
+    if (os::delay_port_choice(socket_.native_handle())) return {};
     socket_.bind(endpoint_of({.ip = source, .port = 0, .scope_id = to.scope_id}), error);
     return error;
 }
@@ -52,7 +48,7 @@ asio::awaitable<std::error_code> Link::dial(SocketAddress to, std::shared_ptr<Tl
     const tcp::endpoint peer = endpoint_of(to);
     co_await socket_.async_connect(peer, asio::redirect_error(asio::use_awaitable, error));
     if (error || closed_by_ || !tls) co_return explained(error);
-    co_return co_await shake_hands(std::move(tls), to.ip);
+    co_return co_await shake_hands(std::move(tls), to);
 }
 
 asio::awaitable<std::error_code> Link::dial_stream(SocketAddress to, Route route) {
@@ -68,15 +64,17 @@ asio::awaitable<std::error_code> Link::accept_tls(std::shared_ptr<Tls> tls) {
 }
 
 asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
-                                                   std::optional<IpAddress> dialed) {
-    SSL* const connection = TlsContexts::of(*tls).new_connection(dialed ? &*dialed : nullptr);
+                                                   std::optional<SocketAddress> dialed) {
+    SSL* const connection = TlsContexts::of(*tls).new_connection(dialed ? &dialed->ip : nullptr);
     if (connection == nullptr) co_return std::make_error_code(std::errc::not_enough_memory);
     secure_ = std::make_unique<Secure>(socket_, connection);
+    if (dialed) TlsContexts::of(*tls).offer_session(*connection, *dialed, std::chrono::steady_clock::now());
     send_at_once();
     std::error_code error;
     const auto role = dialed ? asio::ssl::stream_base::client : asio::ssl::stream_base::server;
     co_await secure_->stream.async_handshake(role, asio::redirect_error(asio::use_awaitable, error));
     error = explained(error);
+    if (error && dialed) TlsContexts::of(*tls).forget_session(*dialed);
     // A node without TLS takes our greeting for nonsense, and hangs up.
     const bool has_hung_up = error == Errc::stream_closed || error == std::errc::connection_reset;
     const bool was_silent = BIO_number_read(SSL_get_rbio(connection)) == 0;
@@ -123,8 +121,7 @@ std::error_code Link::explained(const std::error_code& error) const {
     if (closed_by_) return *closed_by_;
     if (!error) return {};
     if (error == asio::error::eof || error == asio::ssl::error::stream_truncated) return Errc::stream_closed;
-    if (error.category() == asio::error::get_system_category())
-        return {error.value(), std::system_category()};
+    if (error.category() == asio::error::get_system_category()) return os::socket_error(error.value());
     if (!secure_) return error;
     return tls_failure(*secure_->stream.native_handle(), static_cast<unsigned>(error.value()));
 }
@@ -154,18 +151,16 @@ void Link::expire_after(Duration time) {
 
 void Link::never_expire() { deadline_.expires_at(asio::steady_timer::time_point::max()); }
 
-// Without any of these options, the connection still works.
+// These options fail only if the connection is broken, which the next read reports.
 void Link::keep_alive() {
     std::error_code ignored;
     socket_.set_option(asio::socket_base::keep_alive(true), ignored);
 }
 
-void Link::limit_unacknowledged(Duration time) {
-    const auto milliseconds = static_cast<int>(
-        std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(time, std::chrono::hours(1)))
-            .count());
-    static_cast<void>(::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &milliseconds,
-                                   sizeof milliseconds));
+std::error_code Link::limit_unacknowledged(Duration time) {
+    const Duration limit = std::min<Duration>(time, std::chrono::hours(1));
+    return os::limit_unacknowledged(socket_.native_handle(),
+                                    std::chrono::ceil<std::chrono::milliseconds>(limit));
 }
 
 void Link::send_at_once() {
@@ -173,13 +168,15 @@ void Link::send_at_once() {
     socket_.set_option(tcp::no_delay(true), ignored);
 }
 
+void Link::keep_session(const Tls& tls, const SocketAddress& server) const {
+    TlsContexts::of(tls).keep_session(*secure_->stream.native_handle(), server,
+                                      std::chrono::steady_clock::now());
+}
+
 SocketAddress Link::own_address() const {
     std::error_code ignored;
     return address_of(socket_.local_endpoint(ignored));
 }
-
-// It fails only for a descriptor that is not open.
-void close_on_exec(int descriptor) { static_cast<void>(::fcntl(descriptor, F_SETFD, FD_CLOEXEC)); }
 
 tcp::endpoint endpoint_of(const SocketAddress& address) {
     asio::ip::address_v6::bytes_type bytes{};

@@ -49,14 +49,18 @@ public:
     // Lets the system find out if the peer of a silent connection is gone.
     void keep_alive();
     // Lets the system break the connection if what was written is not acknowledged in this time.
-    void limit_unacknowledged(Duration time);
+    std::error_code limit_unacknowledged(Duration time);
+
+    // After drain(): lets later connections to `server` resume this one's TLS session.
+    void keep_session(const Tls& tls, const SocketAddress& server) const;
 
     SocketAddress own_address() const;
 
 private:
     struct Secure;
 
-    asio::awaitable<std::error_code> shake_hands(std::shared_ptr<Tls> tls, std::optional<IpAddress> dialed);
+    asio::awaitable<std::error_code> shake_hands(std::shared_ptr<Tls> tls,
+                                                 std::optional<SocketAddress> dialed);
     std::error_code explained(const std::error_code& error) const;
     std::error_code open(const SocketAddress& to, const IpAddress& source);
     void send_at_once();
@@ -66,9 +70,6 @@ private:
     std::unique_ptr<Secure> secure_;  // null without TLS
     std::optional<std::error_code> closed_by_;
 };
-
-// A child process would otherwise keep the port, or hold a packet of dskit back.
-void close_on_exec(int descriptor);
 
 asio::ip::tcp::endpoint endpoint_of(const SocketAddress& address);
 SocketAddress address_of(const asio::ip::tcp::endpoint& endpoint);

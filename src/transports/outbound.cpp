@@ -93,7 +93,9 @@ asio::awaitable<std::error_code> Outbound::write_alone(SocketAddress to, BytesVi
     // Go's server sends a session ticket. If we closed with that unread, the reset could make it
     // lose the packet.
     error = co_await link->drain();
-    co_return error == Errc::stream_closed ? std::error_code() : error;
+    if (error != Errc::stream_closed) co_return error;
+    link->keep_session(*channel_.tls, to);
+    co_return std::error_code();
 }
 
 asio::awaitable<std::error_code> Outbound::write_lasting(SocketAddress to, Peer& peer, BytesView frame) {
@@ -101,9 +103,9 @@ asio::awaitable<std::error_code> Outbound::write_lasting(SocketAddress to, Peer&
     std::shared_ptr<Link> link = peer.lasting;
     if (!link || link->is_closed()) {
         link = new_link();
-        const std::error_code refused = co_await link->dial(to, channel_.tls, channel_.source);
+        std::error_code refused = co_await link->dial(to, channel_.tls, channel_.source);
+        if (!refused) refused = link->limit_unacknowledged(channel_.limits.timeout);
         if (refused) co_return refused;
-        link->limit_unacknowledged(channel_.limits.timeout);
         asio::co_spawn(executor_, await_end(shared_from_this(), to, link), asio::detached);
         peer.lasting = link;
     }
@@ -122,7 +124,7 @@ asio::awaitable<void> Outbound::await_end(std::shared_ptr<Outbound> self, Socket
     self->forget_if_idle(to);
     if (self->is_closed_) co_return;
     self->channel_.report_tls(to, error);
-    if (error == std::error_code(ETIMEDOUT, std::system_category()))
+    if (error == std::errc::timed_out && error.category() == std::system_category())
         self->channel_.on_drop(to, {Errc::timed_out, "packets lost, because the peer acknowledges none"});
 }
 

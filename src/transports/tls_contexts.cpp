@@ -204,6 +204,7 @@ Result<void> TlsContexts::reload() {
     if (!context) return context.error();
     const std::lock_guard lock(mutex_);
     context_.swap(*context);
+    sessions_.clear();
     return {};
 }
 
@@ -216,6 +217,33 @@ SSL* TlsContexts::new_connection(const IpAddress* dialed) const {
                    verifies ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_NONE, nullptr);
     if (dialed != nullptr && !expect_server(connection.get(), options_.server_name, *dialed)) return nullptr;
     return connection.release();
+}
+
+// Both work on copies: OpenSSL spoils the session of a connection that ends without its notice.
+void TlsContexts::keep_session(const SSL& connection, const SocketAddress& server,
+                               std::chrono::steady_clock::time_point now) const {
+    constexpr std::size_t sessions_max = 1'024;  // other servers get full handshakes
+    const SSL_SESSION* const session = SSL_get_session(&connection);
+    if (SSL_session_reused(&connection) == 1 || session == nullptr || SSL_SESSION_is_resumable(session) != 1)
+        return;
+    const std::lock_guard lock(mutex_);
+    if (SSL_get_SSL_CTX(&connection) != context_.get()) return;
+    sessions_.erase(server);
+    if (sessions_.size() == sessions_max)
+        std::erase_if(sessions_, [&](const auto& any) { return any.second.until <= now; });
+    if (sessions_.size() < sessions_max)
+        sessions_[server] = {{SSL_SESSION_dup(session), SSL_SESSION_free}, now + session_time};
+}
+
+// After a failure, the handshake is a full one.
+void TlsContexts::offer_session(SSL& connection, const SocketAddress& server,
+                                std::chrono::steady_clock::time_point now) const {
+    const std::lock_guard lock(mutex_);
+    const auto kept = sessions_.find(server);
+    if (kept == sessions_.end() || kept->second.value == nullptr || now >= kept->second.until) return;
+    SSL_SESSION* const copy = SSL_SESSION_dup(kept->second.value.get());
+    if (copy == nullptr || SSL_set_session(&connection, copy) != 1) ERR_clear_error();
+    SSL_SESSION_free(copy);
 }
 
 }  // namespace memberlist::transports

@@ -4,11 +4,11 @@
 option(MEMBERLIST_FUZZ "Build the targets with libFuzzer instead of replaying their corpora" OFF)
 
 add_library(fuzz_support STATIC node_under_test.cpp stream_extent.cpp)
-foreach(module base msgpack wire security frame core endpoint)
+foreach(module os base msgpack wire security frame core endpoint)
     target_sources(fuzz_support PRIVATE $<TARGET_OBJECTS:memberlist_${module}>)
 endforeach()
 target_include_directories(fuzz_support PUBLIC ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(fuzz_support PRIVATE memberlist_warnings PUBLIC OpenSSL::Crypto Lz4::Lz4)
+target_link_libraries(fuzz_support PRIVATE memberlist_warnings PUBLIC OpenSSL::Crypto Lz4::Lz4 ${memberlist_os_libraries})
 
 find_package(nlohmann_json 3.11 REQUIRED)
 add_executable(make_corpus corpus_scripts.cpp make_corpus.cpp recorded_seeds.cpp)

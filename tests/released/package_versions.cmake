@@ -1,7 +1,7 @@
 # cmake -DVERSION_FILE=memberlist-config-version.cmake -P package_versions.cmake
 #
 # Asks the package's version file what find_package(memberlist VERSION) would ask it.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 
 function(expect version wanted)
     set(PACKAGE_FIND_VERSION ${version})

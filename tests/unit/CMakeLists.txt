@@ -29,7 +29,7 @@ if(TARGET memberlist_serf)
 endif()
 
 unit_tests(transports loopback)
-target_link_libraries(unit_transports PRIVATE memberlist::transports Asio::Asio nlohmann_json::nlohmann_json)
+target_link_libraries(unit_transports PRIVATE memberlist::transports OpenSSL::SSL Asio::Asio nlohmann_json::nlohmann_json)
 target_compile_definitions(unit_transports PRIVATE
     MEMBERLIST_TRANSPORTS_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/transports/recorded.json")
 

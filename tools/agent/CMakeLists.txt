@@ -1,23 +1,12 @@
 # memberlist-agent: one cluster member as a program. The library is for its tests.
-find_package(Boost 1.74 REQUIRED)  # only headers
-find_package(CLI11 REQUIRED)
-find_package(nlohmann_json REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(Re2 MODULE REQUIRED)
-find_path(tomlplusplus_headers toml++/toml.h REQUIRED)
-
-if(NOT TARGET memberlist_serf)
-    message(FATAL_ERROR "memberlist-agent needs memberlist::serf; scripts/bootstrap installs libre2-dev")
-endif()
-
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
 add_library(memberlist_tools_agent STATIC ${sources})
 target_include_directories(memberlist_tools_agent PUBLIC ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_agent
     PUBLIC memberlist_tools_text memberlist_serf nlohmann_json::nlohmann_json
-    PRIVATE memberlist_tools_doctor memberlist_tools_exchange memberlist_warnings memberlist_status CLI11::CLI11
-        Asio::Asio Boost::headers OpenSSL::Crypto Re2::Re2)
+    PRIVATE memberlist_tools_doctor memberlist_tools_exchange memberlist_warnings memberlist_status
+        Asio::Asio memberlist_headers::Beast memberlist_headers::Toml Re2::Re2)
 
 # The only file with Boost's Asio, which is slow to compile and is kept apart from standalone Asio.
 set_source_files_properties(http/web_server.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -47,7 +36,15 @@ target_compile_options(memberlist_tools_agent PRIVATE
 # memberlist is named first, so that what every agent uses lies together.
 add_executable(memberlist-agent main.cpp)
 target_link_libraries(memberlist-agent PRIVATE memberlist memberlist_tools_agent memberlist_warnings)
+if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux)
+    return()
+endif()
 target_link_options(memberlist-agent PRIVATE -Wl,--as-needed)
+if(NOT memberlist_has_glibc)
+    # musl gives each thread 128 KiB unless the program says otherwise. See bound_stacks().
+    target_link_options(memberlist-agent PRIVATE -Wl,-z,stack-size=1048576)
+    return()
+endif()
 include(CheckLinkerFlag)
 check_linker_flag(CXX -Wl,-z,pack-relative-relocs has_packed_relocations)
 if(has_packed_relocations)

@@ -1,6 +1,5 @@
 #include "common/command_line.hpp"
 
-#include <csignal>
 #include <sstream>
 
 #include "common/arguments.hpp"
@@ -74,7 +73,7 @@ void add_key_options(CLI::App& app, std::vector<Bytes>& keys, KeyUse use) {
 }  // namespace
 
 int run_tool(const std::string& program, const std::function<ExitCode()>& run) {
-    std::signal(SIGPIPE, SIG_IGN);
+    prepare_standard_streams();
     ExitCode code = run();
     if (const auto error = output_error()) {
         complain(program, "cannot write to standard output: " + error.message());

@@ -2,22 +2,21 @@
 
 #include <array>
 #include <cstdio>
-#include <ctime>
 
 namespace memberlist::tools {
 
 std::string iso_time(std::chrono::system_clock::time_point time) {
-    const auto since_epoch = std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch());
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(since_epoch);
-    const std::time_t calendar_time = seconds.count();
-    std::tm utc{};
-    gmtime_r(&calendar_time, &utc);
-    std::array<char, 32> date{};
-    std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%S", &utc);
-    std::array<char, 8> fraction{};
-    std::snprintf(fraction.data(), fraction.size(), ".%03dZ",
-                  static_cast<int>((since_epoch - seconds).count()));
-    return std::string(date.data()) + fraction.data();
+    using namespace std::chrono;
+    const auto midnight = floor<days>(time);
+    const year_month_day date(midnight);
+    const hh_mm_ss clock(floor<milliseconds>(time - midnight));
+    const auto number = [](auto duration) { return static_cast<int>(duration.count()); };
+    std::array<char, 64> text{};
+    std::snprintf(text.data(), text.size(), "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ",
+                  static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
+                  static_cast<unsigned>(date.day()), number(clock.hours()), number(clock.minutes()),
+                  number(clock.seconds()), number(clock.subseconds()));
+    return text.data();
 }
 
 }  // namespace memberlist::tools

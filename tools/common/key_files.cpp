@@ -1,5 +1,7 @@
 #include "common/key_files.hpp"
 
+#include <openssl/crypto.h>
+
 #include <cstring>
 
 #include "common/json_input.hpp"
@@ -29,7 +31,7 @@ Result<std::vector<Bytes>> read_key_lines(const std::string& path, Pipes pipes) 
     if (!text) return text.error();
     blank_comments(*text);
     auto keys = parse_key_lines(*text);
-    explicit_bzero(text->data(), text->size());
+    OPENSSL_cleanse(text->data(), text->size());
     return keys;
 }
 

@@ -1,7 +1,6 @@
 #include "common/small_file.hpp"
 
-#include <fcntl.h>
-#include <poll.h>
+#include <openssl/crypto.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include <filesystem>
 
 #include "common/descriptor.hpp"
+#include "common/os/os.hpp"
 #include "common/saved_text.hpp"
 #include "memberlist/keyring.hpp"
 
@@ -37,19 +37,10 @@ Error cannot_read(const std::string& path, const Error& why) {
     return unusable("cannot read " + (is_path ? "'" + path + "'" : "the file") + ": " + why.message());
 }
 
-// Waits for bytes or for the end. Returns false if the time runs out.
-bool await_input(int descriptor, int milliseconds) {
-    pollfd input{.fd = descriptor, .events = POLLIN, .revents = 0};
-    int ready = 0;
-    while ((ready = ::poll(&input, 1, milliseconds)) < 0 && errno == EINTR) {
-    }
-    return ready > 0;
-}
-
 void resize_secret(std::string& secret, std::size_t size) {
     std::string resized(size, '\0');
     secret.copy(resized.data(), size);
-    explicit_bzero(secret.data(), secret.size());
+    OPENSSL_cleanse(secret.data(), secret.size());
     secret.swap(resized);
 }
 
@@ -63,7 +54,8 @@ Result<std::string> read_to_end(int descriptor, std::size_t limit) {
     int failure = 0;
     while (filled <= limit && failure == 0) {
         if (filled == content.size()) resize_secret(content, std::min(limit + 1, 2 * filled + first_block));
-        const ssize_t taken = ::read(descriptor, content.data() + filled, content.size() - filled);
+        const auto room = static_cast<unsigned>(std::min<std::size_t>(content.size() - filled, 1U << 30));
+        const ssize_t taken = ::read(descriptor, content.data() + filled, room);
         if (taken == 0) {
             content.resize(filled);
             return content;
@@ -71,7 +63,7 @@ Result<std::string> read_to_end(int descriptor, std::size_t limit) {
         if (taken > 0) {
             filled += static_cast<std::size_t>(taken);
         } else if (errno == EAGAIN) {
-            if (!await_input(descriptor, write_wait_ms)) failure = ETIME;
+            if (!await_descriptor(descriptor, Awaited::input, write_wait_ms)) failure = ETIME;
         } else if (errno != EINTR) {
             failure = errno;
         }
@@ -83,8 +75,8 @@ Result<std::string> read_to_end(int descriptor, std::size_t limit) {
 }
 
 Result<std::string> read_file(const std::string& path, std::size_t limit, Pipes pipes) {
-    // O_NONBLOCK: opening a pipe without a writer would block for ever.
-    const Descriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    // Opening a pipe without a writer would block for ever.
+    const Descriptor file(open_to_read(path, false));
     struct stat status {};
     if (!file.is_open() || ::fstat(file.number(), &status) != 0) return cannot_read(path, from_system(errno));
     const bool is_pipe = S_ISFIFO(status.st_mode);
@@ -95,7 +87,7 @@ Result<std::string> read_file(const std::string& path, std::size_t limit, Pipes 
 
     auto content = read_to_end(file.number(), limit);
     if (is_pipe && content && content->empty()) {  // a named pipe may still wait for its writer
-        await_input(file.number(), writer_wait_ms);
+        await_descriptor(file.number(), Awaited::input, writer_wait_ms);
         content = read_to_end(file.number(), limit);
         // The writer has probably failed, and an empty configuration would start without keys.
         if (content && content->empty())

@@ -1,14 +1,10 @@
 #include "common/standard_streams.hpp"
 
-#include <fcntl.h>
-#include <poll.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
-#include <tuple>
 
 #include "memberlist/text.hpp"
+#include "os/process.hpp"
 
 namespace memberlist::tools {
 
@@ -23,24 +19,16 @@ std::error_code& lost_output() {
 
 }  // namespace
 
-void open_missing_streams() {
-    for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-        // The new descriptor gets the lowest free number, which is this one.
-        const bool is_closed = ::fcntl(descriptor, F_GETFD) < 0 && errno == EBADF;
-        if (is_closed) std::ignore = ::open("/dev/null", O_RDWR);
-    }
-}
-
 std::error_code write_all(int descriptor, std::string_view text) { return write_from(descriptor, text); }
 
 std::error_code write_from(int descriptor, std::string_view& text) {
     while (!text.empty()) {
-        const ssize_t written = ::write(descriptor, text.data(), text.size());
+        const auto size = static_cast<unsigned>(std::min<std::size_t>(text.size(), 1U << 30));
+        const ssize_t written = ::write(descriptor, text.data(), size);
         if (written >= 0) {
             text.remove_prefix(static_cast<std::size_t>(written));
         } else if (errno == EAGAIN) {
-            pollfd writable{.fd = descriptor, .events = POLLOUT, .revents = 0};
-            ::poll(&writable, 1, -1);
+            await_descriptor(descriptor, Awaited::room, -1);
         } else if (errno != EINTR) {
             return {errno, std::generic_category()};
         }
@@ -62,9 +50,7 @@ std::string complaint(const std::string& program, const std::string& message) {
 
 void complain(const std::string& program, const std::string& message) {
     const std::string line = complaint(program, message);
-    pollfd writable{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
-    if (::poll(&writable, 1, complaint_limit_ms) == 1)
-        std::ignore = ::write(STDERR_FILENO, line.data(), line.size());
+    if (await_descriptor(STDERR_FILENO, Awaited::room, complaint_limit_ms)) os::write_last_words(line);
 }
 
 }  // namespace memberlist::tools

@@ -5,11 +5,9 @@
 #include <string_view>
 #include <system_error>
 
-namespace memberlist::tools {
+#include "common/os/os.hpp"
 
-// Opens /dev/null for each of the three standard streams that is closed. Otherwise the next socket
-// or file takes its number, and output goes there. Call it before anything is opened.
-void open_missing_streams();
+namespace memberlist::tools {
 
 // Writes all of `text`, waiting while the descriptor is full. Returns the error, if any. Does not
 // use stdio: a stalled write would hold its lock, for which exit() waits.

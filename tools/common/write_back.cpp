@@ -1,8 +1,8 @@
 #include "common/write_back.hpp"
 
 #include <fcntl.h>
+#include <openssl/crypto.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 
 #include <cerrno>
 #include <cstring>
@@ -12,6 +12,7 @@
 #include <tuple>
 
 #include "common/descriptor.hpp"
+#include "common/os/os.hpp"
 #include "common/small_file.hpp"
 
 namespace memberlist::tools {
@@ -53,17 +54,9 @@ bool cut_and_sync(const Descriptor& file, std::size_t size) {
     return ::ftruncate(file.number(), static_cast<off_t>(size)) == 0 && sync_to_disk(file);
 }
 
-// Also removes an ACL that `to` has inherited from its folder.
 bool copy_access(const fs::path& from, const FileStatus& status, const Descriptor& to) {
-    constexpr const char* name = "system.posix_acl_access";
-    if (::fchown(to.number(), status.st_uid, status.st_gid) != 0) return false;
-    std::string acl(65'536, '\0');  // the largest attribute
-    const ssize_t size = ::getxattr(from.c_str(), name, acl.data(), acl.size());
-    const int result = size > 0
-                           ? ::fsetxattr(to.number(), name, acl.data(), static_cast<std::size_t>(size), 0)
-                           : ::fremovexattr(to.number(), name);
-    if (result != 0 && (size > 0 || (errno != ENODATA && errno != ENOTSUP))) return false;
-    return ::fchmod(to.number(), status.st_mode & 07777) == 0;
+    return ::fchown(to.number(), status.st_uid, status.st_gid) == 0 &&
+           copy_access_list(from.c_str(), to.number()) && ::fchmod(to.number(), status.st_mode & 07777) == 0;
 }
 
 // Writes a new file beside `path`, and renames it. It gets the access rights of `old`, if given.
@@ -99,8 +92,8 @@ std::error_code overwrite_file(const std::string& path, std::string_view text) {
         std::ignore = write_from_start(file, *old);
         std::ignore = cut_and_sync(file, old->size());
     }
-    explicit_bzero(padded.data(), padded.size());
-    explicit_bzero(old->data(), old->size());
+    OPENSSL_cleanse(padded.data(), padded.size());
+    OPENSSL_cleanse(old->data(), old->size());
     return error;
 }
 

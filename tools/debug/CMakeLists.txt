@@ -6,11 +6,9 @@ add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 add_library(memberlist_tools_exchange STATIC other_transport.cpp packet_socket.cpp stream_exchange.cpp)
 target_link_libraries(memberlist_tools_exchange PUBLIC memberlist_tools_common PRIVATE memberlist_warnings)
 
-if(NOT MEMBERLIST_DEVELOPER_MODE)
+if(NOT memberlist_builds_debug)
     return()
 endif()
-find_package(Pcap MODULE REQUIRED)
-find_package(ZLIB REQUIRED)
 add_library(memberlist_tools_debug STATIC
     capture_frame.cpp capture_input.cpp capture_reader.cpp capture_writer.cpp codec_app.cpp decode_command.cpp encode_command.cpp encode_form.cpp
     encode_manual.cpp envelope.cpp framed_receiver.cpp hex_text.cpp member_list.cpp packet_pinger.cpp pcap_command.cpp pcapng_reader.cpp

@@ -1,11 +1,11 @@
 #include "debug/capture_frame.hpp"
 
-#include <netinet/in.h>
 #include <pcap.h>
 
 #include <algorithm>
 
 #include "debug/ip_headers.hpp"
+#include "os/sockets.hpp"
 #include "wire/big_endian.hpp"
 
 namespace memberlist::tools {

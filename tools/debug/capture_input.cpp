@@ -1,7 +1,5 @@
 #include "debug/capture_input.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 
@@ -18,7 +16,8 @@ Result<StdioStream> CaptureInput::open(const std::string& path) {
     constexpr int first_byte_of_gzip = 0x1f;  // no format of captures begins with it
     constexpr int with_gzip_header = 16;
     const auto failed = [] { return Error(Errc::invalid_argument, std::generic_category().message(errno)); };
-    StdioStream file(path == "-" ? ::fdopen(::dup(STDIN_FILENO), "rb") : std::fopen(path.c_str(), "rbe"));
+    const int descriptor = path == "-" ? ::dup(STDIN_FILENO) : open_to_read(path, true);
+    StdioStream file(descriptor < 0 ? nullptr : ::fdopen(descriptor, "rb"));
     if (!file) return failed();
     const int first = peek_byte(file.get());
     if (std::ferror(file.get()) != 0) return failed();
@@ -27,17 +26,15 @@ Result<StdioStream> CaptureInput::open(const std::string& path) {
     if (inflateInit2(&zlib_, MAX_WBITS + with_gzip_header) != Z_OK)
         return Error(Errc::invalid_argument, "zlib cannot start");
     packed_ = std::move(file);
-    cookie_io_functions_t functions{};
-    functions.read = [](void* self, char* out, std::size_t size) {
-        return static_cast<CaptureInput*>(self)->unpack(out, size);
-    };
-    StdioStream unpacked(::fopencookie(this, "r", functions));
+    StdioStream unpacked(stream_of(*this));
+    if (!unpacked && errno == ENOSYS)
+        return Error(Errc::invalid_argument, "it is packed with gzip; unpack it first");
     if (!unpacked) return failed();
     return unpacked;
 }
 
 // Delivers all that precedes a fault before it reports the fault.
-ssize_t CaptureInput::unpack(char* out, std::size_t size) {
+ssize_t CaptureInput::read(char* out, std::size_t size) {
     const auto room = static_cast<uInt>(std::min(size, block_.size()));
     zlib_.next_out = reinterpret_cast<Bytef*>(out);
     zlib_.avail_out = room;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "common/os/os.hpp"
 #include "memberlist/result.hpp"
 
 namespace memberlist::tools {
@@ -17,10 +18,10 @@ struct CloseStream {
 };
 using StdioStream = std::unique_ptr<std::FILE, CloseStream>;
 
-class CaptureInput {
+class CaptureInput final : private StreamSource {
 public:
     CaptureInput() = default;
-    ~CaptureInput();
+    ~CaptureInput() override;
     CaptureInput(const CaptureInput&) = delete;
     CaptureInput& operator=(const CaptureInput&) = delete;
 
@@ -31,7 +32,7 @@ public:
     const std::string& failure() const { return failure_; }
 
 private:
-    ssize_t unpack(char* out, std::size_t size);
+    ssize_t read(char* out, std::size_t size) override;
 
     StdioStream packed_;
     z_stream zlib_{};

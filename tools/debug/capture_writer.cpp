@@ -1,14 +1,13 @@
 #include "debug/capture_writer.hpp"
 
-#include <netinet/in.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
 
+#include "common/os/os.hpp"
 #include "debug/capture_handle.hpp"
 #include "debug/ip_headers.hpp"
+#include "os/sockets.hpp"
 #include "wire/big_endian.hpp"
 
 namespace memberlist::tools {
@@ -161,13 +160,12 @@ Result<void> CaptureWriter::flush() {
 }
 
 // libpcap hides errors of close(), which report full quotas and network file systems. fsync()
-// reports them before. Pipes and devices do not support it.
+// reports them before.
 Result<void> CaptureWriter::close() {
     errno = 0;
     if (auto flushed = flush(); !flushed) return flushed;
-    const bool is_synced = ::fsync(fileno(pcap_dump_file(files_->file.get()))) == 0;
-    const std::error_code error(is_synced || errno == EINVAL || errno == EROFS ? 0 : errno,
-                                std::generic_category());
+    const bool is_synced = sync_descriptor(fileno(pcap_dump_file(files_->file.get())));
+    const std::error_code error(is_synced ? 0 : errno, std::generic_category());
     files_->file.reset();
     if (!error) return {};
     return Error(error, "could not be written completely: " + error.message());
@@ -176,8 +174,8 @@ Result<void> CaptureWriter::close() {
 void CaptureWriter::write_frame(WallTime time, BytesView frame) {
     const auto since_epoch = std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch());
     pcap_pkthdr header{};
-    header.ts.tv_sec = since_epoch.count() / 1'000'000;
-    header.ts.tv_usec = since_epoch.count() % 1'000'000;
+    header.ts.tv_sec = static_cast<decltype(header.ts.tv_sec)>(since_epoch.count() / 1'000'000);
+    header.ts.tv_usec = static_cast<decltype(header.ts.tv_usec)>(since_epoch.count() % 1'000'000);
     header.caplen = header.len = static_cast<bpf_u_int32>(frame.size());
     // The dumper is the callback's user data.
     pcap_dump(reinterpret_cast<u_char*>(files_->file.get()), &header, frame.data());

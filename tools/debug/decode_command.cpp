@@ -1,13 +1,11 @@
 #include "debug/decode_command.hpp"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <cerrno>
 #include <memory>
 
 #include "common/descriptor.hpp"
 #include "common/frame_tree.hpp"
+#include "common/os/os.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
 #include "common/tree_json.hpp"
@@ -41,7 +39,7 @@ Result<std::string> read_all(int descriptor, std::size_t limit) {
 }
 
 Result<Bytes> read_raw(const std::string& path, std::size_t limit) {
-    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const Descriptor file(open_to_read(path, true));
     const auto bytes = read_all(file.number(), limit);
     if (!bytes) return bytes.error();
     return to_bytes(*bytes);

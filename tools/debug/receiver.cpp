@@ -5,6 +5,7 @@
 
 #include "common/endpoints.hpp"
 #include "common/stream_extent.hpp"
+#include "os/sockets.hpp"
 
 namespace memberlist::tools {
 
@@ -96,12 +97,13 @@ std::error_code Receiver::bind(const SocketAddress& address) {
     udp_ = asio::ip::udp::socket(io_);
     const auto listen_at = tcp_endpoint(address);
     acceptor_.open(listen_at.protocol(), error);
-    if (!error) acceptor_.set_option(asio::socket_base::reuse_address(true), error);
+    if (!error) error = os::prepare_for_listening(acceptor_.native_handle());
     if (!error) acceptor_.bind(listen_at, error);
     if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
     if (error) return error;
     const asio::ip::udp::endpoint receive_at(listen_at.address(), acceptor_.local_endpoint().port());
     udp_.open(receive_at.protocol(), error);
+    if (!error) error = os::prepare_for_datagrams(udp_.native_handle());
     if (!error) udp_.bind(receive_at, error);
     return error;
 }

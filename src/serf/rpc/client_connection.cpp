@@ -1,14 +1,7 @@
 #include "serf/rpc/client_connection.hpp"
 
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-
 #include <algorithm>
 #include <array>
-#include <cerrno>
 
 #include "memberlist/address.hpp"
 
@@ -26,16 +19,15 @@ struct Addresses {
     }
 };
 
-// Both limits also hold for connecting.
 Socket connect(const addrinfo& address) {
-    constexpr timeval limit{.tv_sec = 10, .tv_usec = 0};  // as in Go
-    constexpr int yes = 1;
-    Socket socket(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    if (!socket.is_open()) return socket;
-    ::setsockopt(socket.descriptor(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-    ::setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-    ::setsockopt(socket.descriptor(), SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof yes);
-    if (::connect(socket.descriptor(), address.ai_addr, address.ai_addrlen) != 0) socket.close();
+    constexpr std::chrono::seconds limit{10};  // as in Go
+    Socket socket(os::open_socket(address.ai_family, SOCK_STREAM));
+    const os::Socket native = socket.descriptor();
+    if (!socket.is_open() || os::limit_sending(native, limit) ||
+        os::set_option(native, IPPROTO_TCP, TCP_NODELAY, 1) ||
+        os::set_option(native, SOL_SOCKET, SO_KEEPALIVE, 1) ||
+        ::connect(native, address.ai_addr, static_cast<socklen_t>(address.ai_addrlen)) != 0)
+        socket.close();
     return socket;
 }
 
@@ -119,8 +111,7 @@ Result<Value> ClientConnection::receive() {
         const Errc read = input_.next(value);
         if (read == Errc::ok) return value;
         if (read != Errc::truncated) return Error{read, "the peer does not speak Serf's RPC"};
-        const ssize_t bytes = ::recv(socket_.descriptor(), buffer.data(), buffer.size(), 0);
-        if (bytes < 0 && errno == EINTR) continue;
+        const auto bytes = os::receive_some(socket_.descriptor(), buffer);
         if (bytes <= 0) return Errc::stream_closed;
         input_.add(BytesView(buffer).first(static_cast<std::size_t>(bytes)));
     }

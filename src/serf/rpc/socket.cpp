@@ -1,22 +1,16 @@
 #include "serf/rpc/socket.hpp"
 
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include <cerrno>
-
 namespace memberlist::serf::rpc {
 
 void Socket::close() {
-    if (is_open()) ::close(std::exchange(descriptor_, -1));
+    if (is_open()) os::close_socket(std::exchange(descriptor_, os::no_socket));
 }
 
-void Socket::wake() const { ::shutdown(descriptor_, SHUT_RDWR); }
+void Socket::wake() const { os::interrupt(descriptor_); }
 
 bool Socket::send(BytesView bytes) const {
     while (!bytes.empty()) {
-        const ssize_t sent = ::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-        if (sent < 0 && errno == EINTR) continue;
+        const auto sent = os::send_some(descriptor_, bytes);
         if (sent <= 0) return false;
         bytes = bytes.subspan(static_cast<std::size_t>(sent));
     }

@@ -4,19 +4,20 @@
 #include <utility>
 
 #include "memberlist/bytes.hpp"
+#include "os/sockets.hpp"
 
 namespace memberlist::serf::rpc {
 
 class Socket {
 public:
-    // `descriptor`: below zero if there is none.
-    explicit Socket(int descriptor) : descriptor_(descriptor) {}
+    // `descriptor`: os::no_socket if there is none.
+    explicit Socket(os::Socket descriptor) : descriptor_(descriptor) {}
     ~Socket() { close(); }
-    Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+    Socket(Socket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, os::no_socket)) {}
     Socket& operator=(Socket&&) = delete;
 
-    int descriptor() const { return descriptor_; }
-    bool is_open() const { return descriptor_ >= 0; }
+    os::Socket descriptor() const { return descriptor_; }
+    bool is_open() const { return descriptor_ != os::no_socket; }
     void close();
     // Ends all calls that wait for this socket, on any thread.
     void wake() const;
@@ -25,7 +26,7 @@ public:
     bool send(BytesView bytes) const;
 
 private:
-    int descriptor_;
+    os::Socket descriptor_;
 };
 
 }  // namespace memberlist::serf::rpc

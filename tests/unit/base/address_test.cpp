@@ -1,9 +1,8 @@
 #include "memberlist/address.hpp"
 
-#include <net/if.h>
-
 #include <string>
 
+#include "os/sockets.hpp"
 #include "support/catch.hpp"
 #include "support/hex.hpp"
 
@@ -117,7 +116,7 @@ TEST_CASE("socket addresses are parsed and written", "[base][address]") {
 TEST_CASE("a zone is a number or an interface of this host", "[base][address]") {
     CHECK(SocketAddress::parse("[fe80::1%7]:80")->scope_id == 7);
     CHECK(SocketAddress::parse("[fe80::1%100000]:80")->scope_id == 100'000);
-    CHECK(SocketAddress::parse("[fe80::1%lo]:80")->scope_id == if_nametoindex("lo"));
+    CHECK(SocketAddress::parse("[fe80::1%lo]:80")->scope_id == os::interface_index("lo"));
     CHECK(refusal("[fe80::1%no-such-interface]:80") ==
           "address '[fe80::1%no-such-interface]:80': the zone is not an interface of this host");
     CHECK(refusal("[fe80::1%]:80").ends_with("the zone is not an interface of this host"));

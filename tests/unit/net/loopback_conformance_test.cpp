@@ -1,7 +1,5 @@
 // The cases of memberlist's own tests of nodes on real sockets (memberlist_test.go,
 // transport_test.go), with their numbers. tests/CONFORMANCE.md maps them to the upstream tests.
-#include <sys/socket.h>
-
 #include <asio/io_context.hpp>
 
 #include "net/listener.hpp"

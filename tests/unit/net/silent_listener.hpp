@@ -1,19 +1,16 @@
 // A port on 127.0.0.1 that accepts connections and never sends anything.
 #pragma once
 
-#include <arpa/inet.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include <string>
 
+#include "os/sockets.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::test {
 
 class SilentListener {
 public:
-    SilentListener() : descriptor_(::socket(AF_INET, SOCK_STREAM, 0)) {
+    SilentListener() : descriptor_(os::open_socket(AF_INET, SOCK_STREAM)) {
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -24,8 +21,8 @@ public:
         port_ = ntohs(address.sin_port);
     }
     ~SilentListener() {
-        ::close(descriptor_);
-        ::close(connection_);
+        os::close_socket(descriptor_);
+        os::close_socket(connection_);
     }
     SilentListener(const SilentListener&) = delete;
     SilentListener& operator=(const SilentListener&) = delete;
@@ -34,7 +31,7 @@ public:
     // Waits for one connection.
     void wait_for_connection() {
         connection_ = ::accept(descriptor_, nullptr, nullptr);
-        REQUIRE(connection_ >= 0);
+        REQUIRE(connection_ != os::no_socket);
     }
     // Waits for one connection and the first byte on it.
     void wait_for_request() {
@@ -44,8 +41,8 @@ public:
     }
 
 private:
-    int descriptor_;
-    int connection_ = -1;
+    os::Socket descriptor_;
+    os::Socket connection_ = os::no_socket;
     std::uint16_t port_ = 0;
 };
 

@@ -20,13 +20,13 @@ public:
     SnapshotFolder(const SnapshotFolder&) = delete;
     SnapshotFolder& operator=(const SnapshotFolder&) = delete;
 
-    std::string path(const std::string& name = "snapshot") const { return folder_ / name; }
+    std::string path(const std::string& name = "snapshot") const { return (folder_ / name).string(); }
     void write(const std::string& text, const std::string& name = "snapshot") const {
-        std::ofstream(path(name)) << text;
+        std::ofstream(path(name), std::ios::binary) << text;
     }
     std::string read(const std::string& name = "snapshot") const {
         std::ostringstream text;
-        text << std::ifstream(path(name)).rdbuf();
+        text << std::ifstream(path(name), std::ios::binary).rdbuf();
         return text.str();
     }
     auto files() const { return std::distance(std::filesystem::directory_iterator(folder_), {}); }

@@ -11,6 +11,7 @@
 #include "agent/system/control_socket.hpp"
 #include "common/endpoints.hpp"
 #include "common/standard_streams.hpp"
+#include "os/sockets.hpp"
 
 namespace memberlist::agent {
 
@@ -28,7 +29,7 @@ Result<serf::rpc::Socket> connect_over_tcp(const std::string& address) {
     int reason = 0;
     for (const SocketAddress& candidate : *resolved) {
         const auto endpoint = tools::tcp_endpoint(candidate);
-        serf::rpc::Socket socket(::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+        serf::rpc::Socket socket(os::open_socket(endpoint.protocol().family(), SOCK_STREAM));
         ::setsockopt(socket.descriptor(), SOL_SOCKET, SO_SNDTIMEO, &connect_timeout, sizeof connect_timeout);
         if (::connect(socket.descriptor(), endpoint.data(), static_cast<socklen_t>(endpoint.size())) == 0)
             return socket;

@@ -12,6 +12,7 @@
 #include <limits>
 #include <optional>
 
+#include "os/sockets.hpp"
 #include "serf/rpc/socket.hpp"
 
 namespace memberlist::agent {
@@ -22,7 +23,7 @@ constexpr timeval answer_timeout{.tv_sec = 60, .tv_usec = 0};
 
 // The socket is closed if nobody listens there.
 serf::rpc::Socket connect_to(const std::string& path) {
-    serf::rpc::Socket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    serf::rpc::Socket socket(os::open_socket(AF_UNIX, SOCK_STREAM));
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     const bool fits = path.copy(address.sun_path, sizeof address.sun_path - 1) == path.size();

@@ -1,6 +1,4 @@
 // The commands that join and leave.
-#include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -10,6 +8,7 @@
 #include "agent/node/peer_observations.hpp"
 #include "agent/options/consul_options.hpp"
 #include "agent/options/flag_values.hpp"
+#include "agent/system/unix_flavors.hpp"
 
 namespace memberlist::agent {
 
@@ -72,7 +71,7 @@ RpcAnswer serve_join(const RpcRequest& request) {
 }
 
 Result<Json> leave_cluster(Controlled& node, const Json&) {
-    ::kill(::getpid(), SIGTERM);  // which also starts the time limit for leaving
+    signal_own_process(SIGTERM);  // which also starts the time limit for leaving
     return Json{{"leaving", node.list.local_node().name}};
 }
 

@@ -1,7 +1,6 @@
 // The commands that show a Serf node's coordinates and status.
 #include "agent/commands/serf_commands.hpp"
 
-#include <sched.h>
 #include <sys/utsname.h>
 
 #include <cmath>
@@ -9,6 +8,7 @@
 #include <limits>
 #include <thread>
 
+#include "agent/system/unix_flavors.hpp"
 #include "memberlist/version.hpp"
 #include "status/name_text.hpp"
 
@@ -73,13 +73,6 @@ Result<Json> list_coordinates(Controlled& node, const Json&) {
 // --- the status, as `serf info` prints it --------------------------------------------------------
 
 using Section = std::map<std::string, std::string>;
-
-// The processors that this process may use.
-unsigned usable_processors() {
-    cpu_set_t usable;
-    if (::sched_getaffinity(0, sizeof usable, &usable) != 0) return std::thread::hardware_concurrency();
-    return static_cast<unsigned>(CPU_COUNT(&usable));
-}
 
 // Returns 0 without /proc.
 unsigned thread_count() {

@@ -6,6 +6,8 @@
 
 #include <cerrno>
 
+#include "os/sockets.hpp"
+
 namespace memberlist::agent {
 
 namespace {
@@ -18,7 +20,7 @@ Result<serf::rpc::Socket> listen_on(const std::string& path) {
     if (auto cleared = clear_control_path(path); !cleared) return cleared.error();
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, path.size());
-    serf::rpc::Socket listener(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    serf::rpc::Socket listener(os::open_socket(AF_UNIX, SOCK_STREAM));
     const mode_t before = ::umask(0177);  // no other user may connect, not even for a moment
     const bool is_bound =
         listener.is_open() &&

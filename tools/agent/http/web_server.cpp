@@ -2,8 +2,6 @@
 #define BOOST_DISABLE_ASSERTS
 #include "agent/http/web_server.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -18,6 +16,7 @@
 #include <utility>
 
 #include "agent/http/http_reader.hpp"
+#include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
 
 namespace memberlist::agent {
@@ -36,19 +35,6 @@ using Time = WebServer::Clock::time_point;
 constexpr auto usual_wait = 250ms;
 constexpr auto end_limit = 1s;  // for the rest of an answer, once the server stops
 constexpr auto pauses_limit = 1min;
-
-// A client that has vanished would otherwise hold its place for up to two hours.
-void find_out_about_lost_clients(int descriptor) {
-    const auto set = [descriptor](int name, int value) {
-        ::setsockopt(descriptor, IPPROTO_TCP, name, &value, sizeof value);
-    };
-    constexpr int is_on = 1;
-    ::setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &is_on, sizeof is_on);
-    set(TCP_KEEPIDLE, 15);
-    set(TCP_KEEPINTVL, 15);
-    set(TCP_USER_TIMEOUT, 60'000);
-    set(TCP_NODELAY, is_on);
-}
 
 class Session;
 
@@ -338,11 +324,12 @@ private:
             return;
         }
         // Asio's accept would let event handlers inherit the connection.
-        const int client = ::accept4(socket_.descriptor(), nullptr, nullptr, SOCK_CLOEXEC);
+        const int client = accept_client(socket_.descriptor());
         if (client < 0 && errno != EAGAIN) return;  // for example, if too many files are open
         queue_ = Queue::unknown;
         if (client < 0) return;
-        find_out_about_lost_clients(client);  // no effect on Unix sockets
+        watch_client(client);
+        static_cast<void>(os::limit_unacknowledged(client, 1min));  // fails for Unix sockets
         ClientSocket socket(io_.get_executor());
         try {
             socket.assign({AF_UNSPEC, 0}, client);

@@ -24,7 +24,7 @@ std::vector<std::string> names_in(BytesView data) {
         return list;
     // Each member once, or else one question could flood it.
     for (const auto& name : names) {
-        if (name.is_string() && std::find(list.begin(), list.end(), name) == list.end())
+        if (name.is_string() && std::find(list.begin(), list.end(), name.get<std::string>()) == list.end())
             list.push_back(name.get<std::string>());
     }
     return list;

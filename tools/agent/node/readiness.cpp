@@ -10,6 +10,8 @@
 #include <string_view>
 #include <tuple>
 
+#include "os/sockets.hpp"
+
 namespace memberlist::agent {
 
 std::string Readiness::obstacle() const {
@@ -35,7 +37,7 @@ void report_ready() {
     name.copy(address.sun_path, name.size());
     if (name.starts_with('@')) address.sun_path[0] = '\0';  // an abstract socket
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
-    const int descriptor = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const int descriptor = os::open_socket(AF_UNIX, SOCK_DGRAM);
     if (descriptor < 0) return;
     constexpr std::string_view message = "READY=1";
     std::ignore = ::sendto(descriptor, message.data(), message.size(), MSG_NOSIGNAL,

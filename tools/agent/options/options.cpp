@@ -1,8 +1,5 @@
 #include "agent/options/options.hpp"
 
-#include <limits.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <sstream>
@@ -12,6 +9,7 @@
 #include "agent/system/error_output.hpp"
 #include "common/arguments.hpp"
 #include "common/standard_streams.hpp"
+#include "os/process.hpp"
 
 namespace memberlist::agent {
 
@@ -77,13 +75,6 @@ void add_rules(CLI::App& app, const OptionRow& row) {
     }
 }
 
-// Go: config.go DefaultLANConfig. Returns an empty name, which Config::validate() refuses, if the
-// host has none.
-std::string host_name() {
-    std::array<char, HOST_NAME_MAX + 1> name{};
-    return gethostname(name.data(), name.size()) == 0 ? name.data() : "";
-}
-
 // Returns the first seed without a node name, or nullptr if names are not required.
 const std::string* nameless_seed(const Config& config) {
     if (!config.require_node_names) return nullptr;
@@ -104,7 +95,7 @@ ExitCode print_text(const std::string& text) {
 
 Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
     Options options = std::move(parsed.options);
-    if (!options.is_given("name")) options.config.name = host_name();
+    if (!options.is_given("name")) options.config.name = os::host_name();
     if (!options.is_given("bind_host")) options.config.bind_port = gossip_port(options.serf.consul.is_on);
     if (const std::string* seed = nameless_seed(options.config))
         return Error{Errc::invalid_argument, "--join " + *seed + ": --require-node-names requires NAME/HOST"};

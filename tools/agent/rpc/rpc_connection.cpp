@@ -1,7 +1,5 @@
 #include "agent/rpc/rpc_connection.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 
@@ -11,6 +9,7 @@
 #include <utility>
 
 #include "agent/system/error_output.hpp"
+#include "agent/system/unix_flavors.hpp"
 
 namespace memberlist::agent {
 
@@ -112,16 +111,9 @@ void RpcConnection::end_thread() {
 }
 
 void RpcConnection::set_options() const {
-    const auto set = [this](int level, int name, const auto& value) {
-        ::setsockopt(socket_.descriptor(), level, name, &value, sizeof value);
-    };
-    set(SOL_SOCKET, SO_RCVTIMEO, timeval{.tv_sec = handshake_limit.count(), .tv_usec = 0});
-    set(IPPROTO_TCP, TCP_NODELAY, 1);
-    // Finds out about clients that have vanished.
-    constexpr int seconds = 15;
-    set(SOL_SOCKET, SO_KEEPALIVE, 1);
-    set(IPPROTO_TCP, TCP_KEEPIDLE, seconds);
-    set(IPPROTO_TCP, TCP_KEEPINTVL, seconds);
+    const timeval limit{.tv_sec = handshake_limit.count(), .tv_usec = 0};
+    ::setsockopt(socket_.descriptor(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    watch_client(socket_.descriptor());
 }
 
 }  // namespace memberlist::agent

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agent/system/tcp_listener.hpp"
+#include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
 #include "common/endpoints.hpp"
 
@@ -66,7 +67,7 @@ void RpcServer::on_event(const serf::Event& event) {
 void RpcServer::accept(const std::stop_token& stop) {
     constexpr std::chrono::milliseconds pause{100};
     while (!stop.stop_requested()) {
-        rpc::Socket client(::accept4(listener_.descriptor(), nullptr, nullptr, SOCK_CLOEXEC));
+        rpc::Socket client(accept_client(listener_.descriptor()));
         if (client.is_open()) {
             add(std::move(client));
         } else {

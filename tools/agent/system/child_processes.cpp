@@ -86,15 +86,15 @@ void watch_children() {
     // The new thread blocks all signals, and the later ones SIGCHLD.
     sigset_t all;
     sigset_t blocked;
-    ::sigfillset(&all);
+    sigfillset(&all);
     ::pthread_sigmask(SIG_BLOCK, &all, &blocked);
     std::thread([] {
         sigset_t child;
-        ::sigemptyset(&child);
-        ::sigaddset(&child, SIGCHLD);
+        sigemptyset(&child);
+        sigaddset(&child, SIGCHLD);
         for (int number = 0;; ::sigwait(&child, &number)) reap_children();
     }).detach();
-    ::sigaddset(&blocked, SIGCHLD);
+    sigaddset(&blocked, SIGCHLD);
     ::pthread_sigmask(SIG_SETMASK, &blocked, nullptr);
 }
 

@@ -1,6 +1,6 @@
 #include "agent/system/control_socket.hpp"
 
-#include <sys/socket.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -10,6 +10,8 @@
 #include <filesystem>
 #include <set>
 #include <thread>
+
+#include "os/sockets.hpp"
 
 namespace memberlist::agent {
 
@@ -80,9 +82,10 @@ int try_to_connect(const std::string& path) {
     if (path.size() >= sizeof address.sun_path) return ENAMETOOLONG;
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, path.size());
-    const int descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const int descriptor = os::open_socket(AF_UNIX, SOCK_STREAM);
     if (descriptor < 0) return errno;
-    const bool is_open = ::connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+    const bool is_open = ::fcntl(descriptor, F_SETFL, O_NONBLOCK) == 0 &&
+                         ::connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
     const int error = is_open || errno == EAGAIN ? 0 : errno;  // EAGAIN: it is busy
     ::close(descriptor);
     return error;

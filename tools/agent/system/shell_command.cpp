@@ -12,6 +12,7 @@
 #include <chrono>
 
 #include "agent/system/child_processes.hpp"
+#include "agent/system/unix_flavors.hpp"
 
 namespace memberlist::agent {
 
@@ -40,12 +41,12 @@ struct Pipe {
     }
 
     std::array<int, 2> ends{-1, -1};  // to read, to write
-    bool is_open = ::pipe2(ends.data(), O_CLOEXEC) == 0;
+    bool is_open = open_pipe(ends);
 };
 
 std::vector<std::string> environment_of(const ShellCommand& command) {
     std::vector<std::string> all = command.environment;
-    for (char** entry = ::environ; *entry != nullptr; ++entry) {
+    for (char** entry = environment_variables(); *entry != nullptr; ++entry) {
         const std::string text = *entry;
         const std::string name = text.substr(0, text.find('=') + 1);
         const bool is_replaced =
@@ -79,18 +80,17 @@ int spawn(const ShellCommand& command, int input, int output, pid_t& process) {
         ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
         ::posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
     }
-#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 34
-    ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-#endif
+    const short closes = close_other_descriptors(files);
     sigset_t none;
     sigset_t all;
-    ::sigemptyset(&none);
-    ::sigfillset(&all);
+    sigemptyset(&none);
+    sigfillset(&all);
     ::posix_spawnattr_setsigmask(&attributes, &none);
     ::posix_spawnattr_setsigdefault(&attributes, &all);
     ::posix_spawnattr_setpgroup(&attributes, 0);
-    ::posix_spawnattr_setflags(&attributes,
-                               POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    ::posix_spawnattr_setflags(
+        &attributes,
+        static_cast<short>(closes | POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF));
     const int error = ::posix_spawn(&process, "/bin/sh", &files, &attributes, pointers(arguments).data(),
                                     pointers(environment).data());
     ::posix_spawn_file_actions_destroy(&files);

@@ -1,17 +1,14 @@
 #include "agent/system/stop_request.hpp"
 
 #include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
-#include <ctime>
 #include <thread>
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/output.hpp"
-#include "agent/system/process_settings.hpp"
+#include "agent/system/unix_flavors.hpp"
 
 namespace memberlist::agent {
 
@@ -30,11 +27,12 @@ sigset_t stop_signals() {
 // The command `leave` sends SIGTERM to its own process.
 StopCause wait_for_stop_signal() {
     const sigset_t set = stop_signals();
-    siginfo_t signal{};
-    while (::sigwaitinfo(&set, &signal) < 0) {
+    for (;;) {
+        const auto signal = take_signal(set, std::nullopt);
+        if (!signal) continue;
+        if (signal->is_own) return StopCause::command;
+        return signal->number == SIGINT ? StopCause::interrupt : StopCause::terminate;
     }
-    if (signal.si_pid == ::getpid()) return StopCause::command;
-    return signal.si_signo == SIGINT ? StopCause::interrupt : StopCause::terminate;
 }
 
 // Returns false if no signal arrived within `limit`. Ignores our own, which the command `leave`
@@ -44,12 +42,9 @@ bool wait_for_second_signal(Duration limit) {
     const auto end = std::chrono::steady_clock::now() + limit;
     while (true) {
         const auto left = std::max(Duration(end - std::chrono::steady_clock::now()), Duration::zero());
-        const auto seconds = std::chrono::floor<std::chrono::seconds>(left);
-        const timespec timeout{.tv_sec = seconds.count(), .tv_nsec = (left - seconds).count()};
-        siginfo_t signal{};
-        const int number = ::sigtimedwait(&set, &signal, &timeout);
-        if (number >= 0 && signal.si_pid != ::getpid()) return true;
-        if (number < 0 && errno != EINTR) return false;
+        const auto signal = take_signal(set, left);
+        if (signal && !signal->is_own) return true;
+        if (!signal && left == Duration::zero()) return false;
     }
 }
 

@@ -6,12 +6,13 @@
 #include <system_error>
 
 #include "common/endpoints.hpp"
+#include "os/sockets.hpp"
 
 namespace memberlist::agent {
 
 Result<serf::rpc::Socket> listen_on(const SocketAddress& address) {
     const auto endpoint = tools::tcp_endpoint(address);
-    serf::rpc::Socket listener(::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+    serf::rpc::Socket listener(os::open_socket(endpoint.protocol().family(), SOCK_STREAM));
     const int reuse = 1;
     const bool is_bound =
         listener.is_open() &&

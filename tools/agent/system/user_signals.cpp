@@ -28,6 +28,7 @@ int wait_for_user_signal() {
 void block_user_signals() {
     const sigset_t set = user_signals();
     pthread_sigmask(SIG_BLOCK, &set, nullptr);
+    ::signal(SIGHUP, SIG_DFL);  // nohup ignores it, and then the BSDs discard it although blocked
 }
 
 void follow_user_signals(const std::stop_token& stop, const std::function<void()>& on_hangup,

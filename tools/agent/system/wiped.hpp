@@ -4,6 +4,8 @@
 // for strings too long to be stored inside the string object, as every key in base64 is.
 #pragma once
 
+#include <openssl/crypto.h>
+
 #include <cstring>
 #include <string>
 #include <utility>
@@ -13,9 +15,9 @@
 
 namespace memberlist::agent {
 
-inline void wipe(std::string& secret) { explicit_bzero(secret.data(), secret.size()); }
+inline void wipe(std::string& secret) { OPENSSL_cleanse(secret.data(), secret.size()); }
 inline void wipe(Bytes& secret) {
-    if (!secret.empty()) explicit_bzero(secret.data(), secret.size());  // or moved from
+    if (!secret.empty()) OPENSSL_cleanse(secret.data(), secret.size());  // or moved from
 }
 inline void wipe(std::vector<Bytes>& secrets) {
     for (Bytes& secret : secrets) wipe(secret);

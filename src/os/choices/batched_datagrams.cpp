@@ -1,0 +1,60 @@
+// Many datagrams in one call of the system.
+#include <algorithm>
+#include <array>
+
+#include "os/sockets.hpp"
+
+namespace memberlist::os {
+
+namespace {
+
+class Headers {
+public:
+    // `room`: of each datagram; zero for their sizes.
+    Headers(std::span<Datagram> datagrams, std::size_t room)
+        : count_(static_cast<unsigned>(std::min(datagrams.size(), datagrams_per_call_max))) {
+        for (std::size_t i = 0; i < count_; ++i) {
+            Datagram& datagram = datagrams[i];
+            vectors_[i] = {datagram.bytes, room > 0 ? room : datagram.size};
+            headers_[i] = {};
+            headers_[i].msg_hdr.msg_name = &datagram.peer;
+            headers_[i].msg_hdr.msg_namelen = room > 0 ? sizeof datagram.peer : datagram.peer_size;
+            headers_[i].msg_hdr.msg_iov = &vectors_[i];
+            headers_[i].msg_hdr.msg_iovlen = 1;
+        }
+    }
+
+    mmsghdr* data() { return headers_.data(); }
+    unsigned count() const { return count_; }
+
+private:
+    const unsigned count_;
+    std::array<iovec, datagrams_per_call_max> vectors_;
+    std::array<mmsghdr, datagrams_per_call_max> headers_;
+};
+
+std::size_t count_or_error(int result, std::error_code& error) {
+    error = result < 0 ? last_socket_error() : std::error_code();
+    return static_cast<std::size_t>(std::max(result, 0));
+}
+
+}  // namespace
+
+std::size_t receive_datagrams(Socket socket, std::span<Datagram> datagrams, std::size_t room,
+                              std::error_code& error) {
+    Headers headers(datagrams, room);
+    const std::size_t count =
+        count_or_error(::recvmmsg(socket, headers.data(), headers.count(), without_waiting, nullptr), error);
+    for (std::size_t i = 0; i < count; ++i) {
+        datagrams[i].peer_size = headers.data()[i].msg_hdr.msg_namelen;
+        datagrams[i].size = headers.data()[i].msg_len;
+    }
+    return count;
+}
+
+std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::error_code& error) {
+    Headers headers(datagrams, 0);
+    return count_or_error(::sendmmsg(socket, headers.data(), headers.count(), without_waiting), error);
+}
+
+}  // namespace memberlist::os

@@ -1,0 +1,118 @@
+#include "os/sockets.hpp"
+
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <memory>
+
+#include "os/service_records.hpp"
+
+namespace memberlist::os {
+
+namespace {
+
+template <class Call>
+std::ptrdiff_t uninterrupted(Call call) {
+    for (;;) {
+        const ssize_t result = call();
+        if (result >= 0 || errno != EINTR) return result;
+    }
+}
+
+}  // namespace
+
+std::error_code socket_error(int number) { return {number, std::system_category()}; }
+std::error_code last_socket_error() { return socket_error(errno); }
+
+Socket open_socket(int family, int type) {
+#ifdef SOCK_CLOEXEC
+    return ::socket(family, type | SOCK_CLOEXEC, 0);
+#else
+    const Socket socket = ::socket(family, type, 0);
+    if (socket != no_socket) keep_from_children(socket);
+    return socket;
+#endif
+}
+
+void close_socket(Socket socket) { ::close(socket); }
+void keep_from_children(Socket socket) { ::fcntl(socket, F_SETFD, FD_CLOEXEC); }
+
+std::error_code prepare_for_listening(Socket socket) {
+    return set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1);
+}
+
+// The BSDs refuse a datagram that exceeds the send buffer, which has 9 KiB at first.
+std::error_code prepare_for_datagrams([[maybe_unused]] Socket socket) {
+#ifdef __linux__
+    return {};
+#else
+    return set_option(socket, SOL_SOCKET, SO_SNDBUF, 128 * 1024);
+#endif
+}
+
+std::error_code delay_port_choice([[maybe_unused]] Socket socket) {
+#ifdef IP_BIND_ADDRESS_NO_PORT
+    return set_option(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
+#else
+    return {};
+#endif
+}
+
+std::error_code limit_unacknowledged([[maybe_unused]] Socket socket,
+                                     [[maybe_unused]] std::chrono::milliseconds time) {
+#ifdef TCP_USER_TIMEOUT
+    const auto error = set_option(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(time.count()));
+    return error == std::errc::no_protocol_option ? std::error_code() : error;
+#else
+    return {};
+#endif
+}
+
+std::error_code limit_sending(Socket socket, std::chrono::seconds time) {
+    timeval limit{};
+    limit.tv_sec = static_cast<decltype(limit.tv_sec)>(time.count());
+    const bool is_set = ::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0;
+    return is_set ? std::error_code() : last_socket_error();
+}
+
+std::ptrdiff_t send_some(Socket socket, BytesView bytes) {
+    return uninterrupted([&] { return ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL); });
+}
+
+std::ptrdiff_t receive_some(Socket socket, std::span<std::uint8_t> room) {
+    return uninterrupted([&] { return ::recv(socket, room.data(), room.size(), 0); });
+}
+
+void interrupt(Socket socket) { ::shutdown(socket, SHUT_RDWR); }
+
+int await_sockets(std::span<pollfd> sockets, std::chrono::milliseconds time) {
+    return ::poll(sockets.data(), static_cast<nfds_t>(sockets.size()), static_cast<int>(time.count()));
+}
+
+std::vector<InterfaceAddress> interface_addresses() {
+    constexpr unsigned wanted_flags = IFF_UP | IFF_RUNNING;
+    ifaddrs* list = nullptr;
+    if (::getifaddrs(&list) != 0) return {};
+    const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, &::freeifaddrs);
+    std::vector<InterfaceAddress> addresses;
+    for (const ifaddrs* entry = list; entry != nullptr; entry = entry->ifa_next) {
+        if (entry->ifa_addr == nullptr || (entry->ifa_flags & wanted_flags) != wanted_flags) continue;
+        const int family = entry->ifa_addr->sa_family;
+        if (family != AF_INET && family != AF_INET6) continue;
+        addresses.push_back({entry->ifa_name, {}});
+        std::memcpy(&addresses.back().address, entry->ifa_addr,
+                    family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+    }
+    return addresses;
+}
+
+std::uint32_t interface_index(const std::string& name) { return ::if_nametoindex(name.c_str()); }
+
+const char* hosts_file() { return "/etc/hosts"; }
+
+}  // namespace memberlist::os

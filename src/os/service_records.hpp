@@ -1,0 +1,33 @@
+// SRV records, for which getaddrinfo() has no way to ask. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "memberlist/bytes.hpp"
+#include "memberlist/result.hpp"
+
+namespace memberlist::os {
+
+struct ServiceRecord {
+    unsigned priority = 0;
+    unsigned weight = 0;
+    std::string host;  // a full name, without the final dot
+    std::uint16_t port = 0;
+};
+
+// The reasons of `resolve_failed`.
+inline constexpr const char* no_such_name = "the name does not exist";
+inline constexpr const char* no_service_records = "the name has no SRV records";
+inline constexpr const char* no_name_server = "no name server answered";
+
+// Returns the name server's answer. Uses the search list, and blocks.
+Result<Bytes> ask_for_service(const std::string& name);
+// Leaves out what cannot be read.
+std::vector<ServiceRecord> parse_service_records(BytesView answer);
+
+// The path of the file with host names; empty if getaddrinfo() needs no help with it.
+const char* hosts_file();
+
+}  // namespace memberlist::os

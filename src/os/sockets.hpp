@@ -1,0 +1,106 @@
+// The system's socket API, as far as all systems share it, and functions for the rest.
+//
+// Errors that these functions return compare equal to std::errc.
+#pragma once
+
+#ifdef _WIN32
+// clang-format off
+#include <winsock2.h>
+#include <ws2tcpip.h>
+// clang-format on
+#undef SendMessage  // a name of ours
+#else
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+#endif
+
+#include <chrono>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "memberlist/bytes.hpp"
+
+namespace memberlist::os {
+
+#ifdef _WIN32
+using Socket = SOCKET;
+using TransferSize = int;
+inline constexpr int without_waiting = 0;  // prepare_for_datagrams() has seen to it
+#else
+using Socket = int;
+using TransferSize = std::size_t;
+inline constexpr int without_waiting = MSG_DONTWAIT;
+#endif
+inline constexpr Socket no_socket = static_cast<Socket>(-1);
+
+// For a number of the system, which Asio reports in a category of its own.
+std::error_code socket_error(int number);
+std::error_code last_socket_error();
+
+// The socket is kept from children. `no_socket` after a failure.
+Socket open_socket(int family, int type);
+void close_socket(Socket socket);
+// A child process would otherwise keep the port, or the connection open. Fails only for a socket
+// that is not open.
+void keep_from_children(Socket socket);
+
+inline std::error_code set_option(Socket socket, int level, int name, int value) {
+    const auto* const bytes = reinterpret_cast<const char*>(&value);
+    return ::setsockopt(socket, level, name, bytes, sizeof value) == 0 ? std::error_code()
+                                                                       : last_socket_error();
+}
+// Before bind(). As in Go, a restarted node need not wait until its predecessor's connections leave
+// TIME_WAIT, and no other socket can take the port.
+std::error_code prepare_for_listening(Socket socket);
+// Before bind(). No other socket can take the port, the largest datagram can be sent, and a peer's
+// closed port is no error of the next read.
+std::error_code prepare_for_datagrams(Socket socket);
+// Before a bind() to port 0 that precedes connect(): where the system can, it chooses the port only
+// with the peer. Otherwise each connection reserves one for all peers, for a minute.
+std::error_code delay_port_choice(Socket socket);
+// Breaks the connection if what was written is not acknowledged in this time, where the system can.
+std::error_code limit_unacknowledged(Socket socket, std::chrono::milliseconds time);
+
+// --- streams that block ---
+// On Linux, the limit also holds for connecting.
+std::error_code limit_sending(Socket socket, std::chrono::seconds time);
+// Both return the number of bytes, or -1. Signals neither interrupt them nor result from them.
+std::ptrdiff_t send_some(Socket socket, BytesView bytes);
+std::ptrdiff_t receive_some(Socket socket, std::span<std::uint8_t> room);
+// Ends all calls that wait for this socket, on any thread.
+void interrupt(Socket socket);
+// As poll().
+int await_sockets(std::span<pollfd> sockets, std::chrono::milliseconds time);
+
+// --- datagrams ---
+inline constexpr std::size_t datagrams_per_call_max = 16;
+struct Datagram {
+    sockaddr_storage peer;
+    socklen_t peer_size;
+    std::uint8_t* bytes;
+    std::size_t size;
+};
+// Both handle some datagrams from the front, return how many, and never wait. Zero: see `error`.
+// Each of `datagrams` has `room` at its `bytes`; the other fields are filled in.
+std::size_t receive_datagrams(Socket socket, std::span<Datagram> datagrams, std::size_t room,
+                              std::error_code& error);
+std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::error_code& error);
+
+// --- the host ---
+struct InterfaceAddress {
+    std::string name;
+    sockaddr_storage address;
+};
+// The IPv4 and IPv6 addresses of all interfaces that are up.
+std::vector<InterfaceAddress> interface_addresses();
+// Zero if there is no such interface.
+std::uint32_t interface_index(const std::string& name);
+
+}  // namespace memberlist::os

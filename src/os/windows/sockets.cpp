@@ -1,0 +1,163 @@
+#include "os/sockets.hpp"
+
+// clang-format off
+#include <mswsock.h>
+#include <iphlpapi.h>
+// clang-format on
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <limits>
+#include <utility>
+
+#include "os/service_records.hpp"
+
+namespace memberlist::os {
+
+namespace {
+
+// Asio does this for its own sockets.
+const bool is_started = [] {
+    WSADATA ignored;
+    return ::WSAStartup(MAKEWORD(2, 2), &ignored) == 0;
+}();
+
+int transfer_size(std::size_t bytes) {
+    return static_cast<int>(std::min<std::size_t>(bytes, std::numeric_limits<int>::max()));
+}
+
+std::error_code turn_off(Socket socket, DWORD feature) {
+    BOOL is_on = FALSE;
+    DWORD ignored = 0;
+    const int result =
+        ::WSAIoctl(socket, feature, &is_on, sizeof is_on, nullptr, 0, &ignored, nullptr, nullptr);
+    return result == 0 ? std::error_code() : last_socket_error();
+}
+
+// Calls `visit` with each adapter and the name that people know it by.
+template <class Visit>
+void for_each_adapter(Visit visit) {
+    constexpr ULONG flags = GAA_FLAG_SKIP_ANYCAST | GAA_FLAG_SKIP_MULTICAST | GAA_FLAG_SKIP_DNS_SERVER;
+    std::vector<IP_ADAPTER_ADDRESSES> list;
+    ULONG bytes = 16 * 1024;
+    ULONG result = ERROR_BUFFER_OVERFLOW;
+    for (int tries = 0; tries < 4 && result == ERROR_BUFFER_OVERFLOW; ++tries) {
+        list.resize(bytes / sizeof(IP_ADAPTER_ADDRESSES) + 1);
+        result = ::GetAdaptersAddresses(AF_UNSPEC, flags, nullptr, list.data(), &bytes);
+    }
+    for (const auto* adapter = list.data(); result == NO_ERROR && adapter != nullptr;
+         adapter = adapter->Next) {
+        std::array<char, 1'024> name{};
+        ::WideCharToMultiByte(CP_UTF8, 0, adapter->FriendlyName, -1, name.data(),
+                              static_cast<int>(name.size() - 1), nullptr, nullptr);
+        visit(*adapter, std::string(name.data()));
+    }
+}
+
+}  // namespace
+
+// Not every standard library knows what Winsock's numbers mean.
+std::error_code socket_error(int number) {
+    constexpr std::pair<int, std::errc> known[] = {
+        {WSAEACCES, std::errc::permission_denied},
+        {WSAEADDRINUSE, std::errc::address_in_use},
+        {WSAEADDRNOTAVAIL, std::errc::address_not_available},
+        {WSAEAFNOSUPPORT, std::errc::address_family_not_supported},
+        {WSAECONNABORTED, std::errc::connection_aborted},
+        {WSAECONNREFUSED, std::errc::connection_refused},
+        {WSAECONNRESET, std::errc::connection_reset},
+        {WSAEHOSTUNREACH, std::errc::host_unreachable},
+        {WSAEINTR, std::errc::interrupted},
+        {WSAEMFILE, std::errc::too_many_files_open},
+        {WSAEMSGSIZE, std::errc::message_size},
+        {WSAENETUNREACH, std::errc::network_unreachable},
+        {WSAENOBUFS, std::errc::no_buffer_space},
+        {WSAETIMEDOUT, std::errc::timed_out},
+        {WSAEWOULDBLOCK, std::errc::operation_would_block},
+        {ERROR_OPERATION_ABORTED, std::errc::operation_canceled},
+    };
+    for (const auto& [own, meaning] : known) {
+        if (number == own) return std::make_error_code(meaning);
+    }
+    return {number, std::system_category()};
+}
+
+std::error_code last_socket_error() { return socket_error(::WSAGetLastError()); }
+
+Socket open_socket(int family, int type) {
+    if (!is_started) return no_socket;
+    return ::WSASocketW(family, type, 0, nullptr, 0, WSA_FLAG_OVERLAPPED | WSA_FLAG_NO_HANDLE_INHERIT);
+}
+
+void close_socket(Socket socket) { ::closesocket(socket); }
+
+void keep_from_children(Socket socket) {
+    ::SetHandleInformation(reinterpret_cast<HANDLE>(socket), HANDLE_FLAG_INHERIT, 0);
+}
+
+// SO_REUSEADDR would let two sockets share the port, and SO_EXCLUSIVEADDRUSE would keep a restarted
+// node from it.
+std::error_code prepare_for_listening(Socket) { return {}; }
+
+std::error_code prepare_for_datagrams(Socket socket) {
+    constexpr DWORD reports_closed_ports = IOC_IN | IOC_VENDOR | 12;     // SIO_UDP_CONNRESET
+    constexpr DWORD reports_expired_packets = IOC_IN | IOC_VENDOR | 15;  // SIO_UDP_NETRESET
+    u_long is_on = 1;
+    if (::ioctlsocket(socket, static_cast<long>(FIONBIO), &is_on) != 0) return last_socket_error();
+    if (const auto error = turn_off(socket, reports_closed_ports)) return error;
+    static_cast<void>(turn_off(socket, reports_expired_packets));  // not everywhere
+    return set_option(socket, SOL_SOCKET, SO_EXCLUSIVEADDRUSE, 1);
+}
+
+std::error_code delay_port_choice(Socket) { return {}; }
+std::error_code limit_unacknowledged(Socket, std::chrono::milliseconds) { return {}; }
+
+std::error_code limit_sending(Socket socket, std::chrono::seconds time) {
+    return set_option(socket, SOL_SOCKET, SO_SNDTIMEO,
+                      static_cast<int>(std::chrono::milliseconds(time).count()));
+}
+
+std::ptrdiff_t send_some(Socket socket, BytesView bytes) {
+    return ::send(socket, reinterpret_cast<const char*>(bytes.data()), transfer_size(bytes.size()), 0);
+}
+
+std::ptrdiff_t receive_some(Socket socket, std::span<std::uint8_t> room) {
+    return ::recv(socket, reinterpret_cast<char*>(room.data()), transfer_size(room.size()), 0);
+}
+
+// A shutdown alone leaves a read waiting for the peer.
+void interrupt(Socket socket) {
+    ::shutdown(socket, SD_BOTH);
+    ::CancelIoEx(reinterpret_cast<HANDLE>(socket), nullptr);
+}
+
+int await_sockets(std::span<pollfd> sockets, std::chrono::milliseconds time) {
+    return ::WSAPoll(sockets.data(), static_cast<ULONG>(sockets.size()), static_cast<int>(time.count()));
+}
+
+std::vector<InterfaceAddress> interface_addresses() {
+    std::vector<InterfaceAddress> addresses;
+    for_each_adapter([&](const IP_ADAPTER_ADDRESSES& adapter, const std::string& name) {
+        if (adapter.OperStatus != IfOperStatusUp) return;
+        for (const auto* entry = adapter.FirstUnicastAddress; entry != nullptr; entry = entry->Next) {
+            const auto size = static_cast<std::size_t>(entry->Address.iSockaddrLength);
+            addresses.push_back({name, {}});
+            std::memcpy(&addresses.back().address, entry->Address.lpSockaddr,
+                        std::min(size, sizeof(sockaddr_storage)));
+        }
+    });
+    return addresses;
+}
+
+std::uint32_t interface_index(const std::string& name) {
+    std::uint32_t index = 0;
+    for_each_adapter([&](const IP_ADAPTER_ADDRESSES& adapter, const std::string& own) {
+        if (own == name) index = adapter.Ipv6IfIndex;
+    });
+    return index;
+}
+
+const char* hosts_file() { return ""; }
+
+}  // namespace memberlist::os

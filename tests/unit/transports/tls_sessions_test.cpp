@@ -1,0 +1,55 @@
+// Resuming TLS sessions with a server that sends tickets, as Go's does.
+#include "transports/tls_contexts.hpp"
+#include "unit/transports/test_nodes.hpp"
+
+namespace memberlist::transports::tls_sessions_test {
+namespace {
+
+using Time = std::chrono::steady_clock::time_point;
+using Connection = std::unique_ptr<SSL, decltype(&SSL_free)>;
+
+// Shakes hands in memory. Returns whether the session was resumed.
+bool resumes(const TlsContexts& client, SSL_CTX* server, const SocketAddress& at, Time now) {
+    const Connection dialed(client.new_connection(&at.ip), SSL_free);
+    const Connection accepted(SSL_new(server), SSL_free);
+    BIO* near_end = nullptr;
+    BIO* far_end = nullptr;
+    REQUIRE(BIO_new_bio_pair(&near_end, 0, &far_end, 0) == 1);
+    SSL_set_bio(dialed.get(), near_end, near_end);
+    SSL_set_bio(accepted.get(), far_end, far_end);
+    client.offer_session(*dialed, at, now);
+    for (int flight = 0; flight < 3; ++flight) {
+        SSL_connect(dialed.get());
+        SSL_accept(accepted.get());
+    }
+    REQUIRE(SSL_is_init_finished(dialed.get()) == 1);
+    char ignored = 0;
+    CHECK(SSL_read(dialed.get(), &ignored, 1) < 0);  // takes the tickets
+    client.keep_session(*dialed, at, now);
+    return SSL_session_reused(dialed.get()) == 1;
+}
+
+TEST_CASE("a TLS session is resumed with the same server, for a while, and until a reload") {
+    const Authority ours;
+    const TlsOptions identity = ours.issue("server");
+    const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> server(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    REQUIRE(SSL_CTX_use_certificate_chain_file(server.get(), identity.certificate_file.c_str()) == 1);
+    REQUIRE(SSL_CTX_use_PrivateKey_file(server.get(), identity.key_file.c_str(), SSL_FILETYPE_PEM) == 1);
+    const auto tls = Tls::create(ours.issue("client")).value();
+    const auto dial = [&](const char* address, Duration time) {
+        return resumes(TlsContexts::of(*tls), server.get(), SocketAddress::parse(address).value(),
+                       Time(time));
+    };
+    using namespace std::chrono_literals;
+    CHECK_FALSE(dial("127.0.0.1:1", 0min));
+    CHECK(dial("127.0.0.1:1", 1min));
+    CHECK(dial("127.0.0.1:1", 9min));
+    CHECK_FALSE(dial("127.0.0.1:2", 9min));
+    CHECK_FALSE(dial("127.0.0.1:1", 10min));
+    CHECK(dial("127.0.0.1:1", 11min));
+    REQUIRE(tls->reload());
+    CHECK_FALSE(dial("127.0.0.1:1", 11min));
+}
+
+}  // namespace
+}  // namespace memberlist::transports::tls_sessions_test

@@ -1,0 +1,44 @@
+// What the programs need of the system beyond src/os. Descriptors are those of open() and read().
+#pragma once
+
+#include <unistd.h>
+
+#include <cstdint>
+#include <cstdio>
+#include <string>
+
+namespace memberlist::tools {
+
+// Bytes pass the standard streams unchanged, and a reader that is gone causes an error, not a
+// signal.
+void prepare_standard_streams();
+
+// Opens /dev/null for each of the three standard streams that is closed. Otherwise the next socket
+// or file takes its number, and output goes there. Call it before anything is opened.
+void open_missing_streams();
+
+// Opens a file for reading bytes; child processes do not inherit it. Without `waits`, neither this
+// nor reading waits for the writer of a pipe. Negative after a failure.
+int open_to_read(const std::string& path, bool waits);
+
+// Returns false if the time runs out; a negative one never does. Windows cannot tell, and returns
+// true.
+enum class Awaited : std::uint8_t { input, room };
+bool await_descriptor(int descriptor, Awaited what, int milliseconds);
+
+// As fsync(), but true for pipes and devices, too.
+bool sync_descriptor(int descriptor);
+
+// What a stream reads from: like read().
+struct StreamSource {
+    virtual ~StreamSource() = default;
+    virtual ssize_t read(char* out, std::size_t size) = 0;
+};
+// `source` outlives the stream. Null after a failure, and always on Windows.
+std::FILE* stream_of(StreamSource& source);
+
+// Gives `to` the access control list of the file `from`, and removes one that it has inherited from
+// its folder. Does nothing except on Linux.
+bool copy_access_list(const char* from, int to);
+
+}  // namespace memberlist::tools

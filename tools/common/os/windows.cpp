@@ -1,0 +1,32 @@
+#include <fcntl.h>
+#include <io.h>
+
+#include <cerrno>
+
+#include "common/os/os.hpp"
+
+namespace memberlist::tools {
+
+void prepare_standard_streams() {
+    for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO}) ::_setmode(descriptor, _O_BINARY);
+}
+
+// Sockets have no such descriptors here.
+void open_missing_streams() {}
+
+int open_to_read(const std::string& path, bool /*waits*/) {
+    return ::_open(path.c_str(), _O_RDONLY | _O_BINARY | _O_NOINHERIT);
+}
+
+bool await_descriptor(int, Awaited, int) { return true; }
+
+bool sync_descriptor(int descriptor) { return ::_commit(descriptor) == 0 || errno == EBADF; }
+
+std::FILE* stream_of(StreamSource&) {
+    errno = ENOSYS;
+    return nullptr;
+}
+
+bool copy_access_list(const char*, int) { return true; }
+
+}  // namespace memberlist::tools
