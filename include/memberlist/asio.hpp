@@ -250,6 +250,14 @@ auto async_send(const Memberlist& list, std::string node_name, std::string topic
                               std::move(node_name), std::move(topic), std::move(payload), mode, timeout);
 }
 
+// Completes with void(std::error_code, Bytes), the reply. See Memberlist::request().
+template <class Token>
+auto async_request(const Memberlist& list, std::string node_name, std::string topic, Bytes payload,
+                   Duration timeout, SendMode mode, Token&& token) {
+    return detail::initiate<Bytes>(list, std::forward<Token>(token), MEMBERLIST_START(start_request),
+                                   std::move(node_name), std::move(topic), std::move(payload), timeout, mode);
+}
+
 // Completes with void(std::error_code, EventRecord). See EventStream::start_next(). Keeps the
 // stream alive, not the node. The event is taken only when the completion runs on its executor. If
 // the operation is canceled before that, for example because a timer combined with it expired

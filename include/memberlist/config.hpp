@@ -75,6 +75,10 @@ struct MEMBERLIST_API Config {
     static Config wan();
     /// Settings for a single machine: faster. Go: DefaultLocalConfig.
     static Config local();
+    /// Returns `base` with what a service needs in production: the host's name, unless `base` has a
+    /// name, and a `first_incarnation` from the clock (incarnation_from_clock()). Call it again for
+    /// each node that you create. Go's presets have the host's name, too.
+    static Config production(Config base = lan());
 
     // --- name and addresses ---
     /// This node's name, unique in the cluster; 1 to 512 bytes.
@@ -266,9 +270,10 @@ struct MEMBERLIST_API Config {
     Duration dead_node_reclaim_time = Duration::zero();
 
     // --- encryption ---
-    /// A key of 16, 24 or 32 bytes. create() makes it the primary key of `keyring`, creating a ring
-    /// if there is none, and wipes its own copy. Other users of a shared keyring encrypt with it
-    /// from then on, even if create() then fails (as in Go). Empty: the keyring is used as it is.
+    /// A key of 16, 24 or 32 bytes; parse_key() reads one in base64. create() makes it the primary
+    /// key of `keyring`, creating a ring if there is none, and wipes its own copy. Other users of a
+    /// shared keyring encrypt with it from then on, even if create() then fails (as in Go). Empty:
+    /// the keyring is used as it is.
     Bytes secret_key;
     /// The cluster's keys. Messages are plaintext if it is null or empty and `secret_key` is empty.
     std::shared_ptr<Keyring> keyring;
@@ -281,8 +286,8 @@ struct MEMBERLIST_API Config {
 
     // --- the application ---
     /// This node's metadata, which all members see as Node::meta; at most 512 bytes, or fewer if
-    /// `udp_buffer_size` is small. Memberlist::set_metadata() changes it. Must be empty if there is
-    /// a `delegate`, which then supplies the metadata.
+    /// `udp_buffer_size` is small. Memberlist::set_metadata() changes it. Ignored, with a warning,
+    /// if the `delegate` supplies metadata.
     Bytes metadata;
     /// Whether this node uses topics (topic.hpp). If false, every user message is reported as a
     /// UserMessage, and no handler is called. Memberlist::send() and broadcast() then fail with
@@ -359,6 +364,11 @@ struct MEMBERLIST_API Config {
     /// Reads messages that are compressed with neither LZW nor LZ4. Null: they are dropped and
     /// counted as `unknown_compression`.
     Decompressor decompressor;
+
+    // --- requests ---
+    /// Handlers of requests; see Memberlist::on_request(). They are in place before the first
+    /// request can arrive. Released by shutdown().
+    std::map<std::string, RequestHandler, std::less<>> on_request{};
 
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:

@@ -25,7 +25,8 @@ struct MEMBERLIST_API Delegate {
     // Returns the metadata to advertise for this node, at most `limit` bytes: 512, or fewer if that
     // would not fit into a gossip packet. Longer metadata is truncated, logged and counted. Called
     // when the node starts, when Memberlist::update_metadata() is called, and when join() brings
-    // the node back after leave(). Go: NodeMeta.
+    // the node back after leave(). If it returns nothing, as it does unless you override it,
+    // Config::metadata and Memberlist::set_metadata() apply. Go: NodeMeta.
     virtual Bytes node_meta([[maybe_unused]] std::size_t limit) { return {}; }
     // Returns user messages to gossip in the packet being built. Each costs `overhead` bytes in
     // addition to its size, and together they must fit into `limit` bytes; any that do not fit are
@@ -43,6 +44,10 @@ struct MEMBERLIST_API Delegate {
     // Merges the state sent by the application on the peer. Not called if that state is empty.
     // `state` is valid only during the call. Go: MergeRemoteState.
     virtual void merge_remote_state([[maybe_unused]] BytesView state, [[maybe_unused]] bool join) {}
+    // Whether broadcasts() may return something. While it is false, an idle node sleeps through its
+    // rounds of gossip instead of waking to ask. After you have queued a message, call
+    // Memberlist::wake_gossip(). Called after every packet and timer. Go always asks.
+    virtual bool needs_gossip_rounds() { return true; }
 };
 
 // Decides which nodes become members. Return an error to refuse them; the refusal is logged and

@@ -54,7 +54,7 @@ enum class Errc {
     join_refused,
     /// The address of the seed leads back to this node.
     own_address,
-    /// The peer did not answer a ping.
+    /// The peer did not answer a ping, or failed or left before it answered a request.
     no_response,
     /// The host name has no address.
     resolve_failed,
@@ -113,7 +113,7 @@ enum class Errc {
     refused_by_policy,
     /// A message on a topic names a sender that is not a member.
     unknown_sender,
-    /// A message on a topic has no handler here.
+    /// A message on a topic has no handler here, or our request has none at its receiver.
     unhandled_topic,
     /// The number of a broadcast on a topic (topic.hpp) is more than a day ahead of our clock: the
     /// broadcast is forged, or one of the two clocks is wrong.

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <variant>
 
 #include "memberlist/export.hpp"
@@ -90,6 +91,19 @@ using Event = std::variant<NodeJoined, NodeLeft, NodeUpdated, NodeSuspected, Nod
 // Returns the approximate number of bytes of memory that `event` occupies, as counted for
 // EventStreamLimits::bytes. Thread-safe.
 MEMBERLIST_API std::size_t bytes_of(const Event& event);
+
+#ifndef DOXYGEN
+namespace detail {
+MEMBERLIST_API std::string event_text(const Event& event);
+}
+#endif
+
+// Returns one printable line for people, such as "web-1 (10.0.0.5:7946) joined". Its wording may
+// change. A template, so that a program's own function of this name is preferred.
+template <class = void>
+std::string to_string(const Event& event) {
+    return detail::event_text(event);
+}
 
 /// An event and its number. A node numbers its events from 1 without gaps, so a missing number
 /// means a missed event. Members::sequence() is the number of the last event that a list of members

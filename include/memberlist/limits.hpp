@@ -80,6 +80,10 @@ struct NodeLimits {
     /// packet may expand to this size, or to 256 KiB if that is more. Above 65535, Config::relay
     /// also passes on messages that fit no gossip packet, each in a packet of its own.
     std::size_t packet_bytes = 65'535;
+    /// Our requests that wait for a reply (Memberlist::request()); 1 to 1048576. As many requests,
+    /// replies and messages of Memberlist::post() may wait for streams or be on them, with at most
+    /// `held_bytes` together. Further calls fail with `limit_exceeded`.
+    std::size_t open_calls = 4'096;
 };
 
 }  // namespace memberlist

@@ -12,12 +12,7 @@
 // callback, however, the blocking functions of every node in the process fail with
 // `would_deadlock`. If they blocked instead, two nodes could wait for each other forever, because
 // no timeout of a node fires while one of its callbacks runs. Inside callbacks, use the start_
-// functions or those of asio.hpp.
-//
-// The names of the library's threads consist of "ml-" and the first twelve bytes of the node's
-// name; threads that look up host names are called "ml-resolver". The library's threads block all
-// signals except those raised by crashes and profilers. The application's threads therefore receive
-// SIGTERM and the like, and a closed connection never raises SIGPIPE.
+// functions or those of asio.hpp. docs/threads.md has more, also on signals.
 //
 // Every blocking or asynchronous operation ends with `shutting_down` when its node is shut down. A
 // timeout too large for the clock means no limit.
@@ -182,7 +177,7 @@ public:
 
     // Replaces this node's metadata (Config::metadata) and announces it. Waits, for at most
     // `timeout` (zero: no limit), until it has been gossiped. Errors:
-    // - `invalid_argument`: `metadata` is too long, Config::delegate supplies the metadata, or
+    // - `invalid_argument`: `metadata` is too long, Delegate::node_meta() supplies some, or
     //   `timeout` is negative. The metadata is unchanged.
     // - `timed_out`: `timeout` passed first. The new metadata is announced nevertheless.
     // - `shutting_down`: the node has left or is shut down.
@@ -215,9 +210,8 @@ public:
     // Sends a message on a topic to the member `node`. If the message goes over a stream, the call
     // blocks as send_reliable() does, and reports the same errors. If it goes out as a packet, the
     // call does not block. In a callback, it therefore works for messages that go out as packets,
-    // and returns `would_deadlock` for others. Success does not mean that the message was handled.
-    // A receiver that has not heard of this node yet keeps the message for up to two seconds, until
-    // gossip has announced this node to it.
+    // and returns `would_deadlock` for others: use post() there. Success does not mean that the
+    // message was handled.
     //
     // - `topic`: 1 to 255 bytes.
     // - `mode`: as a packet, over a stream, or whichever fits; see SendMode.
@@ -240,11 +234,29 @@ public:
         Duration timeout = no_timeout) {
         return send(node, topic, as_bytes(text), mode, timeout);
     }
+    // The same as send(), but never blocks, so callbacks may use it for any size. A message for a
+    // stream is queued; if that fails later, the node logs a warning and counts it in
+    // Stats::posts_failed. Such messages may overtake each other, and shutdown() drops those that
+    // are queued. `timeout` includes the time in the queue. One more error:
+    // - `limit_exceeded`: too much is queued (Config::limits.open_calls).
+    Result<void> post(std::string_view node, std::string_view topic, BytesOrText payload,
+                      SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
+    // Sends a request to the member `node`, and waits for the reply of its handler (on_request()).
+    // Each may have up to 20 MiB. Nothing is repeated: if a packet gets lost, the call times out.
+    // With SendMode::stream, both travel over streams. Errors besides those of post():
+    // - `invalid_argument`: `timeout` is not positive.
+    // - `limit_exceeded`: too many requests are open (Config::limits.open_calls).
+    // - `unhandled_topic`: the member has no handler for requests on this topic.
+    // - `no_response`: the member has failed or left meanwhile.
+    // - `timed_out`, or a system error of the stream.
+    //
+    // After the last two kinds, a cancellation or a shutdown, the request may be handled
+    // nevertheless. Go has no counterpart.
+    Result<Bytes> request(std::string_view node, std::string_view topic, BytesOrText payload,
+                          Duration timeout, SendMode mode = SendMode::automatic);
     // Gossips a message on a topic to all other members, without confirmation of delivery. Does not
     // block. C++ nodes pass it on like membership news and deliver it once. Go nodes receive every
-    // copy and do not pass it on. Each broadcast carries a number derived from our clock
-    // (topic.hpp). If a member's clock is more than a day behind ours, that member drops the
-    // broadcast (`future_broadcast`).
+    // copy and do not pass it on.
     //
     // - `topic`: 1 to 255 bytes.
     // - `key`: at most 255 bytes. If it is not empty, this broadcast replaces our earlier one that
@@ -275,12 +287,12 @@ public:
     // An empty topic stands for all topics without a handler of their own. Does not block or fail;
     // callbacks may call it. The previous handler may still be running on the node's thread when
     // on_message() returns. Keep everything that it refers to alive until it has finished, or until
-    // shutdown(). shutdown() releases all handlers.
-    //
-    // Messages from a sender that does not become a member within two seconds are dropped and
-    // counted as `unknown_sender`. Messages without a handler are counted as `unhandled_topic`;
-    // broadcasts among them are still passed on. Go has no counterpart.
+    // shutdown(). shutdown() releases all handlers. Go has no counterpart.
     void on_message(std::string topic, MessageHandler handler);
+    // The same for requests, whose topics are apart from those of messages.
+    void on_request(std::string topic, RequestHandler handler);
+    // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
+    void wake_gossip();
 
     // Stops the node without leaving, so the others see it fail. Open operations end with
     // `shutting_down`. When this returns, the sockets are closed and no more callbacks run, except
@@ -314,6 +326,9 @@ public:
     // Starts send(). The views need not outlive the call.
     OpId start_send(std::string_view node, std::string_view topic, BytesView payload, SendMode mode,
                     Duration timeout, Completion<> done, OpId id = {});
+    // Starts request(). The views need not outlive the call.
+    OpId start_request(std::string_view node, std::string_view topic, BytesOrText payload, Duration timeout,
+                       SendMode mode, Completion<Bytes> done, OpId id = {});
     // Calls `done` on the node's thread after `delay`, which is zero to a year. The delay is
     // measured on the node's clock (now()), so this also works where time is virtual (testing.hpp).
     // With a delay of zero, this moves work from other threads to the node's thread. `done`

@@ -8,6 +8,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -107,6 +108,13 @@ public:
     // Finds a member by name in O(log size). Returns nullopt if there is none, or if it failed or
     // left.
     std::optional<Node> find(std::string_view name) const;
+
+    // Returns the member that owns `key`, among those that `filter` accepts (null: all); nullopt if
+    // there is none. All nodes with the same members get the same owner, and when a member comes or
+    // goes, only its own keys move. Takes O(size); `filter` is not asked about every member. This
+    // is rendezvous hashing, and docs/guide/hash-ring.md specifies it for other languages.
+    std::optional<Node> owner(std::string_view key,
+                              const std::function<bool(const Node&)>& filter = nullptr) const;
 
     Iterator begin() const&;  ///< The first member by name.
     Iterator end() const&;    ///< Past the last member.

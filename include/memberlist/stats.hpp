@@ -115,6 +115,8 @@ struct Stats {
     std::vector<DropCount> drops;
     /// Push/pulls that asked a seed whether it has accepted us, because no packet showed that.
     std::uint64_t join_checks = 0;
+    /// Replies, requests and messages of Memberlist::post() whose stream failed.
+    std::uint64_t posts_failed = 0;
 };
 
 }  // namespace memberlist

@@ -1,4 +1,5 @@
-// Messages on topics: Memberlist::send() and broadcast() send them, on_message() receives them.
+// Messages on topics: Memberlist::post(), send() and broadcast() send them, and on_message()
+// receives them. request() asks a member, and on_request() answers.
 //
 // They are user messages whose payload is an envelope with the application's data in it.
 // docs/topics.md specifies the envelope for other implementations. To a Go node, it is a user
@@ -14,17 +15,39 @@
 // since 1970 (Clock::time_of_day()); each broadcast adds one. So the numbers are higher after a
 // restart than before, unless the clock was set back. To cover that case, the node asks the first
 // members that it meets for the highest number they have received from it. Its first broadcasts
-// wait up to half a second for the answers.
+// wait up to half a second for the answers. A member whose clock is more than a day behind the
+// sender's drops the broadcast (`future_broadcast`).
+//
+// A receiver that has not heard of the sender yet keeps its message for up to two seconds, until
+// gossip has announced it. Then the message is dropped and counted as `unknown_sender`. Messages
+// without a handler are counted as `unhandled_topic`; broadcasts among them are still passed on.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "memberlist/callback.hpp"
 #include "memberlist/node.hpp"
+#include "memberlist/result.hpp"
 
 namespace memberlist {
+
+/// A payload as a parameter: borrows bytes or text.
+struct BytesOrText {
+    BytesOrText() = default;  ///< Empty.
+    /// From Bytes, a BytesView and the like.
+    template <class Given>
+    requires std::convertible_to<const Given&, BytesView> BytesOrText(const Given& given) : bytes(given) {}
+    /// From a string, without its terminating zero.
+    template <class Given>
+    requires std::convertible_to<const Given&, std::string_view> BytesOrText(const Given& given)
+        : bytes(as_bytes(given)) {}
+
+    BytesView bytes;  ///< The payload.
+};
 
 /// How to send a message to one node.
 enum class SendMode : std::uint8_t {
@@ -64,5 +87,19 @@ struct TopicMessage {
 /// TopicMessage&` (callback.hpp). Called on the node's thread, like Config::on_event. May call the
 /// Memberlist. Must not throw.
 using MessageHandler = NodeCallback<TopicMessage>;
+
+/// A received request. To answer later, keep a copy; it does not keep the node running.
+struct TopicRequest : TopicMessage {
+    /// Sends the reply, as Memberlist::post() sends a message, and with its errors. Never blocks,
+    /// and may be called from any thread. After one success, further replies through any copy fail
+    /// with `invalid_argument`.
+    Result<void> reply(BytesOrText answer) const { return replier(answer.bytes); }
+
+    /// What reply() calls. A test of a handler may set it.
+    std::function<Result<void>(BytesView)> replier;
+};
+
+/// Handles the requests of a topic, under the rules for a MessageHandler.
+using RequestHandler = NodeCallback<TopicRequest>;
 
 }  // namespace memberlist

@@ -27,20 +27,17 @@ const (
 
 var topicMagic = []byte{0x89, 'M', 'L', 'T'}
 
-// envelope is a message on a topic. The number 0 means that it goes to one node.
+// envelope is a message on a topic.
 type envelope struct {
+	kind               byte
 	topic, key, sender string
 	number             uint64
 	payload            []byte
 }
 
 func (e envelope) encode() []byte {
-	kind := byte(topicToOne)
-	if e.number != 0 {
-		kind = topicToAll
-	}
 	out := append([]byte(nil), topicMagic...)
-	out = append(out, topicVersion, kind, byte(len(e.topic)), byte(len(e.key)))
+	out = append(out, topicVersion, e.kind, byte(len(e.topic)), byte(len(e.key)))
 	out = binary.BigEndian.AppendUint16(out, uint16(len(e.sender)))
 	out = binary.BigEndian.AppendUint64(out, e.number)
 	out = append(append(append(out, e.topic...), e.key...), e.sender...)
@@ -49,19 +46,22 @@ func (e envelope) encode() []byte {
 
 // decodeEnvelope expects a message that starts with the magic.
 func decodeEnvelope(message []byte) (envelope, error) {
-	if len(message) < topicHeadBytes || message[4] != topicVersion || message[5] > topicToAll {
-		return envelope{}, errors.New("an unknown version or kind, or cut off")
+	if len(message) < topicHeadBytes || message[4] != topicVersion {
+		return envelope{}, errors.New("an unknown version, or cut off")
 	}
 	topic, key, sender := int(message[6]), int(message[7]), int(binary.BigEndian.Uint16(message[8:]))
 	number := binary.BigEndian.Uint64(message[10:])
 	rest := message[topicHeadBytes:]
-	isToAll := message[5] == topicToAll
+	kind := message[5]
+	if kind > topicToAll && (kind < kindRequest || kind > kindNoHandler) {
+		return envelope{}, errors.New("an unknown kind")
+	}
 	if topic == 0 || sender == 0 || sender > maxSenderBytes || len(rest) < topic+key+sender ||
-		isToAll != (number != 0) || (!isToAll && key != 0) {
+		(kind == topicToOne) != (number == 0) || (kind != topicToAll && key != 0) {
 		return envelope{}, errors.New("lengths or a number that cannot be")
 	}
 	return envelope{
-		topic: string(rest[:topic]), key: string(rest[topic : topic+key]), number: number,
+		kind: kind, topic: string(rest[:topic]), key: string(rest[topic : topic+key]), number: number,
 		sender: string(rest[topic+key : topic+key+sender]), payload: rest[topic+key+sender:],
 	}, nil
 }
@@ -105,6 +105,7 @@ type topics struct {
 	name   string
 	queue  *memberlist.TransmitLimitedQueue
 	events *eventPrinter
+	calls  requests
 
 	mutex  sync.Mutex // guards the fields below
 	number uint64
@@ -113,7 +114,7 @@ type topics struct {
 
 func newTopics(name string, queue *memberlist.TransmitLimitedQueue, events *eventPrinter) *topics {
 	return &topics{name: name, queue: queue, events: events, number: uint64(time.Now().UnixMicro()),
-		seen: map[string]*seenNumbers{}}
+		calls: requests{name: name}, seen: map[string]*seenNumbers{}}
 }
 
 // receive handles the message if it is on a topic, and reports whether it is.
@@ -122,11 +123,15 @@ func (t *topics) receive(list *memberlist.Memberlist, message []byte) bool {
 		return false
 	}
 	e, err := decodeEnvelope(message)
-	isOurOwn := e.number != 0 && e.sender == t.name
+	isOurOwn := e.kind == topicToAll && e.sender == t.name
 	if err != nil || isOurOwn || !isMember(list, e.sender) {
 		return true
 	}
-	if e.number != 0 {
+	if e.kind >= kindRequest {
+		t.calls.receive(list, e)
+		return true
+	}
+	if e.kind == topicToAll {
 		if !t.isNews(e) {
 			return true
 		}
@@ -172,7 +177,7 @@ func (t *topics) forget(sender string) {
 func (t *topics) broadcast(topic, key string, payload []byte) {
 	t.mutex.Lock()
 	t.number++
-	e := envelope{topic: topic, key: key, sender: t.name, number: t.number, payload: payload}
+	e := envelope{kind: topicToAll, topic: topic, key: key, sender: t.name, number: t.number, payload: payload}
 	t.mutex.Unlock()
 	t.queue.QueueBroadcast(topicBroadcast{e, e.encode()})
 }

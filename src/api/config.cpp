@@ -6,6 +6,7 @@
 #include "api/settings.hpp"
 #include "core/state/timing_profiles.hpp"
 #include "frame/packet_budget.hpp"
+#include "os/process.hpp"
 
 namespace memberlist {
 
@@ -108,14 +109,14 @@ Result<void> check_compression(const Config& config) {
 Result<void> check_secret_key(const Config& config) {
     const std::size_t bytes = config.secret_key.size();
     if (bytes == 0 || bytes == 16 || bytes == 24 || bytes == 32) return {};
+    if (api::is_key_in_base64(config.secret_key))
+        return wrong_setting("secret_key", "text in base64", "the bytes that parse_key() makes of it");
     return wrong_setting("secret_key", text(bytes) + " bytes long", "16, 24 or 32 bytes long, or empty");
 }
 
 Result<void> check_metadata(const Config& config) {
     if (config.metadata.empty()) return {};
     const std::string size = text(config.metadata.size()) + " bytes long";
-    if (config.delegate)
-        return wrong_setting("metadata", size, "empty, because the delegate supplies the metadata");
     const std::size_t most = api::metadata_bytes_max(config);
     if (config.metadata.size() <= most) return {};
     return wrong_setting("metadata", size, "at most " + text(most) + " bytes long");
@@ -150,6 +151,13 @@ Config Config::local() {
     core::use_local_timing(config);
     config.tcp_timeout = 1s;
     return config;
+}
+
+Config Config::production(Config base) {
+    if (base.name.empty()) base.name = os::host_name();
+    const auto now = base.clock != nullptr ? base.clock->time_of_day() : std::chrono::system_clock::now();
+    base.first_incarnation = incarnation_from_clock(now);
+    return base;
 }
 
 Result<void> Config::validate() const {

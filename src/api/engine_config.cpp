@@ -134,6 +134,11 @@ Result<SocketAddress> bind_address(const Config& config) {
     return SocketAddress::parse(host + ":" + std::to_string(config.bind_port));
 }
 
+// 32 characters without padding may as well be the key itself.
+bool is_key_in_base64(BytesView secret_key) {
+    return secret_key.size() != 32 && parse_key(as_text(secret_key)).has_value();
+}
+
 Result<void> install_secret_key(Config& config) {
     if (config.secret_key.empty()) return {};
     if (config.keyring == nullptr) config.keyring = std::make_shared<Keyring>();

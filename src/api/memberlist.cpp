@@ -1,6 +1,7 @@
 #include "memberlist/memberlist.hpp"
 
 #include <future>
+#include <tuple>
 
 #include "api/running_node.hpp"
 
@@ -194,6 +195,27 @@ Result<void> Memberlist::send(std::string_view node_name, std::string_view topic
     return send_reliable(addressed->to, addressed->message, timeout);
 }
 
+Result<void> Memberlist::post(std::string_view node_name, std::string_view topic, BytesOrText payload,
+                              SendMode mode, Duration timeout) {
+    auto addressed = node().address(node_name, topic, payload.bytes, mode);
+    if (!addressed) return addressed.error();
+    return node().outbox().post(std::move(*addressed), timeout);
+}
+
+Result<Bytes> Memberlist::request(std::string_view node_name, std::string_view topic, BytesOrText payload,
+                                  Duration timeout, SendMode mode) {
+    if (auto may = check_may_wait(node(), "start_request()"); !may) return may.error();
+    const auto reply = std::make_shared<Result<Bytes>>(Errc::shutting_down);
+    std::ignore = wait_for(node(), [&](api::RunningNode::Done done) {
+        auto keep = [reply, done = std::move(done)](std::error_code error, Result<Bytes> outcome) mutable {
+            *reply = std::move(outcome);
+            done(error, {.operation = {}, .error = error});
+        };
+        node().requests().start({}, {node_name, topic, payload.bytes, timeout, mode}, std::move(keep));
+    });
+    return std::move(*reply);
+}
+
 Result<void> Memberlist::broadcast(std::string_view topic, BytesView payload, std::string_view key) {
     return node().broadcast(topic, payload, key);
 }
@@ -203,6 +225,12 @@ void Memberlist::mute_topics() { node().topics().mute(); }
 void Memberlist::on_message(std::string topic, MessageHandler handler) {
     node().topics().set_handler(std::move(topic), std::move(handler));
 }
+
+void Memberlist::on_request(std::string topic, RequestHandler handler) {
+    node().requests().handlers().set(std::move(topic), std::move(handler));
+}
+
+void Memberlist::wake_gossip() { node().wake_gossip(); }
 
 void Memberlist::shutdown() { node().shutdown(); }
 
@@ -262,6 +290,15 @@ OpId Memberlist::start_send(std::string_view node_name, std::string_view topic, 
     return run([&sender = node(), message = std::move(*addressed)] {
         return sender.send_best_effort(message.to, message.message);
     });
+}
+
+OpId Memberlist::start_request(std::string_view node_name, std::string_view topic, BytesOrText payload,
+                               Duration timeout, SendMode mode, Completion<Bytes> done, OpId id) {
+    return node().requests().start(
+        id, {node_name, topic, payload.bytes, timeout, mode},
+        [done = std::move(done)](std::error_code error, Result<Bytes> reply) mutable {
+            done(error, reply ? std::move(*reply) : Bytes());
+        });
 }
 
 OpId Memberlist::start_timer(Duration delay, Completion<> done, OpId id) {

@@ -24,6 +24,7 @@ void report_end(RunningNode::Done& done, OpId id, Error error) {
 }  // namespace
 
 Result<std::shared_ptr<RunningNode>> RunningNode::create(Config config, const EngineFactory& factory) {
+    const bool is_key_text = is_key_in_base64(config.secret_key);
     if (auto installed = install_secret_key(config); !installed) return installed.error();
     if (config.keyring != nullptr && !config.keyring->empty()) {
         if (auto checked = security::check_cipher(); !checked) return checked.error();
@@ -31,6 +32,8 @@ Result<std::shared_ptr<RunningNode>> RunningNode::create(Config config, const En
     auto engine_config = to_engine_config(config);
     if (!engine_config) return engine_config.error();
     std::shared_ptr<RunningNode> node(new RunningNode(*engine_config, std::move(config)));
+    if (is_key_text)
+        node->log_.warn("secret_key looks like base64, but is used as it is; parse_key() decodes it");
     engine_config->questions = questions_of(node->application_);
     engine_config->questions.delegate = &node->topics_;
     if (node->application_.relay) engine_config->questions.on_user_packet = &node->on_user_packet_;
@@ -49,8 +52,11 @@ RunningNode::RunningNode(const net::EngineConfig& engine_config, Config config)
       log_(engine_config.log),
       metrics_(engine_config.metrics),
       application_(std::move(config)),
+      outbox_(*this, application_.limits, engine_config.endpoint.frame.limits.user_message_bytes,
+              Telemetry(log_, metrics_)),
+      requests_(*this, application_, engine_config.endpoint.swim.hash_key),
       topics_(application_, budget_.gossip_payload_bytes_max(), engine_config.endpoint.swim.hash_key, view_,
-              Telemetry(log_, metrics_)) {}
+              Telemetry(log_, metrics_), std::bind_front(&Requests::on_message, &requests_)) {}
 
 OpId RunningNode::begin(OpId id, endpoint::Operation operation, Done done, Task prepare) {
     if (id == OpId{}) id = reserve();
@@ -94,10 +100,12 @@ Error RunningNode::attempt(OpId id, std::error_code refused, FunctionRef<Result<
 
 void RunningNode::cancel(OpId id) {
     engine_->post([this, id](std::error_code refused) {
-        if (refused) return;
-        engine_->step(
-            [&](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.cancel(now, id, out); });
+        if (!refused) cancel_now(id);
     });
+}
+
+void RunningNode::cancel_now(OpId id) {
+    engine_->step([&](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.cancel(now, id, out); });
 }
 
 OpId RunningNode::set_metadata(OpId id, Bytes metadata, Duration timeout, Done done) {
@@ -164,11 +172,12 @@ Result<void> RunningNode::check_may_use_topics() const {
     return {};
 }
 
-Result<RunningNode::Addressed> RunningNode::address(std::string_view node, std::string_view topic,
-                                                    BytesView payload, SendMode mode) const {
+Result<Addressed> RunningNode::address(std::string_view node, std::string_view topic, BytesView payload,
+                                       SendMode mode, CallPart part) const {
     if (auto may = check_may_use_topics(); !may) return may.error();
-    const auto envelope = topics_.address(topic, payload);
+    auto envelope = topics_.address(topic, payload);
     if (!envelope) return envelope.error();
+    envelope->part = part;
     const auto to = view_.find(node);
     if (!to) return Error{Errc::unknown_node, "no member is called '" + std::string(node) + "'"};
     Addressed addressed{to->to_node(), encode_topic_envelope(*envelope), mode == SendMode::packet};
@@ -193,8 +202,23 @@ Result<void> RunningNode::broadcast(std::string_view topic, BytesView payload, s
         if (refused) return;
         Memberlist node = handle();
         topics_.broadcast(node, engine_->now(), std::move(message));
+        wake_gossip_if_needed();
     });
     return {};
+}
+
+void RunningNode::wake_gossip() {
+    engine_->post([this](std::error_code refused) {
+        if (!refused)
+            engine_->step([](Endpoint& endpoint, TimePoint now, Actions&) { endpoint.wake_gossip(now); });
+    });
+}
+
+// For what is queued between steps.
+void RunningNode::wake_gossip_if_needed() {
+    if (!is_gossip_asleep_ || !topics_.needs_gossip_rounds()) return;
+    wake_gossip();
+    is_gossip_asleep_ = false;
 }
 
 void RunningNode::shutdown() {
@@ -205,6 +229,7 @@ void RunningNode::shutdown() {
 // --- what the engine reports ---------------------------------------------------------------------
 
 void RunningNode::on_step(const core::NodeContext& state, std::uint64_t over_limit) {
+    is_gossip_asleep_ = state.is_gossip_asleep;
     view_.publish(state, over_limit);
     const TimePoint now = engine_->now();
     topics_.expire(now);
@@ -232,19 +257,25 @@ void RunningNode::on_event(Event event, const core::MemberTable& members) {
         counters_.count<&Stats::user_messages_received>();
         if (uses_topics_) {
             Memberlist node = handle();
-            if (topics_.on_message(node, engine_->now(), *message)) return;
+            if (topics_.on_message(node, engine_->now(), *message)) return wake_gossip_if_needed();
         }
     }
     EventRecord record{++last_event_, std::move(event)};
     view_.apply(record, members);  // which counts it
     metrics_.count(metric_of<&Stats::events>);
-    if (const auto* left = std::get_if<NodeLeft>(&record.event)) topics_.on_gone(left->node.name);
+    if (const auto* left = std::get_if<NodeLeft>(&record.event)) on_gone(left->node.name);
     const auto shared = std::make_shared<const EventRecord>(std::move(record));
     feed_queues(shared);
     Memberlist node = handle();  // after the view has changed, in case there is no memory left
     if (application_.on_event) application_.on_event(node, *shared);
     const auto* const joined = std::get_if<NodeJoined>(&shared->event);
     if (joined != nullptr && uses_topics_) topics_.on_joined(node, engine_->now(), joined->node.name);
+}
+
+void RunningNode::on_gone(const std::string& member) {
+    topics_.on_gone(member);
+    requests_.on_gone(member);
+    outbox_.on_gone(member);
 }
 
 void RunningNode::feed_queues(const EventQueue::Record& record) {
@@ -281,6 +312,7 @@ Stats RunningNode::stats() const {
     Stats stats = view_.stats(engine_->now(), topics_.drops());
     counters_.add_to(stats);
     topics_.counters().add_to(stats);
+    outbox_.counters().add_to(stats);
     return stats;
 }
 
@@ -296,6 +328,7 @@ void RunningNode::on_stopped() {
     MEMBERLIST_ASSERT(operations_.empty());
     application_ = {};
     topics_.forget_handlers();
+    requests_.handlers().forget_all();
     std::vector<std::weak_ptr<EventQueue>> queues;
     {
         const std::lock_guard lock(queues_mutex_);

@@ -14,6 +14,8 @@
 
 #include "api/engine_factory.hpp"
 #include "api/event_queue.hpp"
+#include "api/outbox.hpp"
+#include "api/requests.hpp"
 #include "api/topics/topics.hpp"
 #include "api/view/member_view.hpp"
 #include "base/function_ref.hpp"
@@ -49,6 +51,8 @@ public:
     // The same for an operation that consists of `task` only.
     OpId run(OpId id, Task task, Done done);
     void cancel(OpId id);
+    // The same on the engine's thread, from a posted command.
+    void cancel_now(OpId id);
 
     Result<void> send_best_effort(const Node& to, BytesView payload);
     Result<void> confirm_dead(std::string_view name);
@@ -58,19 +62,17 @@ public:
     OpId set_metadata(OpId id, Bytes metadata, Duration timeout, Done done);
     std::shared_ptr<EventQueue> open_queue(EventStreamLimits limits);
 
-    // A topic message ready to send: sender and receiver are resolved, and the size is checked.
-    struct Addressed {
-        Node to;
-        Bytes message;
-        bool as_packet = false;
-    };
-    Result<Addressed> address(std::string_view node, std::string_view topic, BytesView payload,
-                              SendMode mode) const;
+    Result<Addressed> address(std::string_view node, std::string_view topic, BytesView payload, SendMode mode,
+                              CallPart part = {}) const;
     Result<void> broadcast(std::string_view topic, BytesView payload, std::string_view key);
+    void wake_gossip();
     Topics& topics() { return topics_; }
+    Outbox& outbox() { return outbox_; }
+    Requests& requests() { return requests_; }
 
     Stats stats() const;
     void shutdown();
+    bool is_shut_down() const { return is_shut_down_; }
 
     const net::Engine& engine() const { return *engine_; }
     net::Engine& engine() { return *engine_; }
@@ -84,6 +86,8 @@ private:
     void on_finish(endpoint::Finish finish) override;
     void on_stopped() override;
     Error attempt(OpId id, std::error_code refused, FunctionRef<Result<void>()> task);
+    void wake_gossip_if_needed();
+    void on_gone(const std::string& member);
     void poll_gauges(TimePoint now);
     Result<void> check_may_use_topics() const;
     bool offer_to_relay(TimePoint now, BytesView message);
@@ -101,12 +105,15 @@ private:
     // Kept for its delegates and callbacks; cleared when the engine has stopped.
     Config application_;
     MemberView view_;
+    Outbox outbox_;
+    Requests requests_;
     Topics topics_;
     const std::function<bool(TimePoint, BytesView)> on_user_packet_ =
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
     std::uint64_t last_event_ = 0;               // engine's thread only
     TimePoint next_poll_ = TimePoint::min();     // engine's thread only
+    bool is_gossip_asleep_ = false;              // engine's thread only
     std::mutex queues_mutex_;                    // guards `queues_` and `is_stopped_`
     std::vector<std::weak_ptr<EventQueue>> queues_;
     bool is_stopped_ = false;

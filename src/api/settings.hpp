@@ -114,6 +114,7 @@ inline constexpr Setting<NodeLimits> of_limits[] = {
      "Bytes that all streams hold"},
     {"Limits", "packet_bytes", &NodeLimits::packet_bytes, {65'535, 32 * mebibyte},
      "Bytes of a packet that does not arrive by UDP"},
+    {"Limits", "open_calls", &NodeLimits::open_calls, {1, 1'048'576}, "Own requests that wait for a reply"},
     {"Limits", "join_parallel", &NodeLimits::join_parallel, {1, 256}, "Addresses that a join dials at once"},
     {"Limits", "incarnation_jump", &NodeLimits::incarnation_jump, jump,
      "Largest accepted jump of an incarnation. Set it on all nodes or on none, and never beside Go nodes"},

@@ -108,6 +108,8 @@ inline constexpr CounterRow counter_rows[] = {
      "User messages received in packets and over streams."},
     {&Stats::user_messages_sent, "user_messages_sent", "memberlist.user_messages_sent",
      "User messages sent to a single node."},
+    {&Stats::posts_failed, "posts_failed", "memberlist.topics.posts_failed",
+     "Posted messages, requests and replies whose stream failed."},
 };
 
 // The index of a field's row, and its metric. A field without a row does not compile.

@@ -20,8 +20,10 @@ void Swim::start(TimePoint now, Effects& out) {
     };
     const SwimConfig& config = context_.config;
     first(TimerKind::probe_tick, config.probe_interval, config.probe_interval);
-    if (config.gossip_nodes > 0)
-        first(TimerKind::gossip_tick, config.gossip_interval, config.gossip_interval);
+    if (config.gossip_nodes > 0 && config.gossip_interval > Duration::zero()) {
+        last_gossip_tick_ = now + context_.rng.below(config.gossip_interval);
+        gossip_timer_ = tick_again(last_gossip_tick_, now, TimerKind::gossip_tick, config.gossip_interval);
+    }
     // Not scaled to the cluster's size: nodes that start together miss some of each other's news.
     first(TimerKind::push_pull_tick, config.push_pull_interval, config.push_pull_interval);
     first(TimerKind::heal_tick, config.heal_interval, Duration::zero());
@@ -90,13 +92,14 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
         case TimerKind::probe_tick:
             tick_again(due, now, timer.kind, context_.config.probe_interval);
             context_.peer_log.renew();
+            // An empty round, so that metrics and the times for catching up go on.
+            if (context_.is_gossip_asleep && !needs_gossip_ticks()) gossip_round(now, out);
             prober_.on_tick(now, out);
             return send_extra_pings(now, out);
         case TimerKind::gossip_tick:
-            tick_again(due, now, timer.kind, context_.config.gossip_interval);
-            gossip_.on_tick(now, out);
-            send_extra_pings(now, out);
-            return push_pull_.catch_up(now, out);
+            last_gossip_tick_ = due;
+            gossip_timer_ = tick_again(due, now, timer.kind, context_.config.gossip_interval);
+            return gossip_round(now, out);
         case TimerKind::push_pull_tick:
             repeat(now, timer.kind, push_pull_.interval());
             return push_pull_.on_tick(out);
@@ -120,6 +123,28 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
     }
 }
 
+void Swim::gossip_round(TimePoint now, Effects& out) {
+    gossip_.on_tick(now, out);
+    send_extra_pings(now, out);
+    push_pull_.catch_up(now, out);
+}
+
+bool Swim::needs_gossip_ticks() const {
+    return gossip_.may_have_some() || verification_.has_sample() || context_.is_leaving;
+}
+
+void Swim::pace_gossip(TimePoint now) {
+    bool& is_asleep = context_.is_gossip_asleep;
+    if ((!gossip_timer_ && !is_asleep) || needs_gossip_ticks() != is_asleep) return;
+    if (is_asleep) {
+        gossip_timer_ =
+            tick_again(last_gossip_tick_, now, TimerKind::gossip_tick, context_.config.gossip_interval);
+    } else {
+        context_.timers.cancel(gossip_timer_);
+    }
+    is_asleep = !is_asleep;
+}
+
 // These have no timer, so that they wake no node. Both ticks call this, as either may be off.
 void Swim::send_extra_pings(TimePoint now, Effects& out) {
     verification_.ping_sample(now, gossip_.is_spreading(), out);
@@ -135,10 +160,10 @@ void Swim::check_queue(TimePoint now) {
 
 // Like Go's tickers: the next tick follows the schedule, however late this one fired. Ticks missed
 // during a pause are skipped.
-void Swim::tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval) {
+TimerId Swim::tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval) {
     TimePoint next = due + interval;
     if (next <= now) next += ((now - next) / interval + 1) * interval;
-    context_.timers.schedule(next, {kind, 0});
+    return context_.timers.schedule(next, {kind, 0});
 }
 
 // Like Go's other timers: an interval after the last action.

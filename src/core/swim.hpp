@@ -62,6 +62,9 @@ public:
     // next_deadline() is not after `now`.
     void on_deadline(TimePoint now, Effects& out);
     std::optional<TimePoint> next_deadline() const { return context_.timers.next(); }
+    // Call it at the end of each step. Stops the ticks of gossip while they have nothing to do, and
+    // resumes them on their old schedule. Go's ticker never stops.
+    void pace_gossip(TimePoint now);
 
     // Drops all queued gossip, for simulations that begin with a converged cluster.
     void drop_gossip() {
@@ -113,7 +116,9 @@ private:
     void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
     void send_extra_pings(TimePoint now, Effects& out);
     void fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out);
-    void tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval);
+    void gossip_round(TimePoint now, Effects& out);
+    bool needs_gossip_ticks() const;
+    TimerId tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval);
     void repeat(TimePoint now, TimerKind kind, Duration interval);
     void check_queue(TimePoint now);
     std::vector<MemberId> pick_leave_receivers();
@@ -133,6 +138,8 @@ private:
     PartitionHealing healing_{context_};
     BroadcastWaits waits_{context_};
     OpId leave_{};  // the latest one
+    TimerId gossip_timer_;
+    TimePoint last_gossip_tick_;  // as scheduled; before the first, an interval earlier than that
 };
 
 }  // namespace memberlist::core

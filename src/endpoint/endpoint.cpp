@@ -290,6 +290,7 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     while (const auto attempt = joins_.next_attempt()) begin_attempt(now, *attempt, out);
     if (!effects_.list().empty()) perform_effects(now, out);
     joins_.finish_complete(out);
+    swim_.pace_gossip(now);
     if (limits_.empty()) return;
     for (const Action& action : out.list()) {
         if (const auto* finish = std::get_if<Finish>(&action)) limits_.forget(finish->operation);

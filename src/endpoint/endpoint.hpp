@@ -84,6 +84,8 @@ public:
     void begin(TimePoint now, OpId id, Operation operation, Actions& out);
     // Ends the operation with `operation_canceled`. No effect if it is over.
     void cancel(TimePoint now, OpId operation, Actions& out);
+    // Delegate::needs_gossip_rounds() may have become true.
+    void wake_gossip(TimePoint now) { swim_.pace_gossip(now); }
     // Declares an unreachable member dead. No effect on any other.
     void confirm_dead(TimePoint now, std::string_view name, Actions& out);
     // Declares that a failed or unreachable member has left for good. False: no such member is

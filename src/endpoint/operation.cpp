@@ -73,14 +73,17 @@ Result<void> Ping::start(OperationContext& context, OpId id) const {
     return {};
 }
 
+Result<void> check_stream_payload(std::size_t bytes, std::size_t limit) {
+    if (bytes <= limit) return {};
+    return Error{Errc::message_too_large, "a stream carries at most " + std::to_string(limit) +
+                                              " bytes of user message, not " + std::to_string(bytes)};
+}
+
 Result<void> SendReliable::start(OperationContext& context, OpId id) {
     if (auto named = check_node_name(context.config.require_node_names, to.name); !named) return named;
-    const std::size_t limit = context.config.frame.limits.user_message_bytes;
-    if (payload.size() > limit) {
-        return Error{Errc::message_too_large, "a stream carries at most " + std::to_string(limit) +
-                                                  " bytes of user message, not " +
-                                                  std::to_string(payload.size())};
-    }
+    if (auto fits = check_stream_payload(payload.size(), context.config.frame.limits.user_message_bytes);
+        !fits)
+        return fits;
     context.swim.counters().count<&Stats::user_messages_sent>();
     context.streams.open(context.now, to.address, to.name, std::make_unique<Delivery>(id, std::move(payload)),
                          context.out);

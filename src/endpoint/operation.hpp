@@ -107,6 +107,9 @@ struct Timer {
 
 using Operation = std::variant<Join, Rejoin, Leave, UpdateMetadata, Ping, SendReliable, Timer>;
 
+// Error: `message_too_large`.
+Result<void> check_stream_payload(std::size_t bytes, std::size_t limit);
+
 // The rule for every timeout. Error: `invalid_argument`.
 inline Result<void> check_timeout(Duration timeout) {
     if (timeout >= Duration::zero()) return {};

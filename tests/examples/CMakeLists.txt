@@ -18,8 +18,10 @@ endforeach()
 example(hello memberlist::shared)
 example(consul memberlist::serf_shared)
 
-example(coroutine memberlist::shared Asio::Asio)
-example_test(coroutine example_coroutine)
+foreach(name coroutine requests)
+    example(${name} memberlist::shared Asio::Asio)
+    example_test(${name} example_${name})
+endforeach()
 
 example(status memberlist::status)
 example_test(status example_status)

@@ -5,9 +5,8 @@
 #include <iostream>
 
 int main() {
-    memberlist::Config config = memberlist::Config::lan();
-    config.name = "cpp-1";
-    auto node = memberlist::Memberlist::create(config);     // starts on a thread of its own
-    if (!node || !node->join({"10.0.0.5:7946"})) return 1;  // any member, whether C++ or Go
+    memberlist::Config config = memberlist::Config::production();  // named after this host
+    auto node = memberlist::Memberlist::create(config);            // starts on a thread of its own
+    if (!node || !node->join({"10.0.0.5:7946"})) return 1;         // any member, whether C++ or Go
     for (const auto& member : node->members()) std::cout << member.name << '\n';
 }

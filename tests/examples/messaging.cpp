@@ -54,8 +54,9 @@ int main() {
         if (!node->join({alice->bound_address().to_string()}, 1min)) return 1;
 
     // --- sending ---
-    // To one member, by name: as a packet if it fits into one, otherwise over a stream.
-    if (const auto sent = carol->send("alice", "cache", as_bytes("what is the price of tea?")); !sent)
+    // To one member, by name: as a packet if it fits into one, otherwise over a stream. The call
+    // never blocks, so handlers may make it, too.
+    if (const auto sent = carol->post("alice", "cache", as_bytes("what is the price of tea?")); !sent)
         return std::cerr << sent.error().message() << '\n', 1;
     if (!heard.wait_for(1)) return 1;
 
@@ -71,7 +72,7 @@ int main() {
     for (const Node& member : members)
         std::cout << member.name << " at " << member.address.to_string() << ", "
                   << node_state_name(member.state) << '\n';
-    if (const auto nobody = bob->send("dave", "cache", {});
+    if (const auto nobody = bob->post("dave", "cache", {});
         nobody || nobody.error().code != Errc::unknown_node)
         return 1;
     return members.find("carol") ? 0 : 1;

@@ -32,6 +32,7 @@ public:
     std::vector<UserMessage> take(std::string_view sender);
     // Removes and returns the messages that have waited too long.
     std::vector<Entry> expire(TimePoint now);
+    bool empty() const { return entries_.empty(); }
 
 private:
     std::deque<Entry> entries_;  // oldest first

@@ -40,6 +40,7 @@ public:
     // Drops messages that have waited for `queue_time`, and forgets old ones.
     void expire(TimePoint now);
 
+    std::size_t size() const { return queue_.size(); }
     std::uint64_t relayed() const { return relayed_; }
     // See Stats::relayed_messages_dropped.
     std::uint64_t dropped() const { return dropped_ + queue_.dropped(); }

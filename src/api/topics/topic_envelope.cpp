@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::array<std::uint8_t, 4> magic{0x89, 'M', 'L', 'T'};
 constexpr std::uint8_t version = 1;
-constexpr std::uint8_t kind_direct = 0;
+constexpr std::uint8_t kind_direct = CallPart::none;
 constexpr std::uint8_t kind_broadcast = 1;
 constexpr std::uint8_t kind_number_question = 2;
 constexpr std::uint8_t kind_number_answer = 3;
@@ -64,12 +64,15 @@ bool has_topic_envelope(BytesView message) {
 Result<TopicEnvelope> decode_topic_envelope(BytesView message) {
     const auto head = decode_head(message);
     if (!head) return malformed("is truncated in its header, or of an unknown version");
-    if (head->kind > kind_broadcast) return malformed("has an unknown kind");
+    const bool is_of_call = head->kind >= CallPart::request && head->kind <= CallPart::no_handler;
+    if (head->kind > kind_broadcast && !is_of_call) return malformed("has an unknown kind");
     if (head->topic_bytes == 0 || head->sender_bytes == 0 || head->sender_bytes > sender_bytes_max)
         return malformed("has no topic, or a sender of invalid length");
     if (head->kind == kind_direct && (head->number != 0 || head->key_bytes != 0))
         return malformed("to one node has a number or a key");
     if (head->kind == kind_broadcast && head->number == 0) return malformed("to all nodes has no number");
+    if (is_of_call && (head->number == 0 || head->key_bytes != 0))
+        return malformed("of a request has no number, or a key");
     BytesView rest = message.subspan(head_bytes);
     if (rest.size() < head->topic_bytes + head->key_bytes + head->sender_bytes)
         return malformed("is truncated in its names");
@@ -84,17 +87,18 @@ Result<TopicEnvelope> decode_topic_envelope(BytesView message) {
     envelope.sender = take(head->sender_bytes);
     envelope.payload = rest;
     if (head->kind == kind_broadcast) envelope.number = head->number;
+    if (is_of_call) envelope.part = {static_cast<CallPart::Role>(head->kind), head->number};
     return envelope;
 }
 
 Bytes encode_topic_envelope(const TopicEnvelope& envelope) {
     Bytes out;
     out.reserve(topic_overhead(envelope) + envelope.payload.size());
-    encode_head({.kind = envelope.number ? kind_broadcast : kind_direct,
+    encode_head({.kind = envelope.number ? kind_broadcast : std::uint8_t{envelope.part.role},
                  .topic_bytes = envelope.topic.size(),
                  .key_bytes = envelope.key.size(),
                  .sender_bytes = envelope.sender.size(),
-                 .number = envelope.number.value_or(0)},
+                 .number = envelope.number.value_or(envelope.part.call)},
                 out);
     append(out, as_bytes(envelope.topic));
     append(out, as_bytes(envelope.key));

@@ -14,6 +14,13 @@ namespace memberlist::api {
 inline constexpr std::size_t topic_bytes_max = 255;
 inline constexpr std::size_t topic_key_bytes_max = 255;
 
+// The part that a message plays in a request. The values are its kind on the wire.
+struct CallPart {
+    enum Role : std::uint8_t { none = 0, request = 4, stream_request = 5, reply = 6, no_handler = 7 };
+    Role role = none;
+    std::uint64_t call = 0;  // chosen by the node that asks; at least 1
+};
+
 // Holds views, valid as long as the bytes they were decoded from.
 struct TopicEnvelope {
     std::string_view topic;
@@ -21,6 +28,7 @@ struct TopicEnvelope {
     std::optional<std::uint64_t> number;  // broadcast only; at least 1, rising per sender
     std::string_view key;                 // broadcast only; empty if there is none
     BytesView payload;
+    CallPart part{};
 };
 
 // Whether `message` begins with the magic bytes.

@@ -6,10 +6,11 @@
 namespace memberlist::api {
 
 Topics::Topics(const Config& config, std::size_t gossip_bytes_max, const HashKey& hash_key,
-               const MemberView& view, Telemetry telemetry)
+               const MemberView& view, Telemetry telemetry, CallReader calls)
     : name_(config.name),
       retransmit_mult_(config.retransmit_mult),
       delegate_(config.delegate.get()),
+      calls_(std::move(calls)),
       view_(view),
       telemetry_(std::move(telemetry)),
       broadcasts_(config.limits.broadcasts, gossip_bytes_max, hash_key),
@@ -20,40 +21,15 @@ Topics::Topics(const Config& config, std::size_t gossip_bytes_max, const HashKey
     for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
 }
 
-// The old handler is destroyed after the lock is released, because its destructor may call us.
 void Topics::set_handler(std::string topic, MessageHandler handler) {
     // A handler of all messages may belong to a node that only watches a cluster of Go nodes.
     if (handler && !topic.empty()) numbers_.note_use();
-    Handler kept = handler ? std::make_shared<const MessageHandler>(std::move(handler)) : nullptr;
-    std::map<std::string, Handler, std::less<>>::node_type removed;
-    const std::lock_guard lock(mutex_);
-    if (is_over_) return;
-    if (kept != nullptr) {
-        kept.swap(handlers_[std::move(topic)]);
-    } else {
-        removed = handlers_.extract(topic);
-    }
-}
-
-void Topics::forget_handlers() {
-    std::map<std::string, Handler, std::less<>> forgotten;
-    const std::lock_guard lock(mutex_);
-    forgotten.swap(handlers_);
-    is_over_ = true;
+    handlers_.set(std::move(topic), std::move(handler));
 }
 
 DropCounters Topics::drops() const {
     const std::lock_guard lock(mutex_);
     return drops_;
-}
-
-Topics::Handler Topics::handler_of(std::string_view topic) const {
-    const std::lock_guard lock(mutex_);
-    for (const std::string_view wanted : {topic, std::string_view()}) {
-        const auto handler = handlers_.find(wanted);
-        if (handler != handlers_.end()) return handler->second;
-    }
-    return nullptr;
 }
 
 // --- sending -------------------------------------------------------------------------------------
@@ -139,8 +115,10 @@ bool Topics::accept_broadcast(Memberlist& node, TimePoint now, const TopicEnvelo
 
 void Topics::deliver(Memberlist& node, const core::CompactNode& sender, const TopicEnvelope& envelope,
                      UserMessage& message) {
-    const Handler handler = handler_of(envelope.topic);
-    if (handler == nullptr) return drop({Errc::unhandled_topic, std::string(envelope.topic)}, message.from);
+    const Error unhandled{Errc::unhandled_topic, std::string(envelope.topic)};
+    const bool is_of_call = envelope.part.role != CallPart::none;
+    const auto handler = is_of_call ? nullptr : handlers_.find(envelope.topic);
+    if (is_of_call ? calls_ == nullptr : handler == nullptr) return drop(unhandled, message.from);
     const bool is_at_home = sender.address().ip == message.from.ip;
     TopicMessage opened{.sender = sender.to_node(),
                         .topic = std::string(envelope.topic),
@@ -154,7 +132,8 @@ void Topics::deliver(Memberlist& node, const core::CompactNode& sender, const To
     const auto envelope_bytes = static_cast<std::ptrdiff_t>(message.payload.size() - envelope.payload.size());
     message.payload.erase(message.payload.begin(), message.payload.begin() + envelope_bytes);
     opened.payload = std::move(message.payload);
-    (*handler)(node, opened);
+    if (!is_of_call) return (*handler)(node, opened);
+    if (!calls_(node, envelope.part, std::move(opened))) drop(unhandled, message.from);
 }
 
 bool Topics::relay(TimePoint now, BytesView message) {
@@ -203,17 +182,28 @@ void Topics::report_queue() {
 // --- between the core and the application --------------------------------------------------------
 
 Result<void> Topics::set_metadata(Bytes metadata) {
-    if (delegate_ != nullptr)
-        return Error{Errc::invalid_argument, "the delegate supplies the metadata; call update_metadata()"};
     const std::lock_guard lock(mutex_);
+    if (is_metadata_delegated_)
+        return Error{Errc::invalid_argument, "the delegate supplies the metadata; call update_metadata()"};
     metadata_ = std::move(metadata);
     return {};
 }
 
 Bytes Topics::node_meta(std::size_t limit) {
-    if (delegate_ != nullptr) return delegate_->node_meta(limit);
-    const std::lock_guard lock(mutex_);
-    return metadata_;
+    Bytes delegated = delegate_ != nullptr ? delegate_->node_meta(limit) : Bytes();
+    std::unique_lock lock(mutex_);
+    is_metadata_delegated_ = !delegated.empty();
+    if (delegated.empty()) return metadata_;
+    const bool is_replaced = !std::exchange(metadata_, {}).empty();
+    lock.unlock();
+    if (is_replaced) telemetry_.log.warn("our metadata is dropped, because the delegate supplies its own");
+    return delegated;
+}
+
+// Early messages need the steps of the gossip to expire in time.
+bool Topics::needs_gossip_rounds() {
+    return (broadcasts_.size() > 0 && !is_muted()) || relay_.size() > 0 || !early_.empty() ||
+           (delegate_ != nullptr && delegate_->needs_gossip_rounds());
 }
 
 Bytes Topics::local_state(bool join) { return delegate_ == nullptr ? Bytes() : delegate_->local_state(join); }

@@ -6,12 +6,13 @@
 // thread; all other functions run on the engine's thread, which also calls the handlers.
 #pragma once
 
-#include <map>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <set>
 
 #include "api/topics/early_messages.hpp"
+#include "api/topics/handler_table.hpp"
 #include "api/topics/relay.hpp"
 #include "api/topics/topic_broadcasts.hpp"
 #include "api/topics/topic_numbers.hpp"
@@ -26,15 +27,18 @@ namespace memberlist::api {
 
 class Topics final : public Delegate {
 public:
+    // Takes a request or a reply. Returns false for a request without a handler.
+    using CallReader = std::function<bool(Memberlist& node, CallPart part, TopicMessage message)>;
+
     // `view` and the delegate of `config`, if any, outlive the engine. `gossip_bytes_max`: size of
     // the largest broadcast, envelope included.
     Topics(const Config& config, std::size_t gossip_bytes_max, const HashKey& hash_key,
-           const MemberView& view, Telemetry telemetry);
+           const MemberView& view, Telemetry telemetry, CallReader calls = nullptr);
 
     // Registers `handler` for `topic`, replacing any previous one; a null handler unregisters it.
     // The empty topic receives messages on topics without a handler of their own. Any thread.
     void set_handler(std::string topic, MessageHandler handler);
-    void forget_handlers();
+    void forget_handlers() { handlers_.forget_all(); }
     // See Memberlist::mute_topics().
     void mute() { numbers_.mute(); }
     bool is_muted() const { return numbers_.is_muted(); }
@@ -65,29 +69,28 @@ public:
         stale_senders_.erase(member);
     }
 
-    // Replaces our metadata. `invalid_argument` if the delegate supplies them. Any thread.
+    // Replaces our metadata. `invalid_argument` if the delegate supplies some. Any thread.
     Result<void> set_metadata(Bytes metadata);
     Bytes node_meta(std::size_t limit) override;
     std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override;
+    bool needs_gossip_rounds() override;
     Bytes local_state(bool join) override;
     void merge_remote_state(BytesView state, bool join) override;
 
 private:
-    using Handler = std::shared_ptr<const MessageHandler>;
-
     void read(Memberlist& node, TimePoint now, const TopicEnvelope& envelope, UserMessage& message);
     // Returns whether to deliver the broadcast, and passes it on if it is news.
     bool accept_broadcast(Memberlist& node, TimePoint now, const TopicEnvelope& envelope,
                           const UserMessage& message);
     void deliver(Memberlist& node, const core::CompactNode& sender, const TopicEnvelope& envelope,
                  UserMessage& message);
-    Handler handler_of(std::string_view topic) const;
     void drop(const Error& error, const SocketAddress& from);
     void report_queue();
 
     const std::string name_;
     const std::uint32_t retransmit_mult_;
     Delegate* const delegate_;
+    const CallReader calls_;
     const MemberView& view_;
     const Telemetry telemetry_;
     LimitedLog peer_log_{telemetry_.log};  // for warnings that any member can cause
@@ -97,13 +100,13 @@ private:
     std::set<std::string, std::less<>> stale_senders_;  // for which the log has a warning
     EarlyMessages early_;
     Relay relay_;
+    HandlerTable<MessageHandler> handlers_;
     bool is_our_turn_ = false;
     unsigned packets_ = 0;
 
     mutable std::mutex mutex_;  // guards the members below
-    Bytes metadata_;            // unless there is a delegate
-    std::map<std::string, Handler, std::less<>> handlers_;
-    bool is_over_ = false;  // forget_handlers() was called; later handlers are ignored
+    Bytes metadata_;
+    bool is_metadata_delegated_ = false;  // the delegate's last answer was not empty
     DropCounters drops_;
 };
 

@@ -4,6 +4,23 @@
 
 namespace memberlist {
 
+namespace {
+
+// docs/guide/hash-ring.md specifies these. They must never change.
+std::uint64_t fnv1a(std::string_view text) {
+    std::uint64_t hash = 0xcbf2'9ce4'8422'2325;
+    for (const std::uint8_t byte : as_bytes(text)) hash = (hash ^ byte) * 0x100'0000'01b3;
+    return hash;
+}
+
+std::uint64_t scrambled(std::uint64_t x) {
+    x = (x ^ x >> 30) * 0xbf58'476d'1ce4'e5b9;
+    x = (x ^ x >> 27) * 0x94d0'49bb'1331'11eb;
+    return x ^ x >> 31;
+}
+
+}  // namespace
+
 Members::Members() : Members(std::make_shared<api::MemberTree>(), 0) {}
 Members::Members(const Members& other) noexcept : Members(other.tree_, other.sequence_) {}
 Members::Members(std::shared_ptr<const api::MemberTree> tree, std::uint64_t sequence)
@@ -26,6 +43,23 @@ std::size_t Members::suspects() const { return tree_->suspects(); }
 std::optional<Node> Members::find(std::string_view name) const {
     const auto* const entry = tree_->find(name);
     return entry == nullptr ? std::nullopt : std::optional(entry->to_node());
+}
+
+std::optional<Node> Members::owner(std::string_view key,
+                                   const std::function<bool(const Node&)>& filter) const {
+    const std::uint64_t of_key = scrambled(fnv1a(key));
+    const core::CompactNode* best = nullptr;
+    std::uint64_t best_score = 0;
+    for (std::size_t chunk = 0; chunk < tree_->chunks(); ++chunk) {
+        for (std::size_t i = 0; i < tree_->chunk_size(chunk); ++i) {
+            const core::CompactNode& member = tree_->at(chunk, i);
+            const std::uint64_t score = scrambled(fnv1a(member.name()) ^ of_key);
+            if ((best != nullptr && score <= best_score) || (filter && !filter(member.to_node()))) continue;
+            best = &member;
+            best_score = score;
+        }
+    }
+    return best == nullptr ? std::nullopt : std::optional(best->to_node());
 }
 
 Members::Iterator Members::begin() const& { return {tree_.get(), 0}; }

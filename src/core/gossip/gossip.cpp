@@ -27,8 +27,7 @@ PacketRoom Gossip::empty_packet_room() const {
 void Gossip::on_tick(TimePoint now, Effects& out) {
     ++context_.counters.gossip_ticks;
     has_application_sent_ = false;
-    const bool delegate_may_have_some = context_.questions.delegate != nullptr;
-    if (context_.broadcasts.size() == 0 && !delegate_may_have_some) return;
+    if (!may_have_some()) return;
 
     pick_random(
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,

@@ -15,6 +15,10 @@ public:
 
     // Sends queued broadcasts to a few random members.
     void on_tick(TimePoint now, Effects& out);
+    bool may_have_some() const {
+        Delegate* const delegate = context_.questions.delegate;
+        return context_.broadcasts.size() > 0 || (delegate != nullptr && delegate->needs_gossip_rounds());
+    }
     // Whether we have news queued, or the application has sent some since the last tick began.
     bool is_spreading() const { return context_.broadcasts.size() > 0 || has_application_sent_; }
 

@@ -31,6 +31,7 @@ public:
     void ping_join_partner(TimePoint now, MemberId id, Effects& out);
     // Pings a sample of the members that are new since the last one, if it is time.
     void ping_sample(TimePoint now, bool is_gossip_spreading, Effects& out);
+    bool has_sample() const { return new_members_ > 0; }
     // Returns false if the ack answers none of these pings.
     bool on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack);
 

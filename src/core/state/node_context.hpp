@@ -132,6 +132,7 @@ struct NodeContext {
     // --- what is still to do ---
     BroadcastQueue broadcasts;
     DeadlineIndex<Timer> timers;
+    bool is_gossip_asleep = false;  // see Swim::pace_gossip()
 
     // --- rules, and records of what peers did ---
     const IncarnationPolicy incarnations{config};

@@ -3,76 +3,44 @@
 
 #include <memberlist/memberlist.hpp>
 
-#include <mutex>
-#include <optional>
-
-#include "ring.hpp"
-
 class Cache {
 public:
+    using Reply = memberlist::Result<memberlist::Bytes>;
     using Create = std::function<memberlist::Result<memberlist::Memberlist>(memberlist::Config)>;
 
-    // Starts a node. The others learn our HTTP port from its metadata. Tests pass a `create` that
-    // puts the node on an in-memory network. Throws std::system_error if the node cannot start.
-    Cache(memberlist::Config config, std::uint16_t http_port,
-          const Create& create = memberlist::Memberlist::create)
-        : node_(create(prepared(std::move(config), http_port)).value()) {}
+    // Starts a node. Tests pass a `create` that puts it on an in-memory network.
+    explicit Cache(memberlist::Config config, const Create& create = memberlist::Memberlist::create)
+        : node_(create(answering(std::move(config))).value()) {}
 
-    // Stores the value here, or sends it to the member that owns the key.
-    memberlist::Result<void> put(const std::string& key, const std::string& value) {
-        const std::string owner = owner_of(key);
-        if (owner != node_.local_node().name) return node_.send(owner, "put", key + "=" + value);
-        store(key, value);
-        return {};
+    Reply put(const std::string& key, const std::string& value) {
+        return ask("put", key, key + '\0' + value);
     }
-
-    // The value, if we have it.
-    std::optional<std::string> find(const std::string& key) const {
-        const std::lock_guard lock(mutex_);
-        const auto entry = entries_.find(key);
-        return entry == entries_.end() ? std::nullopt : std::optional(entry->second);
-    }
-
-    std::string owner_of(const std::string& key) const {
-        const std::lock_guard lock(mutex_);
-        return ring_.owner(key);
-    }
-
-    // Where to ask for a key that another member owns: "10.0.0.5:8080".
-    std::string http_address_of(const std::string& member) const {
-        const auto node = node_.find_node(member);
-        if (!node) return {};
-        return node->address.ip.to_string() + ":" + std::string(memberlist::as_text(node->meta));
-    }
-
+    Reply get(const std::string& key) { return ask("get", key, key); }  // empty: no value
     memberlist::Memberlist& node() { return node_; }
 
 private:
-    // --- following the members ---
-    memberlist::Config prepared(memberlist::Config config, std::uint16_t http_port) {
-        config.metadata = memberlist::to_bytes(std::to_string(http_port));
-        config.on_event = [this](const memberlist::Event& event) {
-            const std::lock_guard lock(mutex_);
-            if (const auto* joined = std::get_if<memberlist::NodeJoined>(&event))
-                ring_.add(joined->node.name);
-            if (const auto* left = std::get_if<memberlist::NodeLeft>(&event)) ring_.remove(left->node.name);
+    // --- asking the owner ---
+    Reply ask(const char* topic, const std::string& key, const std::string& text) {
+        const auto owner = node_.snapshot().owner(key);
+        if (!owner) return memberlist::Errc::shutting_down;  // we have left, and know nobody
+        return node_.request(owner->name, topic, text, std::chrono::seconds(30));
+    }
+
+    // --- answering ---
+    memberlist::Config answering(memberlist::Config config) {
+        config.on_request["put"] = [this](const memberlist::TopicRequest& request) {
+            const std::string entry(memberlist::as_text(request.payload));
+            entries_[entry.substr(0, entry.find('\0'))] = entry.substr(entry.find('\0') + 1);
+            std::ignore = request.reply("");
         };
-        config.on_message["put"] = [this](const memberlist::TopicMessage& message) {
-            const std::string entry(memberlist::as_text(message.payload));
-            const auto equals = entry.find('=');
-            if (equals != std::string::npos) store(entry.substr(0, equals), entry.substr(equals + 1));
+        config.on_request["get"] = [this](const memberlist::TopicRequest& request) {
+            const auto entry = entries_.find(std::string(memberlist::as_text(request.payload)));
+            std::ignore = request.reply(entry == entries_.end() ? "" : entry->second);
         };
         return config;
     }
 
     // --- the entries ---
-    void store(const std::string& key, std::string value) {
-        const std::lock_guard lock(mutex_);
-        entries_[key] = std::move(value);
-    }
-
-    mutable std::mutex mutex_;  // guards the ring and the entries
-    Ring ring_;
-    std::map<std::string, std::string> entries_;
-    memberlist::Memberlist node_;  // last, so that no callback runs once the rest is gone
+    std::map<std::string, std::string> entries_;  // only handlers use them, so there is no lock
+    memberlist::Memberlist node_;                 // last, so that its handlers end first
 };

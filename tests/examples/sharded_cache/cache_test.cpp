@@ -26,18 +26,14 @@ memberlist::Config named(const std::string& name) {
 int main() {
     memberlist::testing::Network network;
     const auto create = [&](memberlist::Config config) { return network.create(std::move(config)); };
-    Cache anna(named("anna"), 8001, create), bert(named("bert"), 8002, create),
-        cleo(named("cleo"), 8003, create);
-    check("they find each other", network.run_until([&] { return anna.node().member_count() == 3; }, 5s));
-
-    std::string key = "color";
-    while (anna.owner_of(key) != "cleo") key += "s";
-    anna.put(key, "blue").value();
-    network.run_for(1s);
-    check("the owner of the key has the value", cleo.find(key) == "blue");
+    Cache anna(named("anna"), create), bert(named("bert"), create), cleo(named("cleo"), create);
+    network.run_for(5s);
+    anna.put("grass", "green").value();
+    check("all get the value from its owner", memberlist::as_text(bert.get("grass").value()) == "green");
 
     network.partition({"cleo"});
-    network.run_for(1min);  // takes a few milliseconds
-    check("without cleo, the key has another owner", anna.owner_of(key) != "cleo");
+    check("a request ends when the owner fails",
+          anna.get("grass").error().code == memberlist::Errc::no_response);
+    check("then the key has another owner", anna.get("grass").value().empty());
     return failures;
 }

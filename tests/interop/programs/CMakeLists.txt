@@ -52,3 +52,7 @@ interop_test(mixed "a sanitizer's report fails a scenario" ${here}/sanitizer_rep
 bounded_test(unit "an interrupted build stops" ${here}/interrupted_build.sh)
 interop_test(unit "every script ends with a verdict" ${here}/script_verdicts.sh)
 interop_test(unit "tests that lack a program are skipped" ${here}/skipped_tests.sh)
+
+add_executable(go_requests go_requests.cpp)
+target_link_libraries(go_requests PRIVATE memberlist memberlist_warnings)
+interop_test(mixed "requests" ${here}/requests.sh ${bin}/go-peer ${bin}/go_requests)

@@ -35,18 +35,6 @@ TEST_CASE("metadata that is too long is refused, not cut") {
     CHECK(a.local_node().meta.size() == 512);
 }
 
-TEST_CASE("metadata come from the configuration or from a delegate, not from both") {
-    Network network;
-    Config config = named("a");
-    config.metadata = Bytes(3);
-    config.delegate = std::make_shared<Delegate>();
-    CHECK(network.create(config).error().message() ==
-          "config: metadata is 3 bytes long, must be empty, because the delegate supplies the metadata");
-    config.metadata.clear();
-    Memberlist a = *network.create(config);
-    CHECK(a.set_metadata({}).error().code == Errc::invalid_argument);
-}
-
 TEST_CASE("a handler from the configuration receives messages on its topic") {
     Network network;
     Config config = named("a");

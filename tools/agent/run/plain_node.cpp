@@ -26,7 +26,7 @@ public:
     }
     // The size of the cluster determines how often each broadcast is sent.
     void set_members(std::size_t members) { members_ = members; }
-    // Queues `broadcast NAME #1` and so on. They go out with the next packets to other members.
+    // Queues `broadcast NAME #1` and so on. Call it before the node starts.
     Result<void> queue_broadcasts(const std::string& name, std::uint32_t count) {
         for (std::uint32_t i = 1; i <= count; ++i) {
             const std::string text = "broadcast " + name + " #" + std::to_string(i);
@@ -43,6 +43,7 @@ public:
     std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override {
         return broadcasts_.take(overhead, limit, members_);
     }
+    bool needs_gossip_rounds() override { return broadcasts_.size() > 0; }
 
 private:
     Guest& guest_;
