@@ -20,6 +20,7 @@ cd /
 dir=$(mktemp -d -p /tmp) program=/tmp/memberlist-agent
 cat <&3 >"$program"
 chmod 755 "$program"
+export TSAN_OPTIONS=halt_on_error=1   # without the file of suppressions, which may be hidden, too
 unset MEMBERLIST_SOCKET_DIR
 
 # start_node NAME [COMMAND...]: COMMAND runs the agent. All agents have the same address.

@@ -83,8 +83,8 @@ def run(command, timeout=60):
 class Node:
     """One agent. `member` is its name, `files` what its files begin with."""
 
-    def __init__(self, files, member, port=None):
-        self.member, self.files = member, files
+    def __init__(self, files, member, port=None, will_end=False):
+        self.member, self.files, self.will_end = member, files, will_end
         self.port = port or free_port()
         self.address = f"127.0.0.1:{self.port}"
         self.process = None
@@ -92,6 +92,11 @@ class Node:
     def launch(self, command, **options):
         with open(f"{self.files}.out", "ab") as output, open(f"{self.files}.log", "ab") as log:
             self.process = subprocess.Popen(command, stdout=output, stderr=log, **options)
+
+    def await_answer(self, command):
+        """A node that is going to end by itself may do so before it has answered."""
+        wait_until(f"{self.member} answers",
+                   lambda: self.ask(command)[0] == 0 or (self.will_end and self.process.poll() is not None))
 
     def kill(self):
         """Ends the process at once, as a crash would."""
@@ -117,7 +122,7 @@ class GoNode(Node):
         seen = f'echo "$SERF_USER_EVENT$SERF_QUERY_NAME $(cat)" >>{self.files}.events'
         self.launch([self.program, "agent", f"-node={self.member}", f"-bind={self.address}", self.rpc, "-log-level=debug",
                      f"-event-handler=user={seen}", f"-event-handler=query={seen}; echo from {self.member}", *options])
-        wait_until(f"{self.member} answers", lambda: self.ask("info")[0] == 0)
+        self.await_answer("info")
         return self
 
     def ask(self, command, *arguments):
@@ -167,7 +172,7 @@ class CppNode(Node):
     def start(self, *options):
         self.launch([self.program, "--serf", "--name", self.member, "--bind", self.address, "--control", self.control,
                      "--events", "json", *options])
-        wait_until(f"{self.member} answers", lambda: self.ask("stats")[0] == 0)
+        self.await_answer("stats")
         return self
 
     def ask(self, *command):

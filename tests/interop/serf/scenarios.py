@@ -177,10 +177,10 @@ def keys(cluster):
 def names(cluster):
     """of two nodes with one name, the one that the majority knows stays"""
     go_1, go_2, old, cpp_1, cpp_2 = five(cluster)
-    ours = cluster.cpp("go-2", "--join", cpp_2.address)
+    ours = cluster.cpp("go-2", "--join", cpp_2.address, will_end=True)
     if (code := ours.process.wait(patience(60))) != 1:
         raise Failed(f"our node with a taken name ended with {code}")
-    cluster.go("cpp-1", f"-join={go_1.address}").process.wait(patience(60))
+    cluster.go("cpp-1", f"-join={go_1.address}", will_end=True).process.wait(patience(60))
     for name in ("go-2", "cpp-1"):
         expect([go_1, old, cpp_2], name, "alive", 5)
     return ("conflict", "onflicting", "cpp-1", "go-2", "minority")
