@@ -1,16 +1,16 @@
 """The recipe for Conan 2. `conan create .` builds and installs the library, and runs the README's
 quickstart with it (tests/install/conan).
 
-The libraries that it needs are Debian's packages. `-c tools.system.package_manager:mode=install`
-installs those that are missing.
+Its dependencies come from Conan Center or, with the option system_packages, from the system.
 """
 import os
 import re
 
 from conan import ConanFile
-from conan.tools.cmake import CMake, CMakeToolchain, cmake_layout
+from conan.tools.cmake import CMake, CMakeDeps, CMakeToolchain, cmake_layout
 from conan.tools.files import load
-from conan.tools.system.package_manager import Apt
+
+COMPONENTS = ("serf", "status", "transports")
 
 
 class Memberlist(ConanFile):
@@ -19,6 +19,8 @@ class Memberlist(ConanFile):
     license = "MIT"
     topics = ("membership", "gossip", "swim", "failure-detection")
     settings = "os", "compiler", "build_type", "arch"
+    options = {name: [True, False] for name in (*COMPONENTS, "system_packages")}
+    default_options = {**dict.fromkeys(COMPONENTS, True), "system_packages": False}
     package_type = "static-library"  # the shared one is in the package, too
     exports_sources = (
         "CMakeLists.txt", "include/*", "src/*", "scripts/cmake/*",
@@ -33,14 +35,33 @@ class Memberlist(ConanFile):
         header = load(self, os.path.join(self.recipe_folder, "include/memberlist/version.hpp"))
         self.version = ".".join(re.findall(r"#define MEMBERLIST_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)", header))
 
-    def system_requirements(self):
-        Apt(self).install(["libasio-dev", "libmsgpack-cxx-dev", "libssl-dev", "liblz4-dev"])
+    def requirements(self):
+        if self.options.system_packages:
+            return
+        for wanted, reference in (
+            (True, "openssl/[>=3.0 <4]"),
+            (True, "lz4/[>=1.9 <2]"),
+            (True, "asio/[>=1.22 <2]"),
+            (True, "c-ares/[>=1.18 <2]"),  # unused with glibc
+            (self.options.serf, "re2/[>=20220601]"),
+            (self.options.status, "prometheus-cpp/[>=1.0 <2]"),
+            (self.options.transports, "snappy/[>=1.1 <2]"),
+            (self.options.transports, "protozero/[>=1.7 <2]"),
+            (self.options.serf or self.options.status, "nlohmann_json/[>=3.11 <4]"),
+            (True, "msgpack-cxx/[>=4 <8]"),
+        ):
+            if wanted:
+                self.requires(reference, transitive_headers=True, transitive_libs=True)
 
     def layout(self):
         cmake_layout(self)
 
     def generate(self):
-        CMakeToolchain(self).generate()
+        toolchain = CMakeToolchain(self)
+        for name in COMPONENTS:
+            toolchain.cache_variables[f"MEMBERLIST_{name.upper()}"] = bool(self.options.get_safe(name))
+        toolchain.generate()
+        CMakeDeps(self).generate()
 
     def build(self):
         cmake = CMake(self)
@@ -55,4 +76,7 @@ class Memberlist(ConanFile):
         self.cpp_info.set_property("cmake_find_mode", "none")
         self.cpp_info.builddirs = ["lib/cmake/memberlist"]
         self.cpp_info.libs = ["memberlist"]
-        self.cpp_info.system_libs = ["crypto", "lz4", "resolv", "pthread"]
+        if self.settings.os == "Linux":
+            self.cpp_info.system_libs = ["resolv", "pthread"]
+        if self.options.system_packages:
+            self.cpp_info.system_libs += ["crypto", "lz4"]

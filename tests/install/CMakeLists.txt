@@ -6,6 +6,8 @@ if(sanitized)
     return()
 endif()
 
+memberlist_test(unit "install: what is missing is named" ${CMAKE_CURRENT_SOURCE_DIR}/options.sh ${PROJECT_SOURCE_DIR})
+
 # consumer_test(NAME KIND): see consumer.sh. These tests compile programs, and add_subdirectory the
 # whole library if there is no ccache.
 function(consumer_test name kind)

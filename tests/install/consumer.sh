@@ -4,11 +4,10 @@
 # Builds the README's quickstart in an empty folder, as a user would, and runs it. KIND:
 #   stage             installs the library of BUILD to PREFIX, for use by the other kinds
 #   find_package      CMake, static and shared; an incompatible version is refused
-#   targets           CMake, the examples of the package's other targets: coroutines with Asio, and
-#                     the in-memory network
+#   targets           CMake, an example for each of the package's other targets
 #   pkg_config        without CMake: static, shared, and with the in-memory network, after moving
 #                     the installed folder
-#   add_subdirectory  CMake, from the sources; compiles the library, which takes long without ccache
+#   add_subdirectory  CMake, from the sources, with all targets; takes long without ccache
 #   fetch_content     CMake, from a clone of SOURCE; compiles the last release and the last commit
 #   headers           compiles each header except asio.hpp alone, with Asio and msgpack hidden from
 #                     compiler and CMake
@@ -24,6 +23,7 @@ cd "$work"
 launcher=$(sed -n 's/^CMAKE_CXX_COMPILER_LAUNCHER:[A-Z]*=//p' "$build/CMakeCache.txt")
 compiler=$(sed -n 's/^CMAKE_CXX_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
 flags=$(sed -n 's/^CMAKE_CXX_FLAGS:[A-Z]*=//p' "$build/CMakeCache.txt")
+environment=()   # for ccache
 
 fail() { echo "FAILED  $kind: $*"; exit 1; }
 
@@ -79,24 +79,25 @@ check_find_package() {
     echo "ok      a version that is not there is refused"
 }
 
-# build_example NAME TARGET: builds an example with the installed package and TARGET, and runs it.
-build_example() {
-    sed -e 's/REQUIRED/& COMPONENTS asio status serf transports/' -e "s/memberlist::memberlist/$2/" -e "s/quickstart/$1/g" \
-        "$here/find_package/CMakeLists.txt" >CMakeLists.txt
-    cp "$source/tests/examples/$1.cpp" .
-    configure "$1-tree" -DCMAKE_PREFIX_PATH="$prefix" || fail "$(<"$1-tree.log")"
-    cmake --build "$1-tree" >log || fail "$(<log)"
-    "$1-tree/$1" >output || fail "$1 ends with code $?"
-    echo "ok      $1 with $2"
+# add_other_targets: to the CMakeLists.txt here. run_other_targets TREE: builds and runs them.
+add_other_targets() { printf 'set(EXAMPLES %s)\ninclude(%s)\n' "$source/tests/examples" "$here/other_targets.cmake" >>CMakeLists.txt; }
+run_other_targets() {
+    local program programs
+    env "${environment[@]}" cmake --build "$1" --target others >log || fail "$(<log)"
+    programs=("$1"/with_*)
+    ((${#programs[@]} == 9)) || fail "there are only: ${programs[*]}"
+    for program in "${programs[@]}"; do
+        "$program" >output || fail "$program ends with code $?"
+        echo "ok      $kind: an example runs $(basename "$program")"
+    done
 }
 
 check_targets() {
-    build_example virtual_network memberlist::testing
-    build_example coroutine memberlist::asio
-    build_example status memberlist::status
-    build_example dskit_guest memberlist::transports
-    build_example serf_events memberlist::serf
-    build_example serf_network memberlist::serf_testing
+    sed 's/REQUIRED/& COMPONENTS asio status serf transports/' "$here/find_package/CMakeLists.txt" >CMakeLists.txt
+    cp "$source/tests/examples/quickstart.cpp" .
+    add_other_targets
+    configure tree -DCMAKE_PREFIX_PATH="$prefix" || fail "$(<tree.log)"
+    run_other_targets tree
     ! configure hidden -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_DISABLE_FIND_PACKAGE_Asio=ON || fail "found without Asio"
     grep -q 'needs the standalone Asio' hidden.log || fail "$(<hidden.log)"
     echo "ok      the component asio is refused where Asio is not there"
@@ -163,12 +164,14 @@ build_from_sources() {
     while read -r setting; do settings+=("-D$setting"); done \
         < <(grep -E '^CMAKE_(BUILD_TYPE|CXX_FLAGS(_DEBUG|_RELEASE)?):' "$build/CMakeCache.txt")
     configure "$tree" "${settings[@]}" || fail "$(<"$(basename "$tree").log")"
-    local environment   # that of the presets
-    environment=$(jq -r '.configurePresets[0].environment | to_entries[] | "\(.key)=\(.value)"' "$source/CMakePresets.json")
-    mapfile -t environment <<<"${environment//'${sourceDir}'/$base}"
+    setting=$(jq -r '.configurePresets[0].environment | to_entries[] | "\(.key)=\(.value)"' "$source/CMakePresets.json")
+    mapfile -t environment <<<"${setting//'${sourceDir}'/$base}"
     env "${environment[@]}" cmake --build "$tree" >log || fail "$(<log)"
     run_program "$tree/quickstart"
-    [[ -z "$(find "$tree" -name 'libmemberlist.so*' -o -name memberlist-agent)" ]] || fail "more than the static library was built"
+    # The first release compiled more.
+    ! grep -q '^include(.*other_targets' CMakeLists.txt ||
+        [[ -z "$(find "$tree" -name 'libmemberlist.so*' -o -name 'libmemberlist_*' -o -name memberlist-agent \
+        -o -name '*.o' -regex '.*/src/\(serf\|status\|transports\|testing\)/.*')" ]] || fail "more than the static library was built"
 }
 
 check_add_subdirectory() {
@@ -177,7 +180,9 @@ check_add_subdirectory() {
     local tree=$build-consumer
     rm -rf "$tree"
     trap 'rm -rf "$work" "$build-consumer"' EXIT
+    add_other_targets
     build_from_sources "$tree" "$source" -DMEMBERLIST_SOURCE="$source" -DMEMBERLIST_WERROR=ON
+    run_other_targets "$tree"
 }
 
 check_fetch_content() {
@@ -190,10 +195,12 @@ check_fetch_content() {
     export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$work/clone.git.insteadOf" GIT_CONFIG_VALUE_0=$address
     for commit in "$release" "$(git -C "$source" rev-parse HEAD)"; do
         sed -i "s/GIT_TAG [^)]*/GIT_TAG $commit/" CMakeLists.txt
+        [[ "$commit" == "$release" ]] || add_other_targets
         rm -rf "$work/tree"
         build_from_sources "$work/tree" "$work"
         [[ "$(git -C "$work/tree/_deps/memberlist-src" rev-parse HEAD)" == "$commit" ]] || fail "another commit was built"
     done
+    run_other_targets "$work/tree"
 }
 
 check_headers() {

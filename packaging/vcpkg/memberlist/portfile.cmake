@@ -2,7 +2,9 @@
 set(VCPKG_BUILD_TYPE release)
 set(SOURCE_PATH ${CMAKE_CURRENT_LIST_DIR}/../../..)
 
-vcpkg_cmake_configure(SOURCE_PATH ${SOURCE_PATH})
+vcpkg_check_features(OUT_FEATURE_OPTIONS components
+    FEATURES serf MEMBERLIST_SERF status MEMBERLIST_STATUS transports MEMBERLIST_TRANSPORTS)
+vcpkg_cmake_configure(SOURCE_PATH ${SOURCE_PATH} OPTIONS ${components})
 vcpkg_cmake_install()
 vcpkg_cmake_config_fixup(CONFIG_PATH lib/cmake/memberlist)
 vcpkg_fixup_pkgconfig()

@@ -1,20 +1,43 @@
-# For scripts/platforms: the library and two programs that use it.
-cmake_minimum_required(VERSION 3.25)
+# For scripts/platforms: the library, programs that use it, and the unit tests without the rest of
+# the developer mode.
+cmake_minimum_required(VERSION 3.22)
 project(platform LANGUAGES CXX)
 
 add_subdirectory(../../.. memberlist)
-foreach(example quickstart coroutine)
-    add_executable(${example} ../../examples/${example}.cpp)
-    target_link_libraries(${example} PRIVATE memberlist::asio)
-    set_target_properties(${example} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+get_directory_property(definitions DIRECTORY ../../.. COMPILE_DEFINITIONS)
+add_compile_definitions(${definitions})
+add_link_options(${PLATFORM_LINK_OPTIONS})
+foreach(source examples/quickstart examples/coroutine interop/programs/go_requests)
+    cmake_path(GET source FILENAME program)
+    add_executable(${program} ../../${source}.cpp)
+    target_link_libraries(${program} PRIVATE memberlist::asio)
 endforeach()
 
-# The unit tests of the wire format are sensitive to the sizes of integers and to the sign of char.
-file(GLOB tests ../../unit/wire/*_test.cpp)
-file(CONFIGURE OUTPUT catch_main.cpp CONTENT "#define CATCH_CONFIG_MAIN\n#include <catch2/catch.hpp>\n")
 find_path(Catch_INCLUDE_DIR catch2/catch.hpp)
-add_executable(unit_tests EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/catch_main.cpp ${tests})
-target_include_directories(unit_tests PRIVATE ../../../src ../.. SYSTEM PRIVATE ${Catch_INCLUDE_DIR})
-target_link_libraries(unit_tests PRIVATE memberlist::memberlist)
-set_target_properties(unit_tests PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/catch_main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+file(CONFIGURE OUTPUT catch_main.cpp CONTENT "#define CATCH_CONFIG_MAIN\n#include <catch2/catch.hpp>\n")
+add_library(catch STATIC EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/catch_main.cpp)
+target_include_directories(catch SYSTEM PUBLIC ${Catch_INCLUDE_DIR})
+target_compile_options(catch PUBLIC $<$<PLATFORM_ID:Windows>:-Wa,-mbig-obj>)
+
+# These need POSIX themselves: they fork, lower limits or open sockets by hand.
+set(posix_tests "/(log|result|system_entropy|datagram_batch|descriptor_limit|threads|snapshot|snapshot_writer)_test")
+foreach(module base msgpack wire security frame core api testing net serf)
+    file(GLOB tests ../../unit/${module}/*_test.cpp)
+    if(WIN32)
+        list(FILTER tests EXCLUDE REGEX ${posix_tests})
+    endif()
+    add_executable(unit_${module} EXCLUDE_FROM_ALL ${tests})
+    target_include_directories(unit_${module} PRIVATE ../../../src ../..)
+    target_link_libraries(unit_${module} PRIVATE catch memberlist::asio)
+    set_target_properties(unit_${module} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+endforeach()
+if(TARGET memberlist::serf AND TARGET memberlist::status)
+    add_executable(serf_events EXCLUDE_FROM_ALL ../../examples/serf_events.cpp)
+    target_link_libraries(serf_events PRIVATE memberlist::serf_shared)
+    find_package(nlohmann_json REQUIRED)
+    target_link_libraries(unit_testing PRIVATE memberlist::testing memberlist::status nlohmann_json::nlohmann_json)
+    target_link_libraries(unit_serf PRIVATE memberlist::serf_testing memberlist::status nlohmann_json::nlohmann_json)
+    target_compile_definitions(unit_serf PRIVATE
+        MEMBERLIST_SERF_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/../../unit/serf/recorded.json"
+        MEMBERLIST_GO_METRICS="${CMAKE_CURRENT_SOURCE_DIR}/../../unit/serf/go_metrics.txt")
+endif()
