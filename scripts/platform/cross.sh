@@ -31,6 +31,14 @@ use_mingw() {
     cross+=(-DCMAKE_RC_COMPILER=$triplet-windres)
 }
 
+# MinGW's linker takes minutes for each of our programs, and Debian's GCC ignores -fuse-ld here.
+flags_for_lld() {
+    mkdir -p "$folder/lld"
+    printf '#!/bin/sh\nexec ld.lld "$@"\n' >"$folder/lld/collect2"
+    chmod +x "$folder/lld/collect2"
+    echo "-B$folder/lld -fno-use-linker-plugin"
+}
+
 use_cross() {
     cross=(--no-warn-unused-cli -DCMAKE_SYSTEM_NAME="$1" -DCMAKE_SYSTEM_PROCESSOR=x86_64 -DCMAKE_C_COMPILER="$cc"
         -DCMAKE_CXX_COMPILER="$cxx" -DCMAKE_AR="$ar" -DCMAKE_RANLIB="$ranlib" "${only_in_root[@]}")

@@ -21,7 +21,7 @@ Result<Memberlist> start(std::string name) {
     return Memberlist::create(config);
 }
 
-// use_awaitable turns errors into exceptions; asio::experimental::as_tuple returns them instead.
+// use_awaitable turns errors into exceptions; Asio's as_tuple returns them instead.
 asio::awaitable<void> visit(Memberlist bob, Memberlist alice) {
     // A variable, because GCC 12 rejects a braced list inside co_await.
     const std::vector<std::string> seeds{alice.bound_address().to_string()};

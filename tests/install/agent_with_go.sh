@@ -18,7 +18,7 @@ report "all four see and hear each other" ""
 expect "a command reaches the agent" 0 'go-2 .*alive' "$@" members --http "$own_net.1:8080"
 
 stop go-2 KILL
-await cpp-2 '"event":"fail","node":"go-2"'
+await cpp-2 '"event":"failed","node":"go-2"'
 report "an agent sees a Go node crash" ""
 stop cpp-1 INT
 report "an agent ends with code 0" "$([[ $code == 0 ]] || echo "exit code $code")"

@@ -18,11 +18,8 @@ expect "codec passes its own test" 0 . "$@" "$tool-codec$suffix" selftest
 
 "$@" "$tool-recv$suffix" --bind "$own_net.1:7946" "${key[@]}" --count 1 --write "$dir/capture" >"$dir/recv.out" 2>&1 &
 pid[recv]=$!
-ping_until_received() {
-    "$@" "$tool-ping$suffix" "$own_net.1:7946" "${key[@]}" --count=1 >/dev/null 2>&1 || true
-    has_exited recv
-}
-within 60 ping_until_received "$@" || give_up_on recv "a ping"
+await recv listening
+"$@" "$tool-ping$suffix" "$own_net.1:7946" "${key[@]}" --count=1 >/dev/null 2>&1 || true   # recv answers nothing
 await_exit recv
 report "recv ends with code 0" "$([[ $code == 0 ]] || cat "$dir/recv.out")"
 expect "codec reads what recv has captured" 0 ping "$@" "$tool-codec$suffix" pcap "$dir/capture" "${key[@]}"

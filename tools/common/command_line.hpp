@@ -41,6 +41,7 @@ template <class Options>
 int run_tool(const Tool<Options>& tool, int argc, const char* const* argv) {
     return run_tool(tool.program, [&] {
         CLI::App app("", tool.program);
+        app.allow_windows_style_options(false);  // the same command lines on every system
         set_manual(app, tool.manual());
         Options options;
         tool.add_options(app, options);

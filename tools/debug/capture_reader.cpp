@@ -38,6 +38,7 @@ private:
 Result<std::unique_ptr<CaptureReader>> read_capture(StdioStream file) {
     constexpr int first_byte_of_pcapng = 0x0a;
     if (peek_byte(file.get()) == first_byte_of_pcapng) return read_pcapng(std::move(file));
+    if (!hand_to_library(file.get())) return Error(Errc::invalid_argument, "must be a file, not a pipe");
     std::array<char, PCAP_ERRBUF_SIZE> why{};
     CaptureHandle capture(pcap_fopen_offline(file.get(), why.data()));
     if (!capture) {

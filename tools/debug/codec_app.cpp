@@ -42,6 +42,7 @@ void add_codec_commands(CLI::App& app, ExitCode& exit_code) {
 int run_codec(int argc, const char* const* argv) {
     return run_tool(codec_name, [&] {
         CLI::App app("", codec_name);
+        app.allow_windows_style_options(false);  // the same command lines on every system
         auto exit_code = ExitCode::success;
         add_codec_commands(app, exit_code);
         return parse_arguments(app, argc, argv).value_or(exit_code);

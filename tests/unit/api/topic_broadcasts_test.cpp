@@ -55,7 +55,8 @@ TEST_CASE("numbers are told apart within a window, and older ones are stale") {
 }
 
 TEST_CASE("a received number is remembered as long as it is within the window") {
-    for (const std::uint64_t ahead : {1UL, 2UL, SeenNumbers::window - 2, SeenNumbers::window - 1}) {
+    for (const std::uint64_t ahead :
+         std::initializer_list<std::uint64_t>{1UL, 2UL, SeenNumbers::window - 2, SeenNumbers::window - 1}) {
         SeenNumbers seen;
         CHECK(seen.see(10'000) == Novelty::news);
         CHECK(seen.see(10'000 + ahead) == Novelty::news);

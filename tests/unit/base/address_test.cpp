@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "os/sockets.hpp"
 #include "support/catch.hpp"
 #include "support/hex.hpp"
+#include "support/loopback_interface.hpp"
 
 using namespace memberlist;
 using memberlist::test::from_hex;
@@ -116,7 +116,8 @@ TEST_CASE("socket addresses are parsed and written", "[base][address]") {
 TEST_CASE("a zone is a number or an interface of this host", "[base][address]") {
     CHECK(SocketAddress::parse("[fe80::1%7]:80")->scope_id == 7);
     CHECK(SocketAddress::parse("[fe80::1%100000]:80")->scope_id == 100'000);
-    CHECK(SocketAddress::parse("[fe80::1%lo]:80")->scope_id == os::interface_index("lo"));
+    const std::string loopback = test::loopback_interface();
+    CHECK(SocketAddress::parse("[fe80::1%" + loopback + "]:80")->scope_id == os::interface_index(loopback));
     CHECK(refusal("[fe80::1%no-such-interface]:80") ==
           "address '[fe80::1%no-such-interface]:80': the zone is not an interface of this host");
     CHECK(refusal("[fe80::1%]:80").ends_with("the zone is not an interface of this host"));

@@ -2,6 +2,7 @@
 
 #include "memberlist/host_address.hpp"
 #include "support/catch.hpp"
+#include "support/loopback_interface.hpp"
 
 using namespace memberlist;
 using namespace memberlist::net;
@@ -62,7 +63,7 @@ TEST_CASE("of a host's private addresses, one on the default route is advertised
 
 TEST_CASE("an address of this host is chosen by its interface or by its network") {
     const auto loopback = *IpAddress::parse("127.0.0.1");
-    CHECK(host_address("interface:lo").value() == loopback);
+    CHECK(host_address("interface:" + test::loopback_interface()).value() == loopback);
     CHECK(host_address("cidr:127.0.0.0/8").value() == loopback);
     const auto none = host_address("cidr:203.0.113.0/24");
     REQUIRE_FALSE(none.has_value());

@@ -1,6 +1,7 @@
 // memberlist/asio.hpp with callbacks, futures and coroutines, and with the caller's executors and
 // cancellation.
 #include "memberlist/asio.hpp"
+#include "support/as_result.hpp"
 
 #include <asio/awaitable.hpp>
 #include <asio/bind_cancellation_slot.hpp>
@@ -8,7 +9,6 @@
 #include <asio/cancellation_signal.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
-#include <asio/experimental/as_tuple.hpp>
 #include <asio/experimental/awaitable_operators.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
@@ -25,8 +25,6 @@ using namespace memberlist::test;
 using namespace std::chrono_literals;
 
 namespace {
-
-constexpr auto as_result = asio::experimental::as_tuple(asio::use_awaitable);
 
 // Runs a coroutine to completion on this thread and rethrows its exception.
 void run(asio::awaitable<void> scenario) {

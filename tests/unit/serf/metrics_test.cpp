@@ -61,7 +61,7 @@ memberlist::serf::Config with_key(const std::string& name) {
 // events, answers to its queries, and an invalid coordinate.
 std::string metrics_of_busy_node() {
     const Folder folder;
-    const std::string snapshot = folder.path / "snapshot";
+    const std::string snapshot = (folder.path / "snapshot").string();
     std::ofstream(snapshot) << std::string(200'000, '#') << '\n';  // so large that it is rewritten
     Network network;
     network.set_quality({.delay = 0ms});

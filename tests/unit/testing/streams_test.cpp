@@ -4,13 +4,13 @@
 #include <asio/bind_executor.hpp>
 #include <asio/cancellation_signal.hpp>
 #include <asio/co_spawn.hpp>
-#include <asio/experimental/as_tuple.hpp>
 #include <asio/experimental/awaitable_operators.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
 
 #include "memberlist/asio.hpp"
+#include "support/as_result.hpp"
 #include "unit/testing/virtual_cluster.hpp"
 
 using namespace memberlist;
@@ -20,8 +20,6 @@ using namespace asio::experimental::awaitable_operators;
 using testing::Network;
 
 namespace {
-
-constexpr auto as_result = asio::experimental::as_tuple(asio::use_awaitable);
 
 std::size_t read_all(EventStream& events) {
     std::size_t count = 0;

@@ -53,7 +53,7 @@ int ChildProcess::start(const std::function<int(pid_t&)>& spawn) {
 
 bool ChildProcess::has_ended() {
     const std::lock_guard lock(awaited_children().mutex);
-    int status = W_EXITCODE(255, 0);  // stays if the system cannot tell
+    int status = 255 << 8;  // the exit code 255 stays if the system cannot tell
     if (!status_ && ::waitpid(process_, &status, WNOHANG) != 0) status_ = status;
     return status_.has_value();
 }

@@ -37,6 +37,10 @@ struct StreamSource {
 // `source` outlives the stream. Null after a failure, and always on Windows.
 std::FILE* stream_of(StreamSource& source);
 
+// Lets a library read on where we have stopped. A DLL sees only the handle behind the stream, so on
+// Windows this fails for a pipe.
+bool hand_to_library(std::FILE* stream);
+
 // Gives `to` the access control list of the file `from`, and removes one that it has inherited from
 // its folder. Does nothing except on Linux.
 bool copy_access_list(const char* from, int to);

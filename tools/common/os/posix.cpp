@@ -52,6 +52,8 @@ std::FILE* stream_of(StreamSource& source) {
 #endif
 }
 
+bool hand_to_library(std::FILE*) { return true; }
+
 bool copy_access_list([[maybe_unused]] const char* from, [[maybe_unused]] int to) {
 #ifdef __linux__
     constexpr const char* name = "system.posix_acl_access";
