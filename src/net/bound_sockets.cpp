@@ -15,7 +15,8 @@ constexpr int free_port_tries = 10;
 
 Error bind_error(const char* protocol, const SocketAddress& address, const std::error_code& reason) {
     return Error{Errc::bind_failed, std::string("cannot bind ") + protocol + " address " +
-                                        address.to_string() + ": " + reason.message()};
+                                        address.to_string() + ": " +
+                                        os::socket_error(reason.value()).message()};
 }
 
 template <class Socket>

@@ -9,7 +9,6 @@
 #include <array>
 #include <cstring>
 #include <limits>
-#include <utility>
 
 #include "os/service_records.hpp"
 
@@ -55,32 +54,50 @@ void for_each_adapter(Visit visit) {
     }
 }
 
+struct Meaning {
+    int number;
+    std::errc condition;
+    const char* text;
+};
+
+constexpr Meaning meanings[] = {
+    {WSAEACCES, std::errc::permission_denied, "Permission denied"},
+    {WSAEADDRINUSE, std::errc::address_in_use, "Address already in use"},
+    {WSAEADDRNOTAVAIL, std::errc::address_not_available, "Cannot assign requested address"},
+    {WSAEAFNOSUPPORT, std::errc::address_family_not_supported, "Address family not supported"},
+    {WSAECONNABORTED, std::errc::connection_aborted, "Connection aborted"},
+    {WSAECONNREFUSED, std::errc::connection_refused, "Connection refused"},
+    {WSAECONNRESET, std::errc::connection_reset, "Connection reset by peer"},
+    {WSAEHOSTUNREACH, std::errc::host_unreachable, "No route to host"},
+    {WSAEINTR, std::errc::interrupted, "Interrupted system call"},
+    {WSAEMFILE, std::errc::too_many_files_open, "Too many open files"},
+    {WSAEMSGSIZE, std::errc::message_size, "Message too long"},
+    {WSAENETUNREACH, std::errc::network_unreachable, "Network is unreachable"},
+    {WSAENOBUFS, std::errc::no_buffer_space, "No buffer space available"},
+    {WSAETIMEDOUT, std::errc::timed_out, "Connection timed out"},
+    {WSAEWOULDBLOCK, std::errc::operation_would_block, "Operation would block"},
+    {ERROR_OPERATION_ABORTED, std::errc::operation_canceled, "Operation canceled"},
+};
+
+// Not every standard library knows what Winsock's numbers mean, or has words for their std::errc.
+class WinsockCategory final : public std::error_category {
+public:
+    const char* name() const noexcept override { return "winsock"; }
+    std::string message(int number) const override {
+        const auto* const known = std::ranges::find(meanings, number, &Meaning::number);
+        return known != std::end(meanings) ? known->text : std::system_category().message(number);
+    }
+    std::error_condition default_error_condition(int number) const noexcept override {
+        const auto* const known = std::ranges::find(meanings, number, &Meaning::number);
+        return known != std::end(meanings) ? known->condition : std::error_condition(number, *this);
+    }
+};
+
 }  // namespace
 
-// Not every standard library knows what Winsock's numbers mean.
 std::error_code socket_error(int number) {
-    constexpr std::pair<int, std::errc> known[] = {
-        {WSAEACCES, std::errc::permission_denied},
-        {WSAEADDRINUSE, std::errc::address_in_use},
-        {WSAEADDRNOTAVAIL, std::errc::address_not_available},
-        {WSAEAFNOSUPPORT, std::errc::address_family_not_supported},
-        {WSAECONNABORTED, std::errc::connection_aborted},
-        {WSAECONNREFUSED, std::errc::connection_refused},
-        {WSAECONNRESET, std::errc::connection_reset},
-        {WSAEHOSTUNREACH, std::errc::host_unreachable},
-        {WSAEINTR, std::errc::interrupted},
-        {WSAEMFILE, std::errc::too_many_files_open},
-        {WSAEMSGSIZE, std::errc::message_size},
-        {WSAENETUNREACH, std::errc::network_unreachable},
-        {WSAENOBUFS, std::errc::no_buffer_space},
-        {WSAETIMEDOUT, std::errc::timed_out},
-        {WSAEWOULDBLOCK, std::errc::operation_would_block},
-        {ERROR_OPERATION_ABORTED, std::errc::operation_canceled},
-    };
-    for (const auto& [own, meaning] : known) {
-        if (number == own) return std::make_error_code(meaning);
-    }
-    return {number, std::system_category()};
+    static const WinsockCategory category;
+    return {number, category};
 }
 
 std::error_code last_socket_error() { return socket_error(::WSAGetLastError()); }
@@ -153,7 +170,7 @@ std::vector<InterfaceAddress> interface_addresses() {
 std::uint32_t interface_index(const std::string& name) {
     std::uint32_t index = 0;
     for_each_adapter([&](const IP_ADAPTER_ADDRESSES& adapter, const std::string& own) {
-        if (own == name) index = adapter.Ipv6IfIndex;
+        if (own == name) index = adapter.Ipv6IfIndex != 0 ? adapter.Ipv6IfIndex : adapter.IfIndex;
     });
     return index;
 }
