@@ -28,7 +28,7 @@ use_mingw() {
     local triplet=x86_64-w64-mingw32
     cc=$triplet-gcc-posix cxx=$triplet-g++-posix ar=$(command -v $triplet-ar) ranlib=$(command -v $triplet-ranlib)
     use_cross Windows
-    cross+=(-DCMAKE_RC_COMPILER=$triplet-windres)
+    cross+=(-DCMAKE_RC_COMPILER="$triplet-windres")
 }
 
 # MinGW's linker takes minutes for each of our programs, and Debian's GCC ignores -fuse-ld here.

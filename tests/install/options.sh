@@ -6,7 +6,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/../interop/shell_tests.sh"
 
 source=$1
 configure=(cmake -S "$source" -B "$dir/tree" -G Ninja)
-hidden=(-DCMAKE_DISABLE_FIND_PACKAGE_{Re2,Snappy}=ON)
+hidden=(-DCMAKE_DISABLE_FIND_PACKAGE_{Re2,Snappy}"=ON")
 
 expect "a component whose dependency is missing is left out" 0 'memberlist::serf is left out' "${configure[@]}" "${hidden[@]}"
 expect "installing programs that were not built fails" 1 MEMBERLIST_BUILD_TOOLS=ON \

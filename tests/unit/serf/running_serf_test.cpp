@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "unit/serf/serf_cluster.hpp"
+#include "unit/serf/snapshot_folder.hpp"
 #include "wire/limits.hpp"
 
 using namespace memberlist::serf;
@@ -197,8 +198,8 @@ TEST_CASE("a large state is not encoded again for a second, except while the nod
 }
 
 TEST_CASE("the snapshot of a node that stays alone is shortened, and still names the previous members") {
-    const auto path =
-        std::filesystem::temp_directory_path() / ("serf-lonely-snapshot-" + std::to_string(::getpid()));
+    const SnapshotFolder folder;
+    const std::filesystem::path path = folder.path();
     {
         std::ofstream file(path);
         file << "# answered: previous\nalive: previous 10.9.9.9:7946\n";
@@ -216,12 +217,11 @@ TEST_CASE("the snapshot of a node that stays alone is shortened, and still names
     const Snapshot snapshot = parse_snapshot(text, false);
     CHECK(snapshot.nodes.contains("previous"));
     CHECK(snapshot.answered.contains("previous"));
-    std::filesystem::remove(path);
 }
 
 TEST_CASE("the snapshot of a large cluster is shortened in parts, and still names all members") {
-    const auto path =
-        std::filesystem::temp_directory_path() / ("serf-large-snapshot-" + std::to_string(::getpid()));
+    const SnapshotFolder folder;
+    const std::filesystem::path path = folder.path();
     Network network;
     memberlist::serf::Config config = named("a");
     config.node.random_seed = network.next_seed();
@@ -260,5 +260,4 @@ TEST_CASE("the snapshot of a large cluster is shortened in parts, and still name
     const std::string text(std::istreambuf_iterator<char>(file), {});
     CHECK(text.size() < 600'000);  // of 1,100,000 that were written
     CHECK(parse_snapshot(text, false).nodes.size() == count / 2 + 1);
-    std::filesystem::remove(path);
 }
