@@ -35,12 +35,12 @@
 #endif
 
 #include <asio/any_io_executor.hpp>
-#include <asio/associated_cancellation_slot.hpp>
 #include <asio/associated_executor.hpp>
 #include <asio/async_result.hpp>
 #include <asio/execution/outstanding_work.hpp>
 #include <asio/post.hpp>
 #include <asio/prefer.hpp>
+#include <asio/version.hpp>
 #include <atomic>
 #include <concepts>
 #include <memory>
@@ -50,6 +50,11 @@
 #include <vector>
 
 #include "memberlist/memberlist.hpp"
+
+// Older versions have no cancellation. With them, this header offers only Executor.
+#if ASIO_VERSION >= 101900
+#include <asio/associated_cancellation_slot.hpp>
+#endif
 
 namespace memberlist {
 
@@ -68,6 +73,8 @@ public:
 private:
     asio::any_io_executor value_;
 };
+
+#if ASIO_VERSION >= 101900 || defined(DOXYGEN)
 
 #ifndef DOXYGEN
 namespace detail {
@@ -310,6 +317,8 @@ template <class Token>
     return async_send(list, std::move(node_name), std::move(topic), std::move(payload), SendMode::automatic,
                       no_timeout, std::forward<Token>(token));
 }
+#endif
+
 #endif
 
 }  // namespace memberlist

@@ -22,7 +22,7 @@ public:
     BlockedSignals& operator=(const BlockedSignals&) = delete;
 
 private:
-    [[maybe_unused]] std::array<std::byte, 128> before_{};
+    std::array<std::byte, 128> before_{};
 };
 
 // Names the calling thread, with at most 15 bytes.

@@ -19,7 +19,7 @@ expect "codec passes its own test" 0 . "$@" "$tool-codec$suffix" selftest
 "$@" "$tool-recv$suffix" --bind "$own_net.1:7946" "${key[@]}" --count 1 --write "$dir/capture" >"$dir/recv.out" 2>&1 &
 pid[recv]=$!
 await recv listening
-"$@" "$tool-ping$suffix" "$own_net.1:7946" "${key[@]}" --count=1 >/dev/null 2>&1 || true   # recv answers nothing
+"$@" "$tool-ping$suffix" "$own_net.1:7946" "${key[@]}" --count=1 >/dev/null 2>&1 || true
 await_exit recv
 report "recv ends with code 0" "$([[ $code == 0 ]] || cat "$dir/recv.out")"
 expect "codec reads what recv has captured" 0 ping "$@" "$tool-codec$suffix" pcap "$dir/capture" "${key[@]}"

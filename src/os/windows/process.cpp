@@ -14,7 +14,7 @@ namespace memberlist::os {
 
 // Windows handles Ctrl-C on a thread of its own.
 BlockedSignals::BlockedSignals() = default;
-BlockedSignals::~BlockedSignals() = default;
+BlockedSignals::~BlockedSignals() { static_cast<void>(before_); }
 
 // The function came with Windows 10, version 1607.
 void name_thread(const std::string& name) {

@@ -44,7 +44,7 @@ Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options) {
     if (options.rpc.empty()) return std::unique_ptr<RpcServer>();
     rlimit files{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
     ::getrlimit(RLIMIT_NOFILE, &files);  // the node's streams may take half of them
-    const auto clients = std::min<rlim_t>(RpcServer::usual_clients_max, files.rlim_cur / 4);
+    const auto clients = std::min(RpcServer::usual_clients_max, static_cast<std::size_t>(files.rlim_cur / 4));
     auto server = RpcServer::open(options.rpc, !options.rpc_key.empty(), clients);
     if (!server)
         return Error{Errc::invalid_argument, "--rpc " + options.rpc + ": " + server.error().message()};
