@@ -170,7 +170,7 @@ build_from_sources() {
     run_program "$tree/quickstart"
     # The first release compiled more.
     ! grep -q '^include(.*other_targets' CMakeLists.txt ||
-        [[ -z "$(find "$tree" -name 'libmemberlist.so*' -o -name 'libmemberlist_*' -o -name memberlist-agent \
+        [[ -z "$(find "$tree" -name 'libmemberlist.so*' -o -name 'libmemberlist_*.a' -o -name memberlist-agent \
         -o -name '*.o' -regex '.*/src/\(serf\|status\|transports\|testing\)/.*')" ]] || fail "more than the static library was built"
 }
 
