@@ -63,7 +63,8 @@ build_library() {
     [[ ! -e "$tree/complete" ]] || return 0
     unpack_sources "${2%%/*}"
     mkdir -p "$tree"
-    cmake -S "$folder/sources/$2" -B "$tree" -G Ninja "${cross[@]}" -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
+    # From within the tree, because libpcap leaves a file in the current folder.
+    env -C "$tree" cmake -S "$folder/sources/$2" -B "$tree" -G Ninja "${cross[@]}" -DCMAKE_BUILD_TYPE=Release -DBUILD_SHARED_LIBS=OFF \
         -DCMAKE_POSITION_INDEPENDENT_CODE=ON -DCMAKE_INSTALL_PREFIX="$1" -DCMAKE_INSTALL_LIBDIR=lib \
         -DCMAKE_FIND_ROOT_PATH="$1" "${@:3}" >"$tree/log"
     run_stoppable cmake --build "$tree" --target install >>"$tree/log"
