@@ -109,7 +109,7 @@ class Agent:
         self.reader.start()
         wait_until(f"{name} listens", lambda: self.port is not None or self.process.poll() is not None)
         if self.port is None:
-            raise Failed(f"{name} did not start: {self.log_end()}")
+            raise Failed(f"{name} did not start (exit code {self.process.returncode}): {self.log_end()}")
 
     def read_events(self):
         for line in self.process.stdout:
@@ -278,10 +278,12 @@ class Cluster:
 
     def start(self, name, *arguments, port=None, **options):
         common = [argument.format(name=name, folder=self.folder) for argument in self.arguments]
+        # Only its log tells that a port is taken. Without one, the kernel has to choose.
+        ports = [0] if "stderr" in options else PORTS
         for attempt in range(5):
             try:
                 return Agent(self.program, self.folder, name, *arguments, *common,
-                             port=port or random.choice(PORTS), **{"limits": self.limits, **options})
+                             port=port or random.choice(ports), **{"limits": self.limits, **options})
             except Failed as failure:
                 if "already in use" not in str(failure):
                     raise
