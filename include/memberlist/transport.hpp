@@ -28,6 +28,8 @@
 
 namespace memberlist {
 
+class Executor;
+
 namespace net {
 class TransportInbox;
 struct InboundStream;
@@ -96,6 +98,10 @@ public:
     std::optional<SocketAddress> advertised() const;
     // Config::limits.packet_bytes.
     std::size_t packet_bytes_max() const;
+    // The executor of the node's own thread (memberlist/asio.hpp), on which a transport may do work
+    // that never takes long. Absent for a node without a thread, or one that has ended. The thread
+    // ends when that work does, so Transport::stop() must bring it to an end.
+    std::optional<Executor> own_executor() const;
 
 private:
     friend class net::TransportInbox;

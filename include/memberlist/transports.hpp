@@ -6,8 +6,8 @@
 //     config.seeds = {"loki-memberlist:7946"};
 //     auto node = Memberlist::create(std::move(config));
 //
-// Each transport has one thread and one TCP port. What it drops is counted in Stats::drops and
-// logged by its node.
+// Each transport has one TCP port. It shares its node's thread, unless it uses TLS or the node has
+// none. What it drops is counted in Stats::drops and logged by its node.
 #pragma once
 
 #include <chrono>

@@ -24,6 +24,12 @@ public:
         return true;
     }
 
+    // Empty when closed.
+    asio::any_io_executor executor() {
+        const std::lock_guard lock(mutex_);
+        return executor_;
+    }
+
     void close() {
         const std::lock_guard lock(mutex_);
         executor_ = {};

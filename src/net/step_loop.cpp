@@ -201,12 +201,14 @@ void StepLoop::report_failed(endpoint::Action& action) {
 
 // --- the timer -----------------------------------------------------------------------------------
 
-// A timer that fires early costs one step in which nothing is due. Postponing it with every packet
-// would cost more.
+// The timer is postponed, too: that costs far less than waking for a deadline that is gone.
 void StepLoop::arm_timer() {
     const auto due = endpoint_.next_deadline();
-    if (!is_open_ || !due || has_timer_for(*due)) return;
-    if (Clock* given = clock_->given(); given != nullptr) return arm_with(*given, *due);
+    if (!is_open_ || !due || timer_due_ == due) return;
+    if (Clock* given = clock_->given(); given != nullptr) {
+        if (!has_timer_for(*due)) arm_with(*given, *due);
+        return;
+    }
     timer_due_.reset();  // in case that waiting fails
     timer_.expires_at(to_steady(*due));
     wait_for_timer();

@@ -1,8 +1,10 @@
 #include "net/transport_inbox.hpp"
 
+#include <asio/io_context.hpp>
 #include <utility>
 
 #include "base/overloaded.hpp"
+#include "memberlist/asio.hpp"
 #include "memberlist/error.hpp"
 
 namespace memberlist::net {
@@ -201,6 +203,13 @@ StreamPort NodePort::accepted(const SocketAddress& from, std::unique_ptr<Transpo
 void NodePort::dropped(const SocketAddress& peer, Error why) { inbox_->on_dropped(peer, std::move(why)); }
 std::optional<SocketAddress> NodePort::advertised() const { return inbox_->advertised(); }
 std::size_t NodePort::packet_bytes_max() const { return inbox_->largest_packet(); }
+
+// On the application's executor, a node has a strand instead.
+std::optional<Executor> NodePort::own_executor() const {
+    const asio::any_io_executor executor = inbox_->executor();
+    if (!executor || executor.target_type() != typeid(asio::io_context::executor_type)) return std::nullopt;
+    return executor;
+}
 
 StreamPort::StreamPort(std::shared_ptr<net::TransportInbox> inbox, std::shared_ptr<net::InboundStream> stream)
     : inbox_(std::move(inbox)), stream_(std::move(stream)) {}

@@ -105,6 +105,7 @@ public:
     void set_advertised(const SocketAddress& address);
     std::optional<SocketAddress> advertised() const;
     std::size_t largest_packet() const { return limits_.largest_packet; }
+    asio::any_io_executor executor() const { return mailbox_->executor(); }
 
 private:
     using Lock = std::lock_guard<std::mutex>;

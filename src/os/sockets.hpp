@@ -65,6 +65,13 @@ std::error_code prepare_for_datagrams(Socket socket);
 // Before a bind() to port 0 that precedes connect(): where the system can, it chooses the port only
 // with the peer. Otherwise each connection reserves one for all peers, for a minute.
 std::error_code delay_port_choice(Socket socket);
+// Hints that save segments and wake-ups, where the system takes them.
+// Before connect(): the last step of the handshake waits for the first bytes.
+void expect_to_speak_first(Socket socket);
+// Before listen(): a connection is reported with its first bytes, or after a second.
+void accept_with_first_bytes(Socket socket);
+// Bytes that do not fill a segment wait for more, or for the end of writing.
+void fill_segments(Socket socket);
 // Breaks the connection if what was written is not acknowledged in this time, where the system can.
 std::error_code limit_unacknowledged(Socket socket, std::chrono::milliseconds time);
 

@@ -60,6 +60,7 @@ Result<std::shared_ptr<Inbound>> Inbound::open(const asio::any_io_executor& exec
     if (!error) os::keep_from_children(acceptor.native_handle());
     if (!error) error = os::prepare_for_listening(acceptor.native_handle());
     if (!error && !at.ip.is_v4()) acceptor.set_option(asio::ip::v6_only(false), error);
+    if (!error && channel.framing == Framing::dskit) os::accept_with_first_bytes(acceptor.native_handle());
     if (!error) acceptor.bind(endpoint, error);
     if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
     if (error)

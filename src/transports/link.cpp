@@ -33,6 +33,7 @@ std::error_code Link::open(const SocketAddress& to, const IpAddress& source) {
     socket_.open(endpoint_of(to).protocol(), error);
     if (error) return error;
     os::keep_from_children(socket_.native_handle());
+    os::expect_to_speak_first(socket_.native_handle());
     if (source.is_unspecified() || source.is_v4() != to.ip.is_v4()) return {};
     // Some sandboxes lack the option. Then the system chooses the source, or we would run out of
     // ports.
@@ -162,6 +163,8 @@ std::error_code Link::limit_unacknowledged(Duration time) {
     return os::limit_unacknowledged(socket_.native_handle(),
                                     std::chrono::ceil<std::chrono::milliseconds>(limit));
 }
+
+void Link::send_with_end() { os::fill_segments(socket_.native_handle()); }
 
 void Link::send_at_once() {
     std::error_code ignored;

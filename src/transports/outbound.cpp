@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
+#include <asio/post.hpp>
+#include <utility>
 
 namespace memberlist::transports {
 
@@ -60,6 +62,18 @@ void Outbound::send(const SocketAddress& to, Bytes frame) {
                        asio::detached);
 }
 
+std::error_code Outbound::post(const SocketAddress& to, Bytes frame) {
+    if (std::cmp_greater(posted_.load(), channel_.limits.held_bytes))
+        return std::make_error_code(std::errc::no_buffer_space);
+    const auto size = static_cast<std::int64_t>(frame.size());
+    asio::post(executor_, [self = shared_from_this(), to, size, bytes = std::move(frame)]() mutable {
+        self->posted_ -= size;
+        self->send(to, std::move(bytes));
+    });
+    posted_ += size;
+    return {};
+}
+
 asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
     Outbound& self = *writer->owner;
     std::error_code error;
@@ -81,15 +95,17 @@ asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
                                   {Errc::limit_exceeded, "packets not sent: too many connections"});
     }
     // Now, so that send() starts another writer for the next packet.
-    writer.reset();
+    const std::shared_ptr<Outbound> owner = std::exchange(writer, nullptr)->owner;
+    if (owner->is_closing_ && owner->is_idle()) owner->close();
 }
 
 asio::awaitable<std::error_code> Outbound::write_alone(SocketAddress to, BytesView frame) {
     const auto link = new_link();
     std::error_code error = co_await link->dial(to, channel_.tls, channel_.source);
+    if (!error) link->send_with_end();
     if (!error) error = co_await link->write(frame);
-    if (!error) link->end_writing();
     if (error || !channel_.tls) co_return error;
+    link->end_writing();
     // Go's server sends a session ticket. If we closed with that unread, the reset could make it
     // lose the packet.
     error = co_await link->drain();
@@ -154,8 +170,20 @@ void Outbound::forget_if_idle(const SocketAddress& address) {
 
 void Outbound::close() {
     is_closed_ = true;
+    last_call_.cancel();
     for (const auto& any : links_) {
         if (const auto link = any.lock()) link->close();
+    }
+}
+
+void Outbound::close_within(Duration time) noexcept {
+    if (is_idle()) return close();
+    is_closing_ = true;
+    try {
+        last_call_.expires_after(time);
+        last_call_.async_wait([self = shared_from_this()](std::error_code) { self->close(); });
+    } catch (const std::bad_alloc&) {
+        close();
     }
 }
 

@@ -2,9 +2,10 @@
 //
 // Each peer has a queue and connections of its own, so one that is slow delays no other. If a
 // connection fails, the packets that wait for that peer are dropped, as a network would drop them.
-// For the thread that runs its executor.
+// For the thread that runs its executor, except post().
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <list>
 #include <map>
@@ -17,13 +18,16 @@ namespace memberlist::transports {
 class Outbound : public std::enable_shared_from_this<Outbound> {
 public:
     Outbound(asio::any_io_executor executor, Channel channel)
-        : executor_(std::move(executor)), channel_(std::move(channel)) {}
+        : executor_(std::move(executor)), channel_(std::move(channel)), last_call_(executor_) {}
 
     // `frame` comes from packet_frame().
     void send(const SocketAddress& to, Bytes frame);
-    bool is_idle() const { return held_ == 0; }
+    // The same for any thread. std::errc::no_buffer_space: the executor is too far behind.
+    std::error_code post(const SocketAddress& to, Bytes frame);
     // Drops what waits, and closes the connections. Nothing is reported afterwards.
     void close();
+    // Closes when all is sent, or after this time.
+    void close_within(Duration time) noexcept;
 
 private:
     struct Peer {
@@ -41,6 +45,7 @@ private:
                                            std::shared_ptr<Link> link);
     std::shared_ptr<Link> new_link();
     void release(Peer& peer, std::size_t bytes);
+    bool is_idle() const { return held_ == 0 && posted_ == 0; }
     void forget_if_idle(const SocketAddress& address);
 
     const asio::any_io_executor executor_;
@@ -48,6 +53,9 @@ private:
     std::map<SocketAddress, Peer> peers_;
     std::list<std::weak_ptr<Link>> links_;  // oldest first; some have ended
     std::size_t held_ = 0;                  // by all peers
+    std::atomic<std::int64_t> posted_ = 0;  // bytes that send() has yet to see
+    asio::steady_timer last_call_;
+    bool is_closing_ = false;
     bool is_closed_ = false;
 };
 

@@ -49,19 +49,34 @@ private:
     bool is_broken_ = false;
 };
 
+void Pipe::Group::add(const std::shared_ptr<Link>& link) {
+    if (is_closed_) return link->close();
+    std::erase_if(links_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
+    links_.push_back(link);
+}
+
+void Pipe::Group::close() {
+    is_closed_ = true;
+    for (const auto& any : links_) {
+        if (const auto link = any.lock()) link->close();
+    }
+}
+
 Pipe::~Pipe() {
-    if (is_lingering_) ++lingering_->room;
+    if (is_lingering_) ++group_->room_to_linger_;
 }
 
 std::unique_ptr<TransportStream> Pipe::handle() { return std::make_unique<Handle>(shared_from_this()); }
 
 void Pipe::start_accepted(StreamPort port, Bytes first) {
+    group_->add(link_);
     port_ = port;
     asio::co_spawn(executor_, read_all(shared_from_this(), std::move(port), std::move(first)),
                    asio::detached);
 }
 
 void Pipe::start_dialing(StreamPort port, const SocketAddress& to, Route route) {
+    group_->add(link_);
     port_ = port;
     asio::co_spawn(executor_, dial(shared_from_this(), std::move(port), to, std::move(route)),
                    asio::detached);
@@ -104,9 +119,9 @@ asio::awaitable<void> Pipe::write_all(std::shared_ptr<Pipe> self) {
 
 void Pipe::linger() {
     link_->end_writing();
-    if (is_lingering_ || lingering_->room == 0) return;
+    if (is_lingering_ || group_->room_to_linger_ == 0) return;
     link_->expire_after(std::chrono::seconds(2));
-    --lingering_->room;
+    --group_->room_to_linger_;
     is_lingering_ = true;
 }
 

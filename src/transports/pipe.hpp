@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <vector>
 
 #include "transports/link.hpp"
 
@@ -10,14 +11,25 @@ namespace memberlist::transports {
 // For the transport's thread, except handle().
 class Pipe : public std::enable_shared_from_this<Pipe> {
 public:
-    // Streams that the node is done with wait a moment for the peer's end, because closing earlier
-    // could destroy the last bytes. This bounds them.
-    struct Lingering {
-        std::size_t room = 256;
+    // What the pipes of one transport share.
+    class Group {
+    public:
+        // Closes the links of all pipes, also of those that start later.
+        void close();
+
+    private:
+        friend class Pipe;
+        void add(const std::shared_ptr<Link>& link);
+
+        std::vector<std::weak_ptr<Link>> links_;  // some have ended
+        bool is_closed_ = false;
+        // Streams that the node is done with wait a moment for the peer's end, because closing
+        // earlier could destroy the last bytes. This bounds them.
+        std::size_t room_to_linger_ = 256;
     };
 
-    Pipe(asio::any_io_executor executor, std::shared_ptr<Link> link, std::shared_ptr<Lingering> lingering)
-        : executor_(std::move(executor)), link_(std::move(link)), lingering_(std::move(lingering)) {}
+    Pipe(asio::any_io_executor executor, std::shared_ptr<Link> link, std::shared_ptr<Group> group)
+        : executor_(std::move(executor)), link_(std::move(link)), group_(std::move(group)) {}
     ~Pipe();
     Pipe(const Pipe&) = delete;
     Pipe& operator=(const Pipe&) = delete;
@@ -40,7 +52,7 @@ private:
 
     const asio::any_io_executor executor_;
     const std::shared_ptr<Link> link_;
-    const std::shared_ptr<Lingering> lingering_;
+    const std::shared_ptr<Group> group_;
     std::optional<StreamPort> port_;
     std::deque<Bytes> unsent_;
     bool is_writing_ = false;

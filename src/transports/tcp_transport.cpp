@@ -1,4 +1,4 @@
-// The Transport behind make_transport(): Inbound, Outbound and the pipes on a thread of their own.
+// The Transport behind make_transport(): Inbound, Outbound and the pipes on one thread.
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <atomic>
@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/start_thread.hpp"
+#include "memberlist/asio.hpp"
 #include "transports/framing.hpp"
 #include "transports/inbound.hpp"
 #include "transports/outbound.hpp"
@@ -23,95 +24,80 @@ Result<void> check_limits(const TransportLimits& limits) {
     return Error{Errc::invalid_argument, "all limits of the transport must be positive"};
 }
 
-// All that exists from start() to stop().
+// A lack of memory costs the connection that it hits.
+void run(asio::io_context& io) {
+    while (!io.stopped()) {
+        try {
+            io.run();
+        } catch (const std::bad_alloc&) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        }
+    }
+}
+
+// All that exists from start() to stop(). It works on the node's thread, because waking a second
+// one costs more than a packet does. Handshakes would delay the node, so TLS gets a thread.
 class RunningTransport {
 public:
     RunningTransport(Channel channel, NodePort node) : node_(std::move(node)), channel_(std::move(channel)) {
         channel_.packet_bytes_max = node_.packet_bytes_max();
-        channel_.on_drop = [this](const SocketAddress& peer, const Error& why) { node_.dropped(peer, why); };
+        channel_.on_drop = std::bind_front(&NodePort::dropped, node_);
+        const std::optional<Executor> shared = channel_.tls ? std::nullopt : node_.own_executor();
+        executor_ = shared ? shared->value() : io_.emplace(1).get_executor();
     }
     ~RunningTransport() {
-        io_.stop();
+        if (io_) io_->stop();
         if (thread_.joinable()) thread_.join();
+        if (inbound_) inbound_->close();
+        pipes_->close();
+        // dskit logs a warning for a connection that ends early, so the last packets may finish.
+        if (outbound_) outbound_->close_within(std::chrono::milliseconds(250));
+        if (!io_) return;
+        io_->restart();
+        run(*io_);
     }
     RunningTransport(const RunningTransport&) = delete;
     RunningTransport& operator=(const RunningTransport&) = delete;
 
     Result<SocketAddress> start(const SocketAddress& wanted) {
         channel_.source = wanted.ip;
-        outbound_ = std::make_shared<Outbound>(io_.get_executor(), channel_);
-        auto inbound = Inbound::open(io_.get_executor(), wanted, channel_,
-                                     {.on_packet = [this](const SocketAddress& from,
-                                                          BytesView packet) { node_.received(from, packet); },
+        outbound_ = std::make_shared<Outbound>(executor_, channel_);
+        auto inbound = Inbound::open(executor_, wanted, channel_,
+                                     {.on_packet = std::bind_front(&NodePort::received, node_),
                                       .on_stream = std::bind_front(&RunningTransport::on_stream, this)});
         if (!inbound) return inbound.error();
         inbound_ = std::move(*inbound);
-        thread_ = start_thread("transport", [this] { run(); });
+        if (io_) thread_ = start_thread("transport", [&io = *io_] { run(io); });
         return inbound_->address();
     }
 
     std::error_code send_packet(const SocketAddress& to, BytesView packet) {
-        if (std::cmp_greater(posted_bytes_.load(), channel_.limits.held_bytes))
-            return std::make_error_code(std::errc::no_buffer_space);
         if (!advertised_) advertised_ = node_.advertised();
         auto frame = packet_frame(channel_.framing, advertised_.value_or(inbound_->address()), packet);
         if (!frame) return frame.error().code;
-        const std::size_t size = frame->size();
-        asio::post(io_, [this, to, bytes = std::move(*frame)]() mutable {
-            posted_bytes_ -= static_cast<std::int64_t>(bytes.size());
-            outbound_->send(to, std::move(bytes));
-        });
-        posted_bytes_ += static_cast<std::int64_t>(size);
-        return {};
+        return outbound_->post(to, std::move(*frame));
     }
 
     std::unique_ptr<TransportStream> open_stream(const SocketAddress& to, const StreamPort& port) {
-        auto pipe = pipe_for(std::make_shared<Link>(io_.get_executor()));
+        auto pipe = std::make_shared<Pipe>(executor_, std::make_shared<Link>(executor_), pipes_);
         auto handle = pipe->handle();
-        asio::post(io_, [this, to, port, dialed = std::move(pipe)] {
-            dialed->start_dialing(port, to, {channel_.framing, channel_.tls});
-        });
+        asio::post(executor_, [to, port, route = Route{channel_.framing, channel_.tls},
+                               dialed = std::move(pipe)] { dialed->start_dialing(port, to, route); });
         return handle;
     }
 
 private:
-    std::shared_ptr<Pipe> pipe_for(std::shared_ptr<Link> link) {
-        return std::make_shared<Pipe>(io_.get_executor(), std::move(link), lingering_);
-    }
-
     void on_stream(const SocketAddress& from, std::shared_ptr<Link> link, Bytes first) {
-        const auto pipe = pipe_for(std::move(link));
+        const auto pipe = std::make_shared<Pipe>(executor_, std::move(link), pipes_);
         pipe->start_accepted(node_.accepted(from, pipe->handle()), std::move(first));
-    }
-
-    void run() {
-        while (!io_.stopped()) without_dying([&] { io_.run(); });
-        // dskit logs a warning for a connection that ends early, so the last packets may finish.
-        const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(250);
-        io_.restart();
-        without_dying([&] {
-            inbound_->close();
-            while (std::chrono::steady_clock::now() < end && io_.poll_one() > 0) continue;
-            while (!outbound_->is_idle() && io_.run_one_until(end) > 0) continue;
-        });
-    }
-
-    // A lack of memory costs the connection that it hits.
-    template <class Work>
-    static void without_dying(Work work) {
-        try {
-            work();
-        } catch (const std::bad_alloc&) {
-            std::this_thread::sleep_for(std::chrono::milliseconds(10));
-        }
     }
 
     NodePort node_;
     Channel channel_;
-    std::optional<SocketAddress> advertised_;     // the node's thread only
-    std::atomic<std::int64_t> posted_bytes_ = 0;  // of packets that Outbound has yet to see
-    const std::shared_ptr<Pipe::Lingering> lingering_ = std::make_shared<Pipe::Lingering>();
-    asio::io_context io_{1};
+    std::optional<SocketAddress> advertised_;  // the node's thread only
+    std::optional<asio::io_context> io_;       // with a thread of its own only
+    asio::any_io_executor executor_;
+    const std::shared_ptr<Pipe::Group> pipes_ = std::make_shared<Pipe::Group>();
     std::shared_ptr<Inbound> inbound_;
     std::shared_ptr<Outbound> outbound_;
     std::thread thread_;

@@ -63,6 +63,24 @@ std::error_code delay_port_choice([[maybe_unused]] Socket socket) {
 #endif
 }
 
+void expect_to_speak_first([[maybe_unused]] Socket socket) {
+#ifdef TCP_QUICKACK
+    set_option(socket, IPPROTO_TCP, TCP_QUICKACK, 0);
+#endif
+}
+
+void accept_with_first_bytes([[maybe_unused]] Socket socket) {
+#ifdef TCP_DEFER_ACCEPT
+    set_option(socket, IPPROTO_TCP, TCP_DEFER_ACCEPT, 1);
+#endif
+}
+
+void fill_segments([[maybe_unused]] Socket socket) {
+#ifdef TCP_CORK
+    set_option(socket, IPPROTO_TCP, TCP_CORK, 1);
+#endif
+}
+
 std::error_code limit_unacknowledged([[maybe_unused]] Socket socket,
                                      [[maybe_unused]] std::chrono::milliseconds time) {
 #ifdef TCP_USER_TIMEOUT

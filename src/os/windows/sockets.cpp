@@ -128,6 +128,9 @@ std::error_code prepare_for_datagrams(Socket socket) {
 }
 
 std::error_code delay_port_choice(Socket) { return {}; }
+void expect_to_speak_first(Socket) {}
+void accept_with_first_bytes(Socket) {}
+void fill_segments(Socket) {}
 std::error_code limit_unacknowledged(Socket, std::chrono::milliseconds) { return {}; }
 
 std::error_code limit_sending(Socket socket, std::chrono::seconds time) {

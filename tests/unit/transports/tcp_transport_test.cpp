@@ -2,10 +2,12 @@
 #include <fcntl.h>
 
 #include <asio/io_context.hpp>
+#include <asio/thread_pool.hpp>
 #include <asio/write.hpp>
 
+#include "memberlist/asio.hpp"
 #include "transports/framing.hpp"
-#include "transports/link.hpp"
+#include "transports/outbound.hpp"
 #include "unit/transports/test_nodes.hpp"
 
 namespace memberlist::transports::tcp_transport_test {
@@ -177,6 +179,57 @@ TEST_CASE("a peer that never answers the handshake delays no other, and its queu
     for (int i = 0; i < 10; ++i) REQUIRE(a.list.send_best_effort(stalled, noise));
     CHECK(a.notes("packet not sent: too much waits"));
     CHECK(a.list.ping(b.list.local_node()));
+}
+
+// Without TLS, these would keep the node's own thread from ending.
+TEST_CASE("a node ends, and frees its port, while peers keep connections open") {
+    const Framing framing = GENERATE(Framing::dskit, Framing::alertmanager);
+    TestNode a("a", framing, nullptr);
+    const TestNode b("b", framing, nullptr);
+    REQUIRE_FALSE(a.join(b));
+    RawPeer within_packet(a, BytesView(message_frame(framing, 100)).first(50));
+    RawPeer within_stream(a, stream_opening(framing));
+    REQUIRE(a.list.ping(b.list.local_node()));
+    a.list.shutdown();
+    CHECK(within_packet.is_dropped());
+    CHECK(within_stream.is_dropped());
+    asio::io_context io;
+    CHECK_NOTHROW(tcp::acceptor(io, endpoint_of(a.list.bound_address())));
+}
+
+TEST_CASE("a node on the application's executor uses a transport, too") {
+    const TestNode a("a", dskit_config(nullptr, patient));
+    Config config = dskit_config(nullptr, patient);
+    config.name = "b";
+    config.bind_host = "127.0.0.1";
+    config.bind_port = 0;
+    config.tcp_timeout = test::patience;
+    asio::thread_pool pool(2);
+    Memberlist b = Memberlist::create_on(pool.get_executor(), std::move(config)).value();
+    CHECK(b.join({a.list.bound_address().to_string()}));
+    CHECK(b.send_best_effort(a.list.local_node(), Bytes(7)));
+    CHECK(a.notes("message of 7 bytes"));
+    b.shutdown();
+    pool.join();
+}
+
+TEST_CASE("the last packets leave before the end, but a peer that stalls does not hold it up") {
+    const Framing framing = GENERATE(Framing::dskit, Framing::alertmanager);
+    const Authority authority;
+    const auto tls = Tls::create(authority.issue("node")).value();
+    const TestNode node("a", framing, tls);
+    asio::io_context io;
+    const tcp::acceptor deaf(io, {asio::ip::address_v4::loopback(), 0});
+    const auto outbound = std::make_shared<Outbound>(
+        io.get_executor(),
+        Channel{.framing = framing, .tls = tls, .limits = {.timeout = std::chrono::hours(1)}});
+    const bool stalls = GENERATE(false, true);
+    const SocketAddress to = stalls ? address_of(deaf.local_endpoint()) : node.list.bound_address();
+    REQUIRE_FALSE(outbound->post(to, message_frame(framing, 7)));
+    outbound->close_within(stalls ? Duration(std::chrono::milliseconds(1)) : std::chrono::hours(1));
+    io.run_for(test::patience);
+    CHECK(io.stopped());
+    CHECK((stalls || node.notes("message of 7 bytes")));
 }
 
 TEST_CASE("a transport serves one node, on a free port, with positive limits") {
