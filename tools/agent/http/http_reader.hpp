@@ -4,6 +4,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <boost/version.hpp>
 #include <string>
 #include <string_view>
 
@@ -61,6 +62,11 @@ private:
     std::size_t on_chunk_body_impl(std::uint64_t, Text part, Code& error) override {
         return on_body_impl(part, error);
     }
+#if BOOST_VERSION >= 109000
+    void on_trailer_field_impl(Field field, Text name, Text value, Code& error) override {
+        on_field_impl(field, name, value, error);
+    }
+#endif
     void on_response_impl(int, Text, int, Code&) override {}
     void on_header_impl(Code&) override {}
     void on_body_init_impl(const boost::optional<std::uint64_t>&, Code&) override {}
