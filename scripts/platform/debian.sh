@@ -58,6 +58,9 @@ new_system() {
         run debootstrap --variant=minbase "$2" "$system" "$(debian_mirror)" >"$system.log"
         mkdir "$system/memberlist"
     }
+    # It reaches the mirror and PyPI as this system does.
+    apt-config dump Acquire | grep -E 'Proxy|Check-' >"$system/etc/apt/apt.conf.d/host" || true
+    [[ ! -d /usr/local/share/ca-certificates ]] || cp -r /usr/local/share/ca-certificates "$system/usr/local/share"
     git ls-files -z | tar -c --null -T - | tar -x -C "$system/memberlist"
 }
 
