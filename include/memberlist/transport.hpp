@@ -100,7 +100,8 @@ public:
     std::size_t packet_bytes_max() const;
     // The executor of the node's own thread (memberlist/asio.hpp), on which a transport may do work
     // that never takes long. Absent for a node without a thread, or one that has ended. The thread
-    // ends when that work does, so Transport::stop() must bring it to an end.
+    // ends only when that work has, and never runs if create() fails. So Transport::stop() must end
+    // the work, and keep no socket or timer of this executor.
     std::optional<Executor> own_executor() const;
 
 private:

@@ -7,7 +7,8 @@
 //     auto node = Memberlist::create(std::move(config));
 //
 // Each transport has one TCP port. It shares its node's thread, unless it uses TLS or the node has
-// none. What it drops is counted in Stats::drops and logged by its node.
+// none; a slow callback then delays its connections, too. What it drops is counted in Stats::drops
+// and logged by its node.
 #pragma once
 
 #include <chrono>
@@ -98,7 +99,8 @@ struct TransportLimits {
     /// Bytes of incomplete incoming packets; above it, the largest is dropped. As many may wait to
     /// be sent, and a quarter of that, or a single larger packet, to one peer.
     std::size_t held_bytes = 64 * 1024 * 1024;
-    /// Time for a connection with its handshake, for receiving a packet, and for sending one.
+    /// Time for a connection with its handshake, for receiving a packet, and for sending one. With
+    /// Framing::dskit, Linux holds a silent connection back for a second before any limit applies.
     Duration timeout = std::chrono::seconds(5);
 };
 

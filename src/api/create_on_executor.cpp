@@ -2,6 +2,7 @@
 #include "api/engine_factory.hpp"
 #include "memberlist/asio.hpp"
 #include "net/executor.hpp"
+#include "net/transport_inbox.hpp"
 
 namespace memberlist {
 
@@ -13,6 +14,11 @@ Result<Memberlist> Memberlist::create_on(const Executor& executor, Config config
             return net::Engine::create(std::move(engine), listener);
         }};
     return create_with(std::move(config), on_executor);
+}
+
+std::optional<Executor> NodePort::own_executor() const {
+    const std::optional<net::Executor> own = inbox_->own_executor();
+    return own ? std::optional<Executor>(own->value) : std::nullopt;
 }
 
 }  // namespace memberlist

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "base/logger.hpp"
-#include "net/standing_operation.hpp"
+#include "base/standing_operation.hpp"
 
 namespace memberlist::net {
 

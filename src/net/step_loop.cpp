@@ -253,7 +253,10 @@ void StepLoop::watch_clock(TimePoint due) {
 
 void StepLoop::wait_for_timer() {
     timer_.async_wait([self = shared_from_this()](const std::error_code& error) {
-        if (!error && !self->is_stopped_) self->on_timer();
+        if (self->is_stopped_) return;
+        if (!error) return self->on_timer();
+        // If the wait that replaces this one got no memory, it can have this one's now.
+        if (!self->timer_due_) self->shortage_.attempt([&] { self->arm_timer(); });
     });
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/overloaded.hpp"
-#include "memberlist/asio.hpp"
 #include "memberlist/error.hpp"
 
 namespace memberlist::net {
@@ -186,6 +185,14 @@ std::optional<SocketAddress> TransportInbox::advertised() const {
     return advertised_;
 }
 
+// On the application's executor, a node has a strand instead.
+std::optional<Executor> TransportInbox::own_executor() const {
+    const Lock lock(mutex_);
+    const asio::any_io_executor executor = is_closed_ ? asio::any_io_executor() : mailbox_->executor();
+    if (!executor || executor.target_type() != typeid(asio::io_context::executor_type)) return std::nullopt;
+    return Executor{executor};
+}
+
 }  // namespace memberlist::net
 
 namespace memberlist {
@@ -203,13 +210,6 @@ StreamPort NodePort::accepted(const SocketAddress& from, std::unique_ptr<Transpo
 void NodePort::dropped(const SocketAddress& peer, Error why) { inbox_->on_dropped(peer, std::move(why)); }
 std::optional<SocketAddress> NodePort::advertised() const { return inbox_->advertised(); }
 std::size_t NodePort::packet_bytes_max() const { return inbox_->largest_packet(); }
-
-// On the application's executor, a node has a strand instead.
-std::optional<Executor> NodePort::own_executor() const {
-    const asio::any_io_executor executor = inbox_->executor();
-    if (!executor || executor.target_type() != typeid(asio::io_context::executor_type)) return std::nullopt;
-    return executor;
-}
 
 StreamPort::StreamPort(std::shared_ptr<net::TransportInbox> inbox, std::shared_ptr<net::InboundStream> stream)
     : inbox_(std::move(inbox)), stream_(std::move(stream)) {}

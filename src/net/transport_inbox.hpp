@@ -13,6 +13,7 @@
 
 #include "base/strong_id.hpp"
 #include "memberlist/transport.hpp"
+#include "net/executor.hpp"
 #include "net/mailbox.hpp"
 
 namespace memberlist::net {
@@ -105,7 +106,7 @@ public:
     void set_advertised(const SocketAddress& address);
     std::optional<SocketAddress> advertised() const;
     std::size_t largest_packet() const { return limits_.largest_packet; }
-    asio::any_io_executor executor() const { return mailbox_->executor(); }
+    std::optional<Executor> own_executor() const;
 
 private:
     using Lock = std::lock_guard<std::mutex>;

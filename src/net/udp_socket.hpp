@@ -14,8 +14,8 @@
 
 #include "base/counters.hpp"
 #include "base/logger.hpp"
+#include "base/standing_operation.hpp"
 #include "net/datagram_batch.hpp"
-#include "net/standing_operation.hpp"
 
 namespace memberlist::net {
 

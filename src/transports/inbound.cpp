@@ -4,8 +4,6 @@
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 #include <asio/ip/v6_only.hpp>
-#include <asio/redirect_error.hpp>
-#include <asio/use_awaitable.hpp>
 
 #include "os/sockets.hpp"
 #include "transports/framing.hpp"
@@ -66,7 +64,7 @@ Result<std::shared_ptr<Inbound>> Inbound::open(const asio::any_io_executor& exec
     if (error)
         return Error{Errc::bind_failed, "cannot listen on TCP " + at.to_string() + ": " + error.message()};
     auto inbound = std::make_shared<Inbound>(std::move(acceptor), std::move(channel), std::move(handlers));
-    asio::co_spawn(executor, accept_all(inbound), asio::detached);
+    inbound->accept();
     return inbound;
 }
 
@@ -79,30 +77,29 @@ Inbound::Inbound(asio::ip::tcp::acceptor acceptor, Channel channel, Handlers han
 void Inbound::close() {
     std::error_code ignored;
     acceptor_.close(ignored);
+    pause_.cancel();
     for (Connection& connection : connections_) connection.link->close();
 }
 
-// After a lack of descriptors or memory, the waiting connection would fail again at once.
-asio::awaitable<void> Inbound::accept_all(std::shared_ptr<Inbound> self) {
-    asio::steady_timer pause(self->acceptor_.get_executor());
-    asio::ip::tcp::endpoint peer;
-    for (std::error_code error; self->acceptor_.is_open();) {
-        try {
-            if (error) {
-                pause.expires_after(std::chrono::milliseconds(100));
-                co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, error));
-            }
-            auto socket =
-                co_await self->acceptor_.async_accept(peer, asio::redirect_error(asio::use_awaitable, error));
-            if (!self->acceptor_.is_open()) break;
-            if (!error) self->admit(std::move(socket), address_of(peer));
-            if (error)
-                self->channel_.on_drop(self->address_,
-                                       {Errc::limit_exceeded, "cannot accept: " + error.message()});
-        } catch (const std::bad_alloc&) {
-            error = std::make_error_code(std::errc::not_enough_memory);
-        }
+void Inbound::accept() {
+    if (!acceptor_.is_open()) return;
+    acceptor_.async_accept(newcomer_,
+                           accepting_.completed_by(std::bind_front(&Inbound::on_accept, shared_from_this())));
+}
+
+// Goes on accepting first, because a lack of memory may interrupt the rest. After a lack of
+// descriptors, the waiting connection would fail again at once.
+void Inbound::on_accept(const std::error_code& error, asio::ip::tcp::socket socket) {
+    if (!acceptor_.is_open()) return;
+    if (error) {
+        pause_.expires_after(std::chrono::milliseconds(100));
+        pause_.async_wait(
+            accepting_.completed_by([self = shared_from_this()](const std::error_code&) { self->accept(); }));
+        return channel_.on_drop(address_, {Errc::limit_exceeded, "cannot accept: " + error.message()});
     }
+    const SocketAddress peer = address_of(newcomer_);
+    accept();
+    admit(std::move(socket), peer);
 }
 
 void Inbound::admit(asio::ip::tcp::socket socket, const SocketAddress& peer) {

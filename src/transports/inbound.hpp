@@ -8,6 +8,7 @@
 #include <functional>
 #include <list>
 
+#include "base/standing_operation.hpp"
 #include "transports/channel.hpp"
 #include "transports/link.hpp"
 
@@ -43,7 +44,8 @@ private:
     using Connections = std::list<Connection>;  // oldest first
     class Place;
 
-    static asio::awaitable<void> accept_all(std::shared_ptr<Inbound> self);
+    void accept();
+    void on_accept(const std::error_code& error, asio::ip::tcp::socket socket);
     static asio::awaitable<void> serve(std::shared_ptr<Place> place);
     void admit(asio::ip::tcp::socket socket, const SocketAddress& peer);
     void make_room(const SocketAddress& peer);
@@ -52,6 +54,9 @@ private:
     void evict(Connection& connection, const char* limit);
 
     asio::ip::tcp::acceptor acceptor_;
+    asio::steady_timer pause_{acceptor_.get_executor()};
+    asio::ip::tcp::endpoint newcomer_;
+    StandingOperation accepting_;  // or pausing
     const Channel channel_;
     const Handlers handlers_;
     const SocketAddress address_;

@@ -37,7 +37,7 @@ public:
     // Reads and discards until the connection ends, and returns how.
     asio::awaitable<std::error_code> drain();
 
-    // Lets the last bytes written wait for end_writing() or close(), so that they travel with it.
+    // Lets the last bytes written wait for end_writing(), so that they travel with it.
     void send_with_end();
     // Shuts down our direction of TCP. TLS needs no notice: Go takes an end between records for
     // one, as we do, and each framing shows whether its content is whole.

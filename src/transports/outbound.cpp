@@ -104,8 +104,8 @@ asio::awaitable<std::error_code> Outbound::write_alone(SocketAddress to, BytesVi
     std::error_code error = co_await link->dial(to, channel_.tls, channel_.source);
     if (!error) link->send_with_end();
     if (!error) error = co_await link->write(frame);
+    if (!error) link->end_writing();
     if (error || !channel_.tls) co_return error;
-    link->end_writing();
     // Go's server sends a session ticket. If we closed with that unread, the reset could make it
     // lose the packet.
     error = co_await link->drain();

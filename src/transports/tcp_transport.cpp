@@ -35,6 +35,12 @@ void run(asio::io_context& io) {
     }
 }
 
+// Whether the executor comes from the same copy of Asio as our sockets, which Asio relies on. The
+// shared library has another if it is a DLL, or if the program hides its symbols.
+bool is_of_our_asio(const asio::any_io_executor& executor) {
+    return &executor.target_type() == &typeid(asio::io_context::executor_type);
+}
+
 // All that exists from start() to stop(). It works on the node's thread, because waking a second
 // one costs more than a packet does. Handshakes would delay the node, so TLS gets a thread.
 class RunningTransport {
@@ -43,7 +49,8 @@ public:
         channel_.packet_bytes_max = node_.packet_bytes_max();
         channel_.on_drop = std::bind_front(&NodePort::dropped, node_);
         const std::optional<Executor> shared = channel_.tls ? std::nullopt : node_.own_executor();
-        executor_ = shared ? shared->value() : io_.emplace(1).get_executor();
+        executor_ =
+            shared && is_of_our_asio(shared->value()) ? shared->value() : io_.emplace(1).get_executor();
     }
     ~RunningTransport() {
         if (io_) io_->stop();

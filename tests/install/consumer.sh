@@ -138,6 +138,15 @@ check_pkg_config() {
         $(pkg-config --libs memberlist-transports memberlist-static) -o dskit_guest
     ./dskit_guest >output || fail "dskit_guest ends with code $?"
     echo "ok      dskit_guest with memberlist-transports"
+    # With hidden symbols, the transport and the shared library each have their own copy of Asio.
+    local hidden
+    "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -c "$source/tests/examples/dskit_guest.cpp"
+    for hidden in none ALL; do
+        "$compiler" dskit_guest.o $(pkg-config --libs memberlist-transports memberlist) -Wl,--exclude-libs,$hidden -o dskit_guest
+        LD_LIBRARY_PATH=$(pkg-config --variable=libdir memberlist) ./dskit_guest >output ||
+            fail "dskit_guest ends with code $? if it hides $hidden of its libraries"
+    done
+    echo "ok      dskit_guest with the shared library"
 
     "$compiler" -std=c++20 $(pkg-config --cflags memberlist) "$source/tests/examples/serf_events.cpp" \
         $(pkg-config --libs memberlist-serf memberlist-static) -o serf_events

@@ -2,6 +2,7 @@
 #include <asio/io_context.hpp>
 #include <future>
 
+#include "memberlist/asio.hpp"
 #include "net/transport_inbox.hpp"
 #include "unit/net/loopback_node.hpp"
 #include "unit/net/scripted_transport.hpp"
@@ -56,6 +57,31 @@ TEST_CASE("a node cannot be created if its transport does not start or has no po
     CHECK(Memberlist::create(transported(transport)).error().code == Errc::bind_failed);
     CHECK(transport->stopped == 1);
     CHECK(transport->asked_for->to_string() == own_host() + ":0");
+}
+
+TEST_CASE("a transport gets the executor of its node's own thread, while there is one", "[net]") {
+    const auto transport = std::make_shared<ScriptedTransport>();
+    const auto executor = [&] { return transport->port.value().own_executor(); };
+    SECTION("on its own thread") {
+        Memberlist list = Memberlist::create(transported(transport)).value();
+        std::promise<std::error_code> waited;
+        asio::post(executor().value().value(), [&] { waited.set_value(list.leave().error().code); });
+        CHECK(waited.get_future().get() == Errc::would_deadlock);
+        list.shutdown();
+        CHECK_FALSE(executor().has_value());
+    }
+    SECTION("on the application's executor") {
+        asio::io_context context;
+        Memberlist list = Memberlist::create_on(context.get_executor(), transported(transport)).value();
+        CHECK_FALSE(executor().has_value());
+        asio::post(context, [&] { list.shutdown(); });
+        context.run();
+    }
+    SECTION("after create() has failed") {
+        transport->address = *SocketAddress::parse("10.1.0.1:0");
+        REQUIRE_FALSE(Memberlist::create(transported(transport)));
+        CHECK_FALSE(executor().has_value());
+    }
 }
 
 TEST_CASE("shutdown stops and releases the transport, whose ports then refuse input", "[net]") {

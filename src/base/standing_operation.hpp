@@ -9,7 +9,7 @@
 #include <new>
 #include <utility>
 
-namespace memberlist::net {
+namespace memberlist {
 
 class StandingOperation {
 public:
@@ -75,4 +75,4 @@ private:
     bool is_taken_ = false;
 };
 
-}  // namespace memberlist::net
+}  // namespace memberlist
