@@ -1,4 +1,6 @@
 // The metrics that a Serf node reports, compared with those of Go's Serf.
+#include <unistd.h>
+
 #include <filesystem>
 #include <fstream>
 #include <limits>

@@ -105,7 +105,7 @@ TEST_CASE("a recorded relay is a header and the message to pass on") {
         BytesView inner;
         const auto header = decode_body<RelayHeader>(BytesView(vector.bytes).subspan(1), &inner);
         REQUIRE(header);
-        CHECK(header->node == vector.meaning["header"]["DestName"]);
+        CHECK(header->node == vector.meaning["header"]["DestName"].get<std::string>());
         CHECK(fields_of(header->to) == vector.meaning["header"]["DestAddr"]);
         REQUIRE(inner.front() == vector.meaning["inner_type"]);
         const auto response = decode_body<QueryResponse>(inner.subspan(1));

@@ -115,7 +115,7 @@ TEST_CASE("a command finds the only agent, whichever folder it uses", "[tools][l
     const RuntimeFolder runtime;
     const std::vector folders{runtime.add_folder("user"), runtime.add_folder("service"), fs::path("/none")};
     const auto error = [&] { return find_agent(folders).error().message(); };
-    CHECK_THAT(error(), Catch::Contains("no running agent") && Catch::Contains(folders[1]));
+    CHECK_THAT(error(), Catch::Contains("no running agent") && Catch::Contains(folders[1].string()));
     const std::string socket = folders[1] / "agent-7946.sock";
     const Listener service(socket);
     const Listener unrelated(folders[0] / "other.sock");
