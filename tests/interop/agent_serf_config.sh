@@ -79,7 +79,7 @@ echo 'log-level = "info"' >"$dir/plain.toml"
 hang_up plain "INFO.*SIGHUP: reloaded the log level"
 
 echo '{"v": "1"}' >"$dir/tags.json"
-SERF_RPC_AUTH=$'secret \r' start c "$program" agent -node c -bind 127.0.0.1:0 -tags-file "$dir/tags.json" \
+SERF_RPC_AUTH=$'secret \r' start c "$program" agent -node c -bind 127.0.0.1:0 --control "$dir/c.sock" -tags-file "$dir/tags.json" \
     -rpc-addr "$own_net.3:7373" -events json
 echo '{"v": "33"}' >"$dir/tags.json"
 kill -HUP "${pid[c]}"
@@ -91,6 +91,7 @@ kill -HUP "${pid[c]}"
 kill -USR1 "${pid[c]}"  # the same thread handles it next
 await c '"event":"stats"'
 expect "without the tags file, SIGHUP keeps the tags" 0 '^c .*v.*33' "${c[@]}" --rpc-auth secret members
+expect "stats has Serf's counters" 0 '"serf_malformed_messages": ?0' "$program" stats --json --control "$dir/c.sock"
 expect "the key may come with its blanks" 0 '^c ' "${c[@]}" --rpc-auth $'secret \r' members
 expect "a client's SERF_RPC_AUTH works with them" 0 '^c ' env SERF_RPC_AUTH=$'secret\r' "${c[@]}" members
 

@@ -1,7 +1,8 @@
-// One row for each counter in Serf's Stats. RunningSerf reports them to the sink, and
-// prometheus_text() explains them. Go has none of these metrics.
+// One row for each counter in Serf's Stats, for the sink, prometheus_text() and the agent's
+// `stats`. Go has none of these metrics.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "serf/stats.hpp"
@@ -12,6 +13,8 @@ struct CounterRow {
     std::uint64_t Stats::*field;
     std::string_view metric;
     const char* help;
+
+    std::string json_name() const { return std::string(metric).replace(metric.find('.'), 1, "_"); }
 };
 
 inline constexpr CounterRow counter_rows[] = {

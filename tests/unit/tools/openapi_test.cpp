@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "agent/commands/command_table.hpp"
+#include "serf/core/counter_rows.hpp"
 #include "status/json.hpp"
 #include "support/catch.hpp"
 
@@ -89,6 +90,8 @@ void add_counters(Json& schema) {
         schema["required"].push_back(counter.key());
         schema["properties"].emplace(counter.key(), Json{{"type", "integer"}});
     }
+    for (const serf::CounterRow& row : serf::counter_rows)
+        schema["properties"][row.json_name()] = {{"type", "integer"}, {"description", "With --serf"}};
 }
 
 Json generate_description() {

@@ -5,6 +5,7 @@
 #include "agent/node/peer_list.hpp"
 #include "common/standard_streams.hpp"
 #include "common/udp_drops.hpp"
+#include "serf/core/counter_rows.hpp"
 #include "status/json.hpp"
 #include "status/name_text.hpp"
 
@@ -16,6 +17,9 @@ Result<Json> show_stats(Controlled& node, const Json&) {
     Json counters = status::to_json(node.list.stats());
     if (const auto drops = tools::udp_buffer_drops(node.list.bound_address()))
         counters["receive_buffer_drops"] = *drops;
+    if (!node.serf) return counters;
+    const serf::Stats of_serf = node.serf->stats();
+    for (const serf::CounterRow& row : serf::counter_rows) counters[row.json_name()] = of_serf.*row.field;
     return counters;
 }
 
