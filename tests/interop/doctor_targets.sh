@@ -17,6 +17,7 @@ start_node() { start "$1" "$program" --name "$1" --bind 127.0.0.1:0 --events jso
 
 # ---- the running agent ----
 
+refuses "it says why it cannot use HTTP" "gives out no keys" "--control" doctor --http 127.0.0.1:1
 refuses "without an agent, the doctor asks for an address" "no running agent" "pass TARGET" doctor
 start_node a --serf --encrypt "$key" --label $'blue\xff' --http 127.0.0.1:0 --rpc "$own_net.1:7373"
 socket=$dir/sockets/agent-${address[a]##*:}.sock

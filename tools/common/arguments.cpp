@@ -87,6 +87,15 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
         if (closest.match != ClosestWord::Match::near_miss || closest.word == name) return {};
         return "there is no option --" + name + "; did you mean --" + closest.word + '?';
     }
+    // As Go's programs take them. What resembles no option may be "-kKEY".
+    if (first.starts_with('-') && first.size() > 2) {
+        const std::string name = without_value('-' + first).substr(2);
+        const ClosestWord closest = closest_word(name, option_names(*command));
+        if (closest.match == ClosestWord::Match::none) return {};
+        const bool is_near = closest.match == ClosestWord::Match::near_miss;
+        return "there is no option " + (is_near ? '-' + name : without_value(first) + "...") +
+               "; did you mean --" + closest.word + '?';
+    }
     // Elsewhere, the word may be a part of a secret.
     const bool is_in_place_of_command = depth < arguments.size() && first == arguments[depth];
     if (first.starts_with('-') || (!is_in_place_of_command && is_about_secrets(arguments))) return {};

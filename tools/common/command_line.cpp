@@ -42,7 +42,7 @@ void require_cipher(const char* option) {
 
 // The agent's names for the key. --key is an older name of --encrypt.
 void add_key_options(CLI::App& app, std::vector<Bytes>& keys, KeyUse use) {
-    static constexpr const char* names = "--encrypt,--key";
+    static constexpr const char* names = "--encrypt,--secret-key,--key";
     const auto add_key = [&keys, use](Bytes key) {
         if (use == KeyUse::encrypt && !keys.empty())
             throw CLI::ValidationError(names, "only one key can encrypt");

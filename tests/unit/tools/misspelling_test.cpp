@@ -44,6 +44,12 @@ TEST_CASE("a misspelled command gets the closest one", "[tools]") {
     CHECK(error_for({"keys", "lsit"}) == "there is no command 'keys lsit'; did you mean 'keys list'?");
 }
 
+TEST_CASE("an option with one dash gets the suggestion of two", "[tools]") {
+    CHECK(error_for({"members", "-state", "a"}) == "there is no option -state; did you mean --state?");
+    CHECK(error_for({"-rpc-auth-hunter2"}) == "there is no option -r...; did you mean --rpc-auth?");
+    CHECK(error_for({"-khunter2"}) == "there is no option -k");
+}
+
 TEST_CASE("only a near miss gets a suggestion", "[tools]") {
     CHECK(error_for({"--nonsense"}) == "there is no option --nonsense");
     CHECK(error_for({"--jump"}) == "there is no option --jump");

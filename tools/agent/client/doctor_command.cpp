@@ -76,6 +76,10 @@ void add_options(CLI::App& app, DoctorOptions& options) {
            "Control socket of the agent whose address, keys and label to use (default: without TARGET, "
            "that of the only agent running)")
         ->type_name("PATH");
+    // The other commands take it.
+    app.add_option("--http")->group("")->check([](const std::string&) {
+        return "HTTP gives out no keys. Pass --control, or a member's address with its key and label";
+    });
     add_security_options(app, options.security, KeyUse::both,
                          "Label of the cluster, at most 255 bytes (default: none)");
     add_route_options(app, options.route);

@@ -59,8 +59,8 @@ OptionRows address_options(const std::function<std::uint16_t()>& port) {
          "interface:eth0 or cidr:10.0.0.0/8. The default is the bound address and port; for 0.0.0.0 and ::, "
          "a private address, preferably on the interface of the default route", {.is_common = true}},
         {"Addresses", "--join,--seeds", takes_each("[NAME/]HOST[:PORT]", parse_join, add_seed),
-         "Seed to join, with retries until it succeeds. The default port is 7946, or 8301 with --consul. "
-         "Names such as _gossip._tcp.example.com are looked up as SRV records", {.is_common = true}},
+         "Seed to join, with retries until it succeeds. The default port is 7946, 8301 with --consul, or the "
+         "bound one with Serf's defaults. Names such as _gossip._tcp.example.com are looked up as SRV records", {.is_common = true}},
         {"Addresses", "--label", takes("LABEL", parse_label, &Config::label),
          "Label of the cluster, at most 255 bytes", {.is_common = true}},
         {"Addresses", "--allow-network,--allowed-networks", takes_networks(&Config::allowed_networks),

@@ -100,7 +100,9 @@ Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
     if (const std::string* seed = nameless_seed(options.config))
         return Error{Errc::invalid_argument, "--join " + *seed + ": --require-node-names requires NAME/HOST"};
     if (!options.serf.is_on && !parsed.for_serf.empty())
-        return Error{Errc::invalid_argument, parsed.for_serf + " requires --serf"};
+        return Error{
+            Errc::invalid_argument,
+            parsed.for_serf + " requires --serf; 'memberlist-agent agent' has all of Serf's defaults"};
     if (auto checked = complete_serf(options); !checked) return checked.error();
     if (auto checked = complete_transport(options); !checked) return checked.error();
     if (auto checked = complete_sources(app, options); !checked) return checked.error();
