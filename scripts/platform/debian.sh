@@ -61,6 +61,7 @@ new_system() {
     # It reaches the mirror and PyPI as this system does.
     apt-config dump Acquire | grep -E 'Proxy|Check-' >"$system/etc/apt/apt.conf.d/host" || true
     [[ ! -d /usr/local/share/ca-certificates ]] || cp -r /usr/local/share/ca-certificates "$system/usr/local/share"
+    find "$system/memberlist" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
     git ls-files -z | tar -c --null -T - | tar -x -C "$system/memberlist"
 }
 
@@ -68,5 +69,5 @@ new_system() {
 in_system() {
     # shellcheck disable=SC2016  # for the inner shell
     run_stoppable unshare --mount sh -c 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" &&
-        exec chroot "$0" env PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive sh -c "$1"' "$system" "$1"
+        exec chroot "$0" env PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive sh -c "$1" </dev/null' "$system" "$1"
 }
