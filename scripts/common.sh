@@ -2,6 +2,10 @@
 # defines the functions that they share.
 # shellcheck shell=bash
 # shellcheck disable=SC2034  # the variables are for the scripts that source this file
+if ((BASH_VERSINFO[0] < 5)); then   # as in macOS
+    echo "$(basename "$0"): needs bash 5 or later, not $BASH_VERSION" >&2
+    exit 1
+fi
 set -euo pipefail
 caller_directory=$PWD
 cd "$(dirname "${BASH_SOURCE[0]}")/.."

@@ -242,7 +242,7 @@ public:
     Result<void> post(std::string_view node, std::string_view topic, BytesOrText payload,
                       SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
     // Sends a request to the member `node`, and waits for the reply of its handler (on_request()).
-    // Each may have up to 20 MiB. Nothing is repeated: if a packet gets lost, the call times out.
+    // Each may have nearly 20 MiB. Nothing is repeated: if a packet gets lost, the call times out.
     // With SendMode::stream, both travel over streams. Errors besides those of post():
     // - `invalid_argument`: `timeout` is not positive.
     // - `limit_exceeded`: too many requests are open (Config::limits.open_calls).

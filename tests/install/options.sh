@@ -19,6 +19,9 @@ expect "they cannot do without a component" 1 'but MEMBERLIST_SERF is off' "${co
 expect "they need no test framework" 0 'Generating done' "${configure[@]}" -DMEMBERLIST_SERF=AUTO \
     -DCMAKE_DISABLE_FIND_PACKAGE_{Re2,Snappy}=OFF -DCMAKE_DISABLE_FIND_PACKAGE_Catch2=ON
 expect "and are all there" 0 'memberlist-debug-members' cmake --build "$dir/tree" --target help
+mkdir -p "$dir/old/asio"
+echo "#define ASIO_VERSION 101801" >"$dir/old/asio/version.hpp"
+expect "they name an Asio that is too old" 1 'need Asio 1.22 or later, not 1.18.1' "${configure[@]}" -DAsio_INCLUDE_DIR="$dir/old"
 
 mkdir "$dir/bin"
 for program in bash dirname basename xargs echo sort c++ cmake; do ln -s "$(type -P $program)" "$dir/bin"; done
