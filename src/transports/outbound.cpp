@@ -176,7 +176,7 @@ void Outbound::close() {
     }
 }
 
-void Outbound::close_within(Duration time) noexcept {
+void Outbound::close_within(Duration time) {
     if (is_idle()) return close();
     is_closing_ = true;
     try {

@@ -27,7 +27,7 @@ public:
     // Drops what waits, and closes the connections. Nothing is reported afterwards.
     void close();
     // Closes when all is sent, or after this time.
-    void close_within(Duration time) noexcept;
+    void close_within(Duration time);
 
 private:
     struct Peer {

@@ -52,20 +52,10 @@ public:
         executor_ =
             shared && is_of_our_asio(shared->value()) ? shared->value() : io_.emplace(1).get_executor();
     }
-    ~RunningTransport() {
-        if (io_) io_->stop();
-        if (thread_.joinable()) thread_.join();
-        if (inbound_) inbound_->close();
-        pipes_->close();
-        // dskit logs a warning for a connection that ends early, so the last packets may finish.
-        if (outbound_) outbound_->close_within(std::chrono::milliseconds(250));
-        if (!io_) return;
-        io_->restart();
-        run(*io_);
-    }
     RunningTransport(const RunningTransport&) = delete;
     RunningTransport& operator=(const RunningTransport&) = delete;
 
+    // After success, stop() must be called.
     Result<SocketAddress> start(const SocketAddress& wanted) {
         channel_.source = wanted.ip;
         outbound_ = std::make_shared<Outbound>(executor_, channel_);
@@ -76,6 +66,18 @@ public:
         inbound_ = std::move(*inbound);
         if (io_) thread_ = start_thread("transport", [&io = *io_] { run(io); });
         return inbound_->address();
+    }
+
+    void stop() {
+        if (io_) io_->stop();
+        if (io_) thread_.join();
+        inbound_->close();
+        pipes_->close();
+        // dskit logs a warning for a connection that ends early, so the last packets may finish.
+        outbound_->close_within(std::chrono::milliseconds(250));
+        if (!io_) return;
+        io_->restart();
+        run(*io_);
     }
 
     std::error_code send_packet(const SocketAddress& to, BytesView packet) {
@@ -149,7 +151,9 @@ public:
         }
     }
 
-    void stop() override { running_.reset(); }
+    void stop() override {
+        if (const auto running = std::move(running_)) running->stop();
+    }
 
 private:
     const Channel channel_;
