@@ -77,7 +77,19 @@ after_plain_leave() {
 leave_old() {
     timeout 20 serf leave -rpc-addr=127.0.0.1:"${control[$1]}" >/dev/null || give_up "serf leave failed on $1"
 }
-after_old_leave() { wait_until "serf members on $2: $1 has left" serf_says "$2" "$1" left; }
+
+# A push/pull that overtakes the intent brings its Lamport time as that of a join. Go's Serf then
+# ignores the intent of its own kind, and may take the leave for a failure.
+after_old_leave() {
+    local since_leave
+    since_leave=$(sed '1,/requesting graceful leave/d' "$here/$1.log")
+    if [[ "$since_leave" =~ "push/pull sync with: $2"|"Stream connection" ]]; then
+        wait_until "serf members on $2: $1, which left during a push/pull, is gone" serf_says_gone "$2" "$1"
+    else
+        after_leave "$@"
+    fi
+}
+serf_says_gone() { serf_says "$1" "$2" left || serf_says "$1" "$2" failed; }
 
 # Serf's coordinate has eight dimensions. The ack on a stream never has a payload.
 check_ack_payload() {
