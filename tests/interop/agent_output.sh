@@ -62,10 +62,14 @@ printf '%b' "\x04\x81\xa4Node\xda\x00\x80$(printf '\\x01%.0s' {1..128})" >"$dir/
     printf '%b' "\x08noise"
 } >"$dir/noise"
 
-# Ten of these messages exceed what the agent keeps for a reader that does not read.
-head -c 500000 /dev/zero | tr '\0' x >"$dir/large"
-start peer "$program" --name peer --events json --bind 127.0.0.1:0 --compression none \
-    --send-every 100ms --stream-file "$dir/large"
+# A stream with a user message of 500,000 bytes. Ten exceed what the agent keeps for a reader that
+# does not read.
+{
+    printf '%b' "\x08\x81\xaaUserMsgLen\xce\x00\x07\xa1\x20"
+    head -c 500000 /dev/zero | tr '\0' x
+} >"$dir/large"
+
+start peer "$program" --name peer --events json --bind 127.0.0.1:0 --compression none --send-every 100ms
 
 start logger "$program" --name "log ger" --events json --bind 127.0.0.1:0 --join "${address[peer]}" --log-level debug \
     --log-format json
@@ -109,6 +113,8 @@ for stream in 0 1 2; do
     report "a closed stream $stream is /dev/null" "$problem"
 done
 
+target=$(jq -r 'select(.event == "join" and .node == "unread-output") | .address' <(grep '"join"' "$dir/peer.out"))
+for _ in {1..20}; do cat "$dir/large" >"/dev/tcp/${target/://}"; done
 await unread-output 'standard output is full or there are too many events; events are dropped until it accepts more' log
 # The events from before and from now arrive in their order, with one that counts what is missing.
 cat <&"$unread" >"$dir/unread-output.out" &
