@@ -184,7 +184,10 @@ TEST_CASE("a peer that never answers the handshake delays no other, and its queu
 // Without TLS, these would keep the node's own thread from ending.
 TEST_CASE("a node ends, and frees its port, while peers keep connections open") {
     const Framing framing = GENERATE(Framing::dskit, Framing::alertmanager);
-    TestNode a("a", framing, nullptr);
+    Config config;
+    config.transport = make_transport(framing, nullptr, patient);
+    config.bind_host = "127.0.0.77";  // where no other test can take the port once it is free
+    TestNode a("a", std::move(config));
     const TestNode b("b", framing, nullptr);
     REQUIRE_FALSE(a.join(b));
     RawPeer within_packet(a, BytesView(message_frame(framing, 100)).first(50));
