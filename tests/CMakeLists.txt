@@ -1,5 +1,10 @@
 list(APPEND CMAKE_MODULE_PATH ${Catch2_DIR})
 include(Catch)
+# With these arguments, a name that matches no case is a failure instead of an empty pass.
+set(fail_without_match --warn UnmatchedTestSpec)
+if(Catch2_VERSION VERSION_LESS 3)
+    set(fail_without_match --warn NoTests)
+endif()
 include(Tests)
 
 # Optimizing the tests' own code takes longer than running it.

@@ -62,8 +62,7 @@ endfunction()
 # matches SPEC. The tags [slow] and [loopback] give a case that label instead of LABEL.
 function(memberlist_test_cases target prefix label)
     # If CMake mangles a test name, for example one with a semicolon, the program does not know it.
-    # NoTests makes that a failure instead of an empty pass.
-    set(options TEST_PREFIX "${prefix}: " EXTRA_ARGS --warn NoTests PROPERTIES TIMEOUT ${hang_seconds})
+    set(options TEST_PREFIX "${prefix}: " EXTRA_ARGS ${fail_without_match} PROPERTIES TIMEOUT ${hang_seconds})
     get_target_property(sources ${target} SOURCES)
     set(others "${ARGN}")
     foreach(tag slow loopback)

@@ -15,9 +15,9 @@ function(released_test label name)
 endfunction()
 
 foreach(tag defaults ebb2364 metrics numbers snapshot)
-    released_test(unit ${tag} released_tests --warn NoTests [${tag}])
+    released_test(unit ${tag} released_tests ${fail_without_match} [${tag}])
 endforeach()
-released_test(loopback "references into Members, from several threads" released_tests --warn NoTests [threads])
+released_test(loopback "references into Members, from several threads" released_tests ${fail_without_match} [threads])
 
 foreach(part flags agent serf tools stored)
     released_test(loopback "programs, ${part}" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})

@@ -9,6 +9,7 @@
 #include "agent/system/error_output.hpp"
 #include "agent/system/process_settings.hpp"
 #include "agent/system/user_signals.hpp"
+#include "common/parser.hpp"
 #include "common/standard_streams.hpp"
 
 namespace memberlist::agent {
@@ -23,7 +24,7 @@ std::variant<Options, ExitCode> follow_command_line(const std::vector<std::strin
     sigset_t usual_signals;
     ::pthread_sigmask(SIG_SETMASK, nullptr, &usual_signals);
     block_user_signals();  // a SIGHUP may come while the files are read
-    CLI::App app("", "memberlist-agent");
+    tools::Parser app("", "memberlist-agent");
     const auto run_command = add_subcommands(app);
     tools::set_manual(app, agent_manual());
     const auto completed = add_agent_options(app);

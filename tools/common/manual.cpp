@@ -78,9 +78,10 @@ std::string option_usage(const CLI::Option& option) {
 
 // Leaves out the options that commands share, which are in groups of their own.
 std::string arguments_of(const CLI::App& command) {
+    const std::string own_group = CLI::OptionDefaults().get_group();
     std::string text;
     for (const CLI::Option* option : command.get_options()) {
-        if (option == command.get_help_ptr() || option->get_group() != "Options") continue;
+        if (option == command.get_help_ptr() || option->get_group() != own_group) continue;
         std::string form = option_usage(*option);
         if (option->get_positional())
             form = in_capitals(form) + (option->get_expected_max() > 1 ? "..." : "");

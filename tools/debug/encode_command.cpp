@@ -240,13 +240,15 @@ void add_encode_command(CLI::App& app, ExitCode& exit_code) {
     set_manual(encode, encode_manual());
     encode.require_subcommand(1);
     // Catches an unknown TYPE before CLI11 reports a missing subcommand.
-    encode.add_option_function<std::string>(
-        "TYPE",
-        [](const std::string& text) {
-            throw CLI::ParseError("unknown TYPE " + text + "; must be one of " + type_names(),
-                                  CLI::ExitCodes::ExtrasError);
-        },
-        "The type of the message, see COMMANDS (required)");
+    encode
+        .add_option_function<std::string>(
+            "TYPE",
+            [](const std::string& text) {
+                throw CLI::ParseError("unknown TYPE " + text + "; must be one of " + type_names(),
+                                      CLI::ExitCodes::ExtrasError);
+            },
+            "The type of the message, see COMMANDS (required)")
+        ->trigger_on_parse();
     add_struct_type<wire::Ping>(encode, MessageType::ping, Carriers::both, exit_code);
     add_struct_type<wire::IndirectPing>(encode, MessageType::indirect_ping, Carriers::packet, exit_code);
     add_struct_type<wire::Ack>(encode, MessageType::ack, Carriers::both, exit_code);

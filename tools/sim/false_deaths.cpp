@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "common/command_line.hpp"
+#include "common/parser.hpp"
 #include "sim/experiments/false_deaths.hpp"
 
 namespace {
@@ -90,8 +91,9 @@ void add_options(CLI::App& app, Options& options) {
 
 // NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the program, which is a failure.
 int main(int argc, char** argv) {
-    CLI::App app{"Counts false deaths in simulated clusters, and measures how soon crashes are detected.",
-                 "sim-false-deaths"};
+    tools::Parser app{
+        "Counts false deaths in simulated clusters, and measures how soon crashes are detected.",
+        "sim-false-deaths"};
     Options options;
     add_options(app, options);
     if (const auto exit_code = tools::parse_arguments(app, argc, argv)) return static_cast<int>(*exit_code);

@@ -16,6 +16,7 @@
 
 #include "band.hpp"
 #include "common/command_line.hpp"
+#include "common/parser.hpp"
 #include "common/small_file.hpp"
 #include "common/write_back.hpp"
 #include "measure.hpp"
@@ -280,7 +281,7 @@ void add_options(CLI::App& app, Options& options) {
 
 // NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the program, which is a failure.
 int main(int argc, char** argv) {
-    CLI::App app{
+    tools::Parser app{
         "Runs seeds through the simulator: each goes through chaos, then calm, with checks throughout.",
         program};
     Options options;

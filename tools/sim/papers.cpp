@@ -6,6 +6,7 @@
 
 #include "base/seconds.hpp"
 #include "common/command_line.hpp"
+#include "common/parser.hpp"
 #include "sim/experiments/lifeguard.hpp"
 #include "sim/experiments/news_spread.hpp"
 #include "sim/experiments/swim_group.hpp"
@@ -140,8 +141,9 @@ void add_options(CLI::App& app, Options& options) {
 
 // NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the program, which is a failure.
 int main(int argc, char** argv) {
-    CLI::App app{"Repeats an experiment of the papers on SWIM and Lifeguard. Prints JSON, a line per result.",
-                 "papers-run"};
+    tools::Parser app{
+        "Repeats an experiment of the papers on SWIM and Lifeguard. Prints JSON, a line per result.",
+        "papers-run"};
     Options options;
     add_options(app, options);
     app.require_subcommand(1);

@@ -6,4 +6,5 @@ prefer_own_network "$@"
 bin=$1
 [[ -x "$bin/serf-recorder" ]] || skip "no serf-recorder in $bin. Install Go 1.26 or later and build again"
 "$bin/serf-recorder" >"$dir/recorded.json"
-SERF_RECORDED=$dir/recorded.json "$bin/unit_serf" --warn NoTests 'recorded messages are read and written as by Serf'
+SERF_RECORDED=$dir/recorded.json "$bin/unit_serf" 'recorded messages are read and written as by Serf' | tee "$dir/result"
+grep -q 'All tests passed' "$dir/result"

@@ -25,8 +25,12 @@ public:
                      int days = 2) const {
         folder.write(extensions, "extensions");
         openssl("req" + new_key_ + "-keyout " + name + ".key -out request -subj /CN=node");
-        openssl("x509 -req -in request -CA ca.pem -CAkey ca.key -extfile extensions -out " + name +
-                ".pem -days " + std::to_string(days));
+        const std::string sign =
+            "x509 -req -in request -CA ca.pem -CAkey ca.key -extfile extensions -out " + name + ".pem";
+        // Newer versions refuse negative days, and older ones take no dates.
+        const std::string dated =
+            sign + " -not_before 20200101000000Z -not_after 20200102000000Z 2>output || openssl ";
+        openssl((days < 0 ? dated : "") + sign + " -days " + std::to_string(days));
         return {folder.path(name + ".pem"), folder.path(name + ".key"), folder.path("ca.pem")};
     }
 

@@ -30,12 +30,6 @@ struct Typed {
 // takes more. A further one, which never gets a value, keeps it there.
 void continue_list_after_dashes(CLI::App& command) { command.add_option("more")->group(""); }
 
-struct UsageWithoutHidden final : CLI::Formatter {
-    std::string make_option_usage(const CLI::Option* option) const override {
-        return option->get_group().empty() ? "" : Formatter::make_option_usage(option);
-    }
-};
-
 // `needs`: what the help says. `is_for_json`: whether the value has to be UTF-8.
 void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool is_for_json, Json& given) {
     const std::string name(argument.name);
@@ -54,7 +48,6 @@ void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool
     if (argument.form == Arg::several) {
         option->expected(1, -1)->allow_extra_args();
         continue_list_after_dashes(command);
-        command.formatter(std::make_shared<UsageWithoutHidden>());
     }
     if (argument.is_list()) option->take_all();
     if (argument.check != nullptr) option->check(argument.check);

@@ -8,6 +8,7 @@
 #include "agent/options/option_sources.hpp"
 #include "agent/system/error_output.hpp"
 #include "common/arguments.hpp"
+#include "common/parser.hpp"
 #include "common/standard_streams.hpp"
 #include "os/process.hpp"
 
@@ -154,7 +155,7 @@ std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* con
 
 std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* argv,
                                                    const tools::Manual& manual) {
-    CLI::App app("", "memberlist-agent");
+    tools::Parser app("", "memberlist-agent");
     tools::set_manual(app, manual);
     const auto completed = add_agent_options(app);
     if (const auto code = parse_arguments(app, argc, argv)) return *code;
