@@ -25,13 +25,16 @@ public:
                      int days = 2) const {
         folder.write(extensions, "extensions");
         openssl("req" + new_key_ + "-keyout " + name + ".key -out request -subj /CN=node");
-        const std::string sign =
-            "x509 -req -in request -CA ca.pem -CAkey ca.key -extfile extensions -out " + name + ".pem";
+        sign("-req -in request -CA ca.pem -CAkey ca.key -extfile extensions -out " + name + ".pem", days);
+        return {folder.path(name + ".pem"), folder.path(name + ".key"), folder.path("ca.pem")};
+    }
+
+    void sign(const std::string& arguments, int days) const {
+        const std::string command = "x509 " + arguments;
         // Newer versions refuse negative days, and older ones take no dates.
         const std::string dated =
-            sign + " -not_before 20200101000000Z -not_after 20200102000000Z 2>output || openssl ";
-        openssl((days < 0 ? dated : "") + sign + " -days " + std::to_string(days));
-        return {folder.path(name + ".pem"), folder.path(name + ".key"), folder.path("ca.pem")};
+            command + " -not_before 20200101000000Z -not_after 20200102000000Z 2>output || openssl ";
+        openssl((days < 0 ? dated : "") + command + " -days " + std::to_string(days));
     }
 
     void openssl(const std::string& arguments) const {

@@ -38,7 +38,7 @@ TEST_CASE("each fault of a server's certificate has its own error") {
         expected = TlsErrc::bad_certificate;
     }
     SECTION("an expired CA") {
-        ours.openssl("x509 -in ca.pem -key ca.key -days -1 -out expired.pem");
+        ours.sign("-in ca.pem -key ca.key -out expired.pem", -1);
         client.ca_file = ours.folder.path("expired.pem");
         expected = TlsErrc::expired_certificate;
     }

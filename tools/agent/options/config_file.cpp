@@ -92,7 +92,7 @@ std::vector<std::string> values_for(const CLI::Option& option, const toml::key& 
     if (option.get_expected_min() > 0 || values.empty()) return values;
     // CLI11 would count a flag that is false as given, and refuse the options that it excludes.
     bool is_set = false;
-    if (values.size() > 1 || !CLI::detail::lexical_cast(values.front(), is_set))
+    if (values.size() > 1 || values.front().empty() || !CLI::detail::lexical_cast(values.front(), is_set))
         throw error_at(value.source(), "'" + std::string(key.str()) + "' must be true or false");
     return std::vector<std::string>(is_set ? 1 : 0, "true");
 }
