@@ -229,7 +229,7 @@ TEST_CASE("every option has a group, and the common ones are few and short", "[t
     int common = 0;
     for (const CLI::Option* option : app.get_options()) {
         INFO(option->get_name());
-        if (option != app.get_help_ptr()) CHECK(option->get_group() != "Options");
+        if (option != app.get_help_ptr()) CHECK(option->get_group() != CLI::OptionDefaults().get_group());
         if (option->get_group() != "Common options") continue;
         ++common;
         CHECK(first_sentence(*option).size() <= 60);
