@@ -15,8 +15,22 @@ def cpu_seconds(pid):
 
 def shared_memory_mb(pid):
     """The memory of a process (PSS). Pages that several processes share are divided among them."""
+    return memory_mb(pid, "Pss")
+
+
+def private_memory_mb(pid):
+    return memory_mb(pid, "Anonymous")
+
+
+def memory_mb(pid, kind):
     text = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text()
-    return int(re.search(r"^Pss: +(\d+)", text, re.MULTILINE)[1]) * 1024 / 1e6
+    return int(re.search(rf"^{kind}: +(\d+)", text, re.MULTILINE)[1]) * 1024 / 1e6
+
+
+def wake_ups(pid):
+    """How often the threads of a process have waited."""
+    return sum(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read_text(), re.MULTILINE)[1])
+               for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
 
 
 def sent_packets():

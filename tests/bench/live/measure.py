@@ -11,6 +11,7 @@ import traceback
 
 import clusters
 import kernel
+import peers
 import single
 from nodes import PROGRAMS, Failed
 from plan import QUICK, Bench, Plan
@@ -21,7 +22,9 @@ import page  # noqa: E402
 import running_nodes  # noqa: E402
 
 ROWS = {
-    "pings": single.measure_pings,
+    "pings": peers.measure_pings,
+    "rest": peers.measure_rest,
+    "table": peers.measure_table,
     "messages": single.measure_messages,
     "start": single.measure_start,
     "steps": single.measure_steps,

@@ -9,10 +9,12 @@ import time
 import kernel
 
 PROGRAMS = {"C++": "memberlist-agent", "Go": "go-peer"}
+RUST_PROGRAMS = {"foca": "foca-peer", "al8n": "al8n-peer"}  # built only where there is Rust
+EXECUTABLES = PROGRAMS | RUST_PROGRAMS
 PORT = 7946
 SEEDS = 8  # the first nodes; every other node joins one of them
 BATCH = 25  # nodes that start at the same time
-NETWORKS = itertools.count(1)  # so that no cluster gets packets meant for the one before it
+NETWORKS = itertools.cycle(range(1, 255))  # so that no cluster gets packets meant for the one before it
 # With these, an agent would listen for commands.
 SOCKET_FOLDERS = ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in SOCKET_FOLDERS} | {"MEMBERLIST_SOCKET_DIR": ""}
@@ -31,7 +33,7 @@ def wait_until(what, condition, limit):
 
 
 def command(bench, kind, name, host, seed=None):
-    return [bench.programs / PROGRAMS[kind], "--name", name, "--bind", f"{host}:{PORT}", "--profile", bench.plan.profile,
+    return [bench.programs / EXECUTABLES[kind], "--name", name, "--bind", f"{host}:{PORT}", "--profile", bench.plan.profile,
             "--events", "json", "--log-level", "error", *(["--join", f"{seed.host}:{PORT}"] if seed else [])]
 
 
@@ -51,7 +53,7 @@ class Node:
 
     def check_running(self):
         if self.process.poll() is not None:
-            raise Failed(f"{PROGRAMS[self.kind]} {self.name} has ended")
+            raise Failed(f"{EXECUTABLES[self.kind]} {self.name} has ended")
 
     def becomes_ready(self):
         """Returns whether it has joined, or listens if it has no seed."""

@@ -1,9 +1,9 @@
 // live_packets: sends and answers packets as fast as the system allows. Its standard input is a UDP
 // socket, which the caller has bound or connected.
 //
-//   live_packets echo BYTES                  answers each packet with BYTES bytes, until killed
-//   live_packets ask MILLISECONDS PACKET     sends more packets only as earlier ones are answered
-//   live_packets flood MILLISECONDS PACKET   sends without waiting for answers
+//   live_packets echo BYTES                   answers each packet with BYTES bytes, until killed
+//   live_packets ask MILLISECONDS PACKET N    keeps at most N packets unanswered
+//   live_packets flood MILLISECONDS PACKET    sends without waiting for answers
 //
 // PACKET is in hexadecimal. At the end, `ask` and `flood` print how many packets they sent and how
 // many were answered.
@@ -26,7 +26,6 @@ using Clock = std::chrono::steady_clock;
 using Packet = std::vector<std::uint8_t>;
 
 constexpr unsigned batch_max = 32;
-constexpr unsigned unanswered_max = 256;  // they fit into a receive buffer of the default size
 constexpr std::size_t packet_bytes_max = 2048;
 
 // The packets of one call of recvmmsg or sendmmsg.
@@ -84,7 +83,8 @@ private:
     }
 }
 
-void send_until(Clock::time_point end, const Packet& packet, bool waits_for_answers) {
+void send_until(Clock::time_point end, const Packet& packet, bool waits_for_answers,
+                unsigned unanswered_max) {
     Batch questions(packet), answers;
     unsigned long long sent = 0, answered = 0;
     unsigned unanswered = 0;
@@ -117,8 +117,9 @@ int main(int argc, char** argv) {
     if (::setsockopt(STDIN_FILENO, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience) != 0)
         return std::perror("live_packets: standard input"), 1;
     if (task == "echo" && argc == 3) echo(std::strtoul(argv[2], nullptr, 10));
-    if ((task != "ask" && task != "flood") || argc != 4)
+    if ((task != "ask" || argc != 5) && (task != "flood" || argc != 4))
         return std::fputs("live_packets: unknown arguments\n", stderr), 2;
     const std::chrono::milliseconds duration(std::strtoul(argv[2], nullptr, 10));
-    send_until(Clock::now() + duration, from_hexadecimal(argv[3]), task == "ask");
+    const auto unanswered_max = task == "ask" ? static_cast<unsigned>(std::atoi(argv[4])) : batch_max;
+    send_until(Clock::now() + duration, from_hexadecimal(argv[3]), task == "ask", unanswered_max);
 }

@@ -8,7 +8,10 @@ import statistics
 class Plan:
     profile: str = "lan"  # the timings of all nodes
     rounds: int = 5  # of packets, C++ and Go in turn
+    ping_rounds: int = 11
     round_ms: int = 500
+    rest: tuple = (10, 20, 5)  # nodes of each kind, seconds of a window, windows
+    table: tuple = (10_000, 12)  # members, and seconds until the memory is read
     crowd: int = 1_000  # members in the table of a node that is flooded
     starts: int = 11
     # Of idle clusters, each with the seconds to watch it.
@@ -25,7 +28,8 @@ class Plan:
 
 # Only shows that everything works. In so small a cluster, gossip reaches all nodes at once.
 QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=((3, 0.3),), changing=3, changes=1, pause=0.2,
-             changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000)
+             changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
+             table=(10, 0))
 
 
 @dataclasses.dataclass(frozen=True)

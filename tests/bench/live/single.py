@@ -7,7 +7,6 @@ import subprocess
 import sys
 import time
 
-import kernel
 from nodes import ENVIRONMENT, PORT, PROGRAMS, Cluster, Failed, command, wait_until
 from plan import figure
 
@@ -15,60 +14,21 @@ sys.path.append(str(pathlib.Path(__file__).parents[2] / "interop"))
 from crowd import Crowd, wire  # noqa: E402
 
 SENDER_CORE, NODE_CORE = min(os.sched_getaffinity(0)), max(os.sched_getaffinity(0))
+SENDER = ("127.0.0.1", PORT + 1)
 PACKETS = "live_packets"
 KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 PAYLOAD = b"m" * 200
 
 
-def send(bench, task, host, packet):
+def send(bench, task, host, packet, *more):
     """Returns how many packets were sent, and how many were answered."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as connected:
+        connected.bind(SENDER)
         connected.connect((host, PORT))
-        output = subprocess.run(["taskset", "-c", str(SENDER_CORE), bench.programs / PACKETS, task, str(bench.plan.round_ms), packet.hex()],
-                                stdin=connected, check=True, capture_output=True).stdout
+        output = subprocess.run(["taskset", "-c", str(SENDER_CORE), bench.programs / PACKETS, task, str(bench.plan.round_ms), packet.hex(),
+                                 *map(str, more)], stdin=connected, check=True, capture_output=True).stdout
     sent, answered = map(int, output.split())
     return sent, answered
-
-
-class Echo:
-    """A program that does nothing but answer packets, for comparison."""
-
-    def __init__(self, bench, host, answer_bytes):
-        self.host = host
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as bound:
-            bound.bind((host, PORT))
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "taskset", "-c", str(NODE_CORE), bench.programs / PACKETS, "echo",
-                                             str(answer_bytes)], stdin=bound)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
-
-    def cpu_seconds(self):
-        return kernel.cpu_seconds(self.process.pid)
-
-
-def measure_pings(bench):
-    """Measures the processor time of a ping and its answer, with many pings on their way at any time."""
-    ack = wire.message(wire.ACK, SeqNo=1, Payload=None)
-    with Cluster(bench, "C++", core=NODE_CORE) as cpp, Cluster(bench, "Go", core=NODE_CORE) as go, Echo(bench, "127.0.0.1", len(ack)) as echo:
-        targets = {"echo": echo, "C++": cpp.grow(1)[0], "Go": go.grow(1)[0]}
-        times = {name: [] for name in targets}
-        for _ in range(bench.plan.rounds):  # in turn
-            for name, target in targets.items():
-                before = target.cpu_seconds()
-                _, answered = send(bench, "ask", target.host, wire.ping(1, "n0"))
-                if not answered:
-                    raise Failed(f"no answers from {name}")
-                times[name].append((target.cpu_seconds() - before) / answered * 1e6)
-    echoes = times.pop("echo")
-    figures = {kind: {"ping": figure("µs", values), "ping share": figure("%", [100 * echo / value for echo, value in zip(echoes, values)])}
-               for kind, values in times.items()}
-    figures["C++"]["echo"] = figure("µs", echoes)
-    return figures
 
 
 def measure_messages(bench):

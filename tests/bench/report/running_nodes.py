@@ -2,20 +2,26 @@
 import files
 
 PROGRAMS = ("C++", "Go")
-COLUMNS = (*PROGRAMS, "mixed")
+COLUMNS = (*PROGRAMS, "mixed", "foca", "al8n", "echo")
 # What a line of the table is about, and where its figures are. The numbers of nodes are those of
 # the full Plan (bench/live/plan.py).
+PEER_LINES = (
+    ("10 idle nodes: CPU time per node and minute", "rest/cpu"),
+    ("10 idle nodes: wake-ups per node and second", "rest/wake-ups"),
+    ("10 idle nodes: memory per node", "rest/memory"),
+    ("CPU time per ping, one in flight", "lone ping"),
+    ("CPU time per ping, 128 in flight", "ping"),
+    ("the same with AES-256", "ping, AES-256"),
+    ("private memory with 10,000 members", "table"),
+)
 MAIN_LINES = (
-    ("answering a ping: CPU time", "ping"),
     ("flooded with messages of 200 bytes: share received", "plain/received"),
-    ("30 idle nodes: memory per node", "sizes/30/memory"),
     ("100 nodes: until all know of a join", "join"),
     ("100 nodes: until all know of a leave", "leave"),
     ("100 nodes: until all know of a crash", "failed"),
     ("100 nodes: bytes sent per node and second meanwhile", "bytes"),
 )
 OTHER_LINES = (
-    ("a bare UDP echo: CPU time per packet", "echo"),
     ("flood: CPU time per message", "plain/cpu"),
     ("flood with AES-256: share received", "AES-256/received"),
     ("flood with AES-256: CPU time per message", "AES-256/cpu"),
@@ -30,12 +36,17 @@ OTHER_LINES = (
 )
 SUMMARY = """\
 `scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's, and memory is
-the PSS. A mixed cluster is half Go.
+the PSS unless it says private. foca and al8n's memberlist are Rust crates, in [minimal programs](../interop/README.md#rust-peers); the echo
+only answers packets. The idle clusters run at the same time, and the programs answer pings in turns.
+
+{peers}
+
+A mixed cluster is half Go:
 
 {table}
 
-The times for 100 nodes are medians of four changes; those for a crash vary by seconds. C++ nodes send more bytes because their pings have
-unguessable, longer numbers.
+The times for 100 nodes are medians of four changes; those for a crash vary by seconds. C++ nodes send up to four bytes more per ping and
+ack, because their numbers are unguessable. Go's count from 1, and become as long after 18 hours.
 """
 SIZES = """\
 
@@ -53,7 +64,8 @@ def origins(results: dict) -> list[dict]:
 
 
 def summary(results: dict) -> dict[str, str]:
-    return {"running nodes": SUMMARY.format(table=table(by_column(results), MAIN_LINES))}
+    columns = by_column(results)
+    return {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES))}
 
 
 def reference(results: dict) -> str:

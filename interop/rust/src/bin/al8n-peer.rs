@@ -29,14 +29,10 @@ async fn main() -> Result<()> {
     if args.ping {
         return print_ping(args.required("--from")?, Node::new(name, bind));
     }
-    let mut options = Options::lan();
-    // The crate's LAN options probe every 500 ms and wait 1 s, the reverse of the other
-    // implementations. With --probe-ms 1000 all do the same work.
-    if let Some(period) = args.optional("--probe-ms")?.map(Duration::from_millis) {
-        options = options
-            .with_probe_interval(period)
-            .with_probe_timeout(period / 2);
-    }
+    // The crate's LAN options probe every 500 ms and wait 1 s, the reverse of all others.
+    let options = Options::lan()
+        .with_probe_interval(Duration::from_secs(1))
+        .with_probe_timeout(Duration::from_millis(500));
     let mut transport = NetTransportOptions::<_, TokioSocketAddrResolver, _>::new(name);
     transport.add_bind_address(bind);
     let (sender, events) = SubscribleEventDelegate::unbounded();

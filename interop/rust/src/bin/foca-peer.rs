@@ -55,14 +55,8 @@ impl Runtime<SocketAddr> for Host {
 }
 
 /// The LAN settings probe every 1 s, wait 500 ms, and gossip to 3 members every 200 ms.
-fn config(members: usize, suspect_secs: Option<u64>) -> Config {
-    let mut config = Config::new_lan(NonZeroU32::new(members as u32).unwrap_or(NonZeroU32::MIN));
-    // Foca takes the sender of a replayed ping for a member, and 6 s later for a dead one, whose
-    // pings get TurnUndead instead of Ack. A long suspicion postpones that.
-    if let Some(secs) = suspect_secs {
-        config.suspect_to_down_after = Duration::from_secs(secs);
-    }
-    config
+fn config(members: usize) -> Config {
+    Config::new_lan(NonZeroU32::new(members as u32).unwrap_or(NonZeroU32::MIN))
 }
 
 fn print_ping(src: SocketAddr, dst: SocketAddr) -> Result<()> {
@@ -86,7 +80,6 @@ fn main() -> Result<()> {
     if args.ping {
         return print_ping(args.required("--from")?, bind);
     }
-    let suspect_secs = args.optional("--suspect-secs")?;
     let mut host = Host {
         socket: UdpSocket::bind(bind)?,
         timers: BinaryHeap::new(),
@@ -95,7 +88,7 @@ fn main() -> Result<()> {
     };
     let mut configured_for = host.members;
     let rng: SmallRng = rand::make_rng();
-    let mut foca = Foca::new(bind, config(1, suspect_secs), rng, PostcardCodec);
+    let mut foca = Foca::new(bind, config(1), rng, PostcardCodec);
     print_event("listening");
     print_change("join", host.members);
     if let Some(seed) = args.optional("--join")? {
@@ -108,7 +101,7 @@ fn main() -> Result<()> {
         // The other implementations scale retransmissions and suspicion by themselves.
         if configured_for != host.members {
             configured_for = host.members;
-            foca.set_config(config(host.members, suspect_secs))?;
+            foca.set_config(config(host.members))?;
         }
         let next = host.timers.peek().map(|Reverse((due, _))| *due);
         let wait = next.map(|due| due.saturating_duration_since(Instant::now()));
