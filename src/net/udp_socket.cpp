@@ -71,6 +71,8 @@ void UdpSocket::take_turn() {
         if (error) log_.error("Error reading UDP packet: {error}", {{"error", error}});
         if (datagrams.empty()) return;
         observer_.on_datagrams(datagrams);
+        // The socket was empty. A new wait also ends for what has arrived since.
+        if (datagrams.size() < ReceiveBatch::datagrams_max) return;
     }
 }
 
