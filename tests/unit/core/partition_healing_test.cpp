@@ -230,6 +230,19 @@ TEST_CASE("a node makes four attempts a minute at most, however many members are
     CHECK(s.looks.size() <= 41);
 }
 
+TEST_CASE("former members are forgotten after heal_retention, with or without healing") {
+    core::SwimConfig config;
+    config.heal_interval = GENERATE(as<Duration>(), 0s, 15s);
+    config.heal_retention = 1h;
+    Script s(config);
+    s.hear("n2");
+    s.dead("n2", 1, "n2");
+    s.run_for(59min);
+    CHECK(s.swim.state().former.size() == 1);
+    s.run_for(2min);
+    CHECK(s.swim.state().former.size() == 0);
+}
+
 TEST_CASE("a node looks at one address at a time") {
     Script s;
     s.lose("n2");
