@@ -118,6 +118,12 @@ std::vector<Bytes> RunningSerf::broadcasts(std::size_t overhead, std::size_t lim
     return messages;
 }
 
+bool RunningSerf::needs_gossip_rounds() {
+    const std::lock_guard lock(mutex_);
+    may_gossip_sleep_ = core_.context().broadcasts.empty();
+    return !may_gossip_sleep_;
+}
+
 // Encoding a large state takes long, and a peer can ask for it with a few bytes. So we may send one
 // that is up to a second old, except while we leave.
 Bytes RunningSerf::local_state(bool) {
@@ -145,8 +151,14 @@ Bytes RunningSerf::ack_payload() {
     return core_.acknowledgement();
 }
 
+// Only metrics and lines for the snapshot follow from it, which are not worth a timer.
 void RunningSerf::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
-    with_core([&](Core& core, TimePoint) { core.on_ping_complete(peer, round_trip, payload); });
+    Outputs outputs = with_core([&](Core& core, TimePoint) {
+        const bool has_others = core.has_outputs();
+        core.on_ping_complete(peer, round_trip, payload);
+        return has_others || !node_ ? Outputs() : core.take_outputs();
+    });
+    if (!outputs.empty()) perform(outputs);
 }
 
 // What follows from a message waits for the timer, which fires after the rest of the packet.
@@ -190,6 +202,7 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
 // Makes sure that a timer is set for what the core has to do next. Without the lock, because a node
 // that has stopped calls the completion at once.
 void RunningSerf::schedule() {
+    wake_gossip();
     OpId replaced{};
     OpId timer{};
     Duration delay{};
@@ -209,6 +222,14 @@ void RunningSerf::schedule() {
         timer);
 }
 
+void RunningSerf::wake_gossip() {
+    {
+        const std::lock_guard lock(mutex_);
+        if (!node_ || core_.context().broadcasts.empty() || !std::exchange(may_gossip_sleep_, false)) return;
+    }
+    node_->wake_gossip();
+}
+
 void RunningSerf::on_timer(OpId timer, std::error_code error) {
     if (error == Errc::operation_canceled) return;
     if (error == Errc::shutting_down) return release();
@@ -218,7 +239,7 @@ void RunningSerf::on_timer(OpId timer, std::error_code error) {
             timer_ = {};
             due_.reset();
         }
-        if (error) return;  // no memory for a timer; the next gossip tries again
+        if (error) return;  // no memory for a timer; the next packet that we send tries again
         core_.on_deadline(now());
     }
     perform_outputs();
@@ -232,6 +253,10 @@ void RunningSerf::perform_outputs() {
         if (!node_) return;  // attach() sees to them
         outputs = core_.take_outputs();
     }
+    perform(outputs);
+}
+
+void RunningSerf::perform(Outputs& outputs) {
     peer_log_.renew_if_due(node_->now());
     // If memory runs out, only the output that needed it is lost.
     bool had_memory = true;

@@ -80,6 +80,7 @@ private:
     // --- for memberlist, on the node's thread ---
     Bytes node_meta(std::size_t limit) override;
     std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override;
+    bool needs_gossip_rounds() override;
     Bytes local_state(bool join) override;
     void merge_remote_state(BytesView state, bool join) override;
     Bytes ack_payload() override;
@@ -90,8 +91,10 @@ private:
     TimePoint now() const { return node_ ? node_->now() : TimePoint(); }  // with the lock
     void attach(const Memberlist& node);
     void schedule();
+    void wake_gossip();
     void on_timer(OpId timer, std::error_code error);
     void perform_outputs();
+    void perform(Outputs& outputs);
     void perform(Output& output);
     void report_counters();
     void deliver(const Event& event);
@@ -129,6 +132,7 @@ private:
     ReplayWindow replay_;
     bool skips_own_join_ = true;             // attach() has reported it
     bool has_nothing_to_hand_over_ = false;  // the next local_state() is empty
+    bool may_gossip_sleep_ = false;          // by the last answer of needs_gossip_rounds()
 
     // The application's functions, with the handle for them. Null when the node has stopped.
     struct Callbacks {

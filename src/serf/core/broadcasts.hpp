@@ -49,6 +49,7 @@ public:
         return all;
     }
 
+    bool empty() const { return intents() + queries() + events() == 0; }
     std::size_t intents() const { return intents_.size(); }
     std::size_t queries() const { return queries_.size(); }
     std::size_t events() const { return events_.size(); }

@@ -25,7 +25,6 @@ namespace memberlist::serf {
 // Tasks that the core schedules for itself.
 struct Reap {};
 struct TryReconnect {};
-struct NoteClocks {};
 struct EndIntent {
     LamportTime time = 0;
 };
@@ -37,7 +36,7 @@ struct FlushUserEvents {};
 struct ContinueMerge {};
 struct MeasureQueues {};
 struct SaveCollectedKeys {};
-using Task = std::variant<Reap, TryReconnect, NoteClocks, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
+using Task = std::variant<Reap, TryReconnect, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
                           ContinueMerge, MeasureQueues, SaveCollectedKeys>;
 
 // How often something may happen per second. Not thread-safe.

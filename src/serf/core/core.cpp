@@ -9,7 +9,7 @@ namespace memberlist::serf {
 
 namespace {
 
-// Go writes the clocks into the snapshot that often.
+// The clock of intents goes into the snapshot at most that often. Go looks at it that often.
 constexpr Duration clock_interval = std::chrono::milliseconds(500);
 
 // In a cluster of Go nodes, a clock may have been at its end, after which nothing could follow.
@@ -44,7 +44,7 @@ Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& l
 void Core::start(TimePoint now) {
     context_.schedule.emplace(now + context_.config.reap_interval, Reap{});
     context_.schedule.emplace(now + context_.config.reconnect_interval, TryReconnect{});
-    if (context_.config.keeps_snapshot) context_.schedule.emplace(now + clock_interval, NoteClocks{});
+    next_clock_note_ = now + clock_interval;
     const Duration queue_check_interval = context_.config.queue_check_interval;
     if (context_.config.has_metrics && queue_check_interval > Duration::zero())
         context_.schedule.emplace(now + queue_check_interval, MeasureQueues{});
@@ -189,11 +189,16 @@ Result<void> Core::set_tags(Tags tags) {
 
 std::optional<TimePoint> Core::next_deadline() const {
     if (context_.schedule.empty()) return std::nullopt;
-    return context_.schedule.begin()->first;
+    const TimePoint first = context_.schedule.begin()->first;
+    return is_clock_unnoted() ? std::min(first, next_clock_note_) : first;
 }
 
 // Tasks that these tasks schedule for now wait for the next call, so that it ends.
 void Core::on_deadline(TimePoint now) {
+    if (is_clock_unnoted() && now >= next_clock_note_) {
+        note_clocks({clocks().clock, noted_clocks_.event_clock, noted_clocks_.query_clock});
+        next_clock_note_ = now + clock_interval;
+    }
     std::multimap<TimePoint, Task> due;
     while (!context_.schedule.empty() && context_.schedule.begin()->first <= now)
         due.insert(context_.schedule.extract(context_.schedule.begin()));
@@ -215,10 +220,6 @@ void Core::perform(TimePoint now, const Task& task) {
                    [&](const TryReconnect&) {
                        membership_.reconnect();
                        context_.schedule.emplace(now + context_.config.reconnect_interval, TryReconnect{});
-                   },
-                   [&](const NoteClocks&) {
-                       note_clocks({clocks().clock, noted_clocks_.event_clock, noted_clocks_.query_clock});
-                       context_.schedule.emplace(now + clock_interval, NoteClocks{});
                    },
                    [&](const EndIntent& intent) { membership_.end_intent(intent.time); },
                    [&](const EndQuery& query) { own_queries_.end(query.time); },
@@ -261,6 +262,10 @@ SnapshotClocks Core::clocks() const {
     return {.clock = context_.clock.now() - 1,
             .event_clock = std::max(events_.last_time(), noted_clocks_.event_clock),
             .query_clock = std::max(received_queries_.last_time(), noted_clocks_.query_clock)};
+}
+
+bool Core::is_clock_unnoted() const {
+    return context_.config.keeps_snapshot && clocks().clock != noted_clocks_.clock;
 }
 
 void Core::note_clocks(const SnapshotClocks& clocks) {

@@ -110,6 +110,7 @@ private:
     void relay(TimePoint now, BytesView message);
     void perform(TimePoint now, const Task& task);
     void measure_queues();
+    bool is_clock_unnoted() const;
     void note_clocks(const SnapshotClocks& clocks);
     SnapshotClocks clocks() const;
 
@@ -125,6 +126,7 @@ private:
     StateExchange exchange_;
     Coordinates coordinates_;
     SnapshotClocks noted_clocks_;
+    TimePoint next_clock_note_{};
 };
 
 }  // namespace memberlist::serf
