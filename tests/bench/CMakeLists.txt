@@ -25,6 +25,10 @@ endfunction()
 benchmark(member_lookup "looking up a member by name")
 benchmark(members_under_churn "looking at 50,000 members under churn")
 benchmark(node_under_churn "a node with 50,000 members under churn")
+if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")  # which replace malloc
+    benchmark(serf_week "a Serf node's memory over a week")
+    target_link_libraries(serf_week PRIVATE memberlist::serf_testing)
+endif()
 
 # scripts/bench --live with few nodes, to see that it works.
 benchmark_program(live_packets live/packets.cpp)
