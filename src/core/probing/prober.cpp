@@ -37,10 +37,10 @@ std::optional<MemberId> Prober::next_target(TimePoint now) {
 void Prober::start_to_forget(TimePoint now) {
     context_.timers.cancel(forget_timer_);
     unseen_by_forget_ = context_.members.size();
-    if (now >= next_forget_) {
-        next_forget_ = now + context_.config.gossip_to_the_dead_time;
+    next_forget_ = now + context_.config.gossip_to_the_dead_time;
+    // Otherwise, PartitionHealing sees to that.
+    if (context_.config.heal_interval <= Duration::zero())
         context_.former.remove_lost_before(now - context_.config.heal_retention);
-    }
     forget_the_long_gone(now);
 }
 

@@ -25,6 +25,7 @@ constexpr std::size_t members_read_max = 100'000;
 
 void PartitionHealing::on_tick(TimePoint now, Effects& out) {
     context_.lost.remove_lost_before(now - context_.config.heal_retention);
+    context_.former.remove_lost_before(now - context_.config.heal_retention);
     if (context_.is_leaving) return;
     if (!is_looking_ && is_our_turn(now)) try_one(now, out);
 }
