@@ -101,6 +101,6 @@ int main(int argc, char** argv) {
     const double each = (day.bytes - half.bytes) / (day.departed - half.departed);
     std::printf("a departed member takes %.0f bytes; the limit is %.0f\n", each, departed_bytes_max);
     return memberlist::bench::Verdict(argc, argv)
-        .exit_code(cluster.works() && day.departed > half.departed,
+        .exit_code(cluster.works() && day.departed > half.departed && each > 0,
                    each <= departed_bytes_max && week.bytes <= level.bytes * growth_max);
 }

@@ -48,13 +48,17 @@ def ping_for(bench, node, is_encrypted):
     if node.kind in RUST_PROGRAMS:
         return printed_packet(bench.programs / RUST_PROGRAMS[node.kind], "ping", "--name", node.name,
                               "--bind", f"{node.host}:{PORT}", "--from", f"{SENDER[0]}:{SENDER[1]}")
-    if is_encrypted:
-        return printed_packet(bench.programs / "memberlist-debug-codec", "encode", "ping", "--key", KEY, "--seq-no", "1",
-                              "--node", node.name)
-    return wire.ping(1, node.name)
+    return printed_packet(bench.programs / "memberlist-debug-codec", "encode", "ping", *(["--key", KEY] if is_encrypted else []),
+                          "--seq-no", "1", "--node", node.name, "--source-addr", SENDER[0], "--source-port", str(SENDER[1]),
+                          "--source-node", "bench")
 
 
 def microseconds_per_answer(bench, target, packet, in_flight):
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as first:  # so that its start does not count
+        first.bind(SENDER)
+        first.settimeout(10)
+        first.sendto(packet, (target.host, PORT))
+        first.recv(2048)
     before = target.cpu_seconds()
     _, answered = send(bench, "ask", target.host, packet, in_flight)
     if not answered:
@@ -117,12 +121,12 @@ def totals_of(clusters):
 def measure_table(bench):
     """Measures the private memory of a node that has learned of many members in a push/pull."""
     members, seconds = bench.plan.table
-    figures = {}
-    for kind in PROGRAMS:
-        with Cluster(bench, kind, arguments=["--compression", "none"]) as cluster:
-            node, = cluster.grow(1)
+    with Cluster(bench, "C++", arguments=["--compression", "none"]) as cpp, Cluster(bench, "Go", arguments=["--compression", "none"]) as go:
+        nodes = [*cpp.grow(1), *go.grow(1)]
+        for node in nodes:
             Crowd(members).introduce(PORT, PAYLOAD[:64], host=node.host)
-            wait_until("the node lists all members", lambda node=node: node.members() == members + 1, 60)
-            time.sleep(seconds)
-            figures[kind] = {"table": figure("MB", [kernel.private_memory_mb(node.process.pid)])}
-    return figures
+        wait_until("the nodes list all members", lambda: all(node.members() == members + 1 for node in nodes), 60)
+        time.sleep(seconds)
+        if any(node.members() != members + 1 for node in nodes):
+            raise Failed("a node has lost members")
+        return {node.kind: {"table": figure("MB", [kernel.private_memory_mb(node.process.pid)])} for node in nodes}

@@ -12,7 +12,7 @@ PEER_LINES = (
     ("CPU time per ping, one in flight", "lone ping"),
     ("CPU time per ping, 128 in flight", "ping"),
     ("the same with AES-256", "ping, AES-256"),
-    ("private memory with 10,000 members", "table"),
+    ("private memory, 150 s after learning of 10,000 members", "table"),
 )
 MAIN_LINES = (
     ("flooded with messages of 200 bytes: share received", "plain/received"),
