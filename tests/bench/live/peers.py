@@ -1,12 +1,21 @@
 """Rows that compare our agent with Go's node, with two Rust crates and with a bare echo."""
 import contextlib
+import itertools
 import socket
 import statistics
 import subprocess
 import time
 
 import kernel
-from nodes import EXECUTABLES, PORT, PROGRAMS, RUST_PROGRAMS, Cluster, Failed, wait_until
+from nodes import (
+    EXECUTABLES,
+    PORT,
+    PROGRAMS,
+    RUST_PROGRAMS,
+    Cluster,
+    Failed,
+    wait_until,
+)
 from plan import figure
 from single import KEY, NODE_CORE, PACKETS, PAYLOAD, SENDER, Crowd, send, wire
 
@@ -104,7 +113,7 @@ def measure_rest(bench):
 
         def rates(kind, column):
             return [(after[kind][column] - before[kind][column]) / (after[kind][0] - before[kind][0])
-                    for before, after in zip(totals, totals[1:])]
+                    for before, after in itertools.pairwise(totals)]
         return {kind: {"rest": {"cpu": figure("ms", [60e3 * rate for rate in rates(kind, 1)]),
                                 "wake-ups": figure("", rates(kind, 2)),
                                 "memory": figure("MB", [node.memory_mb() for node in nodes])}}
