@@ -131,11 +131,10 @@ Bytes RunningSerf::local_state(bool) {
     const std::lock_guard lock(mutex_);
     if (std::exchange(has_nothing_to_hand_over_, false)) return {};
     if (core_.is_leaving()) return core_.state();
-    const bool is_recent = now() - state_time_ < std::chrono::seconds(1);
-    if (!state_.empty() && is_recent) return state_;
+    const bool is_recent = now() - large_state_.time < std::chrono::seconds(1);
+    if (!large_state_.bytes.empty() && is_recent) return large_state_.bytes;
     Bytes state = core_.state();
-    state_ = state.size() > large ? state : Bytes();
-    state_time_ = now();
+    large_state_ = {state.size() > large ? state : Bytes(), now()};
     return state;
 }
 

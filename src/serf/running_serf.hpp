@@ -142,12 +142,16 @@ private:
     };
     std::shared_ptr<Callbacks> callbacks_;
 
+    struct EncodedState {
+        Bytes bytes;
+        TimePoint time{};
+    };
+
     // On the node's thread only.
     const Metrics metrics_;          // the node keeps the sink until it stops
     std::optional<Stats> reported_;  // the counters as the sink knows them
-    Bytes state_;                    // the last large one that we sent, and when we encoded it
-    TimePoint state_time_{};
-    LimitedLog peer_log_{log_};  // for what peers can cause
+    EncodedState large_state_;       // the last that we sent; empty if it was small
+    LimitedLog peer_log_{log_};      // for what peers can cause
     SnapshotKeeper snapshot_;
 };
 
