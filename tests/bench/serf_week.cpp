@@ -1,8 +1,8 @@
 // serf_week [--check]
 //
-// The memory of a Serf node over a simulated week. Each minute, a member with a new name joins, sends
-// an event and a query, and leaves; every fifth crashes instead. At each reading, a node that has been there from the start is
-// destroyed, and what that frees counts as its memory.
+// The memory of a Serf node over a simulated week. Each minute, a member with a new name joins,
+// sends an event and a query, and leaves; every fifth crashes instead. At each reading, a node that
+// has been there from the start is destroyed, and what that frees counts as its memory.
 //
 // With --check, it fails if a departed member takes more than 1 KB, or if the memory grows by more
 // than a twentieth after the second day.

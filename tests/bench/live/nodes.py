@@ -14,7 +14,8 @@ EXECUTABLES = PROGRAMS | RUST_PROGRAMS
 PORT = 7946
 SEEDS = 8  # the first nodes; every other node joins one of them
 BATCH = 25  # nodes that start at the same time
-NETWORKS = itertools.cycle(range(1, 255))  # so that no cluster gets packets meant for the one before it
+# So that no cluster gets packets meant for the one before it.
+NETWORKS = itertools.cycle(range(1, 255))
 # With these, an agent would listen for commands.
 SOCKET_FOLDERS = ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in SOCKET_FOLDERS} | {"MEMBERLIST_SOCKET_DIR": ""}

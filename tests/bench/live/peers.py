@@ -63,7 +63,8 @@ def ping_for(bench, node, is_encrypted):
 
 
 def microseconds_per_answer(bench, target, packet, in_flight):
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as first:  # so that its start does not count
+    # The program's start does not count.
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as first:
         first.bind(SENDER)
         first.settimeout(10)
         first.sendto(packet, (target.host, PORT))

@@ -11,7 +11,8 @@ class Plan:
     ping_rounds: int = 11
     round_ms: int = 500
     rest: tuple = (10, 20, 5)  # nodes of each kind, seconds of a window, windows
-    table: tuple = (10_000, 150)  # members, and seconds until the memory is read; Go collects garbage every 120
+    # Members, and seconds until the memory is read. Go collects its garbage every 120.
+    table: tuple = (10_000, 150)
     crowd: int = 1_000  # members in the table of a node that is flooded
     starts: int = 11
     # Of idle clusters, each with the seconds to watch it.
