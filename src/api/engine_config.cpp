@@ -4,7 +4,7 @@
 #include <bit>
 
 #include "base/assert.hpp"
-#include "core/gossip/alive_message.hpp"
+#include "core/state/alive_message.hpp"
 #include "frame/packet_budget.hpp"
 #include "security/system_entropy.hpp"
 #include "security/wipe.hpp"

@@ -1,6 +1,6 @@
 #include "core/rules/corrections.hpp"
 
-#include "core/gossip/alive_message.hpp"
+#include "core/state/alive_message.hpp"
 #include "core/state/versions.hpp"
 
 namespace memberlist::core {

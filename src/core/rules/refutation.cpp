@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/gossip/alive_message.hpp"
+#include "core/state/alive_message.hpp"
 
 namespace memberlist::core {
 

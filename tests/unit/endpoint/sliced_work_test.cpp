@@ -1,5 +1,5 @@
 // What a node does while it works on a large push/pull, and what becomes of the stream meanwhile.
-#include "core/gossip/alive_message.hpp"
+#include "core/state/alive_message.hpp"
 #include "core/state/versions.hpp"
 #include "support/catch.hpp"
 #include "support/endpoint_bench.hpp"

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "core/gossip/alive_message.hpp"
+#include "core/state/alive_message.hpp"
 #include "wire/decode.hpp"
 #include "wire/encode.hpp"
 
