@@ -58,8 +58,9 @@ public:
     }
     void insert(std::string_view name, std::uint32_t entry) { insert(hashed(name), entry); }
     // The entry must exist.
-    void erase(std::string_view name, std::uint32_t entry) {
-        std::size_t hole = home(hashed(name).hash);
+    void erase(std::string_view name, std::uint32_t entry) { erase(hashed(name).hash, entry); }
+    void erase(std::uint32_t name_hash, std::uint32_t entry) {
+        std::size_t hole = home(name_hash);
         while (places_[hole].entry != entry) hole = next(hole);
         // Later entries move up unless that would put them before their home.
         for (std::size_t at = next(hole); places_[at].entry != none; at = next(at)) {

@@ -31,11 +31,12 @@ public:
         }
     }
 
-    std::uint32_t insert(T&& value) {
+    template <class... Arguments>
+    std::uint32_t insert(Arguments&&... arguments) {
         reserve_slot();
         Block& block = *blocks_[open_];
         const auto index = static_cast<std::uint32_t>(std::countr_one(block.used));
-        std::construct_at(block.at(index), std::move(value));
+        std::construct_at(block.at(index), std::forward<Arguments>(arguments)...);
         block.used |= std::uint64_t{1} << index;
         ++size_;
         return open_ * block_size + index;

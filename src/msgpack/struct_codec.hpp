@@ -113,11 +113,17 @@ template <class Access, class Struct>
 }
 
 template <class Struct>
+[[gnu::always_inline]] inline std::size_t struct_bytes(const Struct& value) {
+    return with_fields<Struct>([&](const auto&... field)
+                                   MEMBERLIST_INLINED { return (1 + ... + written_bytes(field, value)); });
+}
+
+template <class Struct>
 void write_struct(Writer& writer, const Struct& value) {
     static_assert(schema_is_sound<Struct>());
     static_assert(std::tuple_size_v<decltype(Schema<Struct>::fields)> < 0x10);
     with_fields<Struct>([&](const auto&... field) MEMBERLIST_INLINED {
-        const std::size_t bytes = (1 + ... + written_bytes(field, value));
+        const std::size_t bytes = struct_bytes(value);
         std::uint8_t* at = writer.room_for(bytes);
         *at++ = static_cast<std::uint8_t>((0x80u + ... + static_cast<unsigned>(is_written(field, value))));
         const auto write_field = [&](const auto& next) MEMBERLIST_INLINED {

@@ -46,6 +46,8 @@ void encode(const PacketMessage& message, Bytes& out) {
     std::visit([&](const auto& alternative) { encode(alternative, out); }, message);
 }
 
+std::size_t encoded_size(const Alive& message) { return 1 + msgpack::struct_bytes(message); }
+
 void encode_user_stream(BytesView payload, Bytes& out) {
     const UserStreamHeader header{static_cast<std::int64_t>(payload.size())};
     append_message(MessageType::user, header, out);

@@ -26,6 +26,9 @@ void encode(const Compressed& message, Bytes& out);
 
 void encode(const PacketMessage& message, Bytes& out);
 
+// How many bytes encode() appends.
+std::size_t encoded_size(const Alive& message);
+
 // For streams: type byte, header with the length, payload.
 void encode_user_stream(BytesView payload, Bytes& out);
 

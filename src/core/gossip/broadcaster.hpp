@@ -1,4 +1,4 @@
-// Broadcaster: encodes a message about a member once and queues it for gossip.
+// Broadcaster: queues messages about members for gossip.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 #include <type_traits>
 
 #include "core/state/node_context.hpp"
+#include "core/state/versions.hpp"
 
 namespace memberlist::core {
 
@@ -18,21 +19,31 @@ public:
     template <class Message>
     void broadcast(TimePoint now, std::string_view name, const Message& message,
                    std::optional<OpId> waiter = std::nullopt) {
-        broadcast(now, context_.broadcasts.hashed(name), message, waiter);
-    }
-    template <class Message>
-    void broadcast(TimePoint now, const HashedName& name, const Message& message,
-                   std::optional<OpId> waiter = std::nullopt) {
         encoded_.clear();
         wire::encode(message, encoded_);
         if (encoded_.size() <= context_.budget.message_bytes_max()) {
-            return add(now, name, urgency_of(message), waiter);
+            return count_drops(
+                [&] { context_.broadcasts.add(now, name, encoded_, urgency_of(message), waiter); });
         }
         // It would block the queue for ever. The next push/pull carries it.
-        context_.broadcasts.remove(name.text);
+        context_.broadcasts.remove(name);
         if (waiter) context_.broadcasts.finish_unsent(*waiter);
         context_.peer_log.drop(Errc::message_too_large, "news about a node does not fit a packet",
-                               {{"node", name.text}, {"bytes", encoded_.size()}});
+                               {{"node", name}, {"bytes", encoded_.size()}});
+    }
+
+    // The same for an alive message that says what `member` does, in a fraction of the memory. A
+    // node that joins queues one for each member of the cluster.
+    void broadcast_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
+                         const wire::Alive& alive, std::optional<OpId> waiter) {
+        const std::size_t bytes = wire::encoded_size(alive);
+        const bool has_more_versions = alive.versions.bytes.size() != version_bytes({}).size();
+        if (waiter || has_more_versions || bytes > context_.budget.message_bytes_max())
+            return broadcast(now, member.name(), alive, waiter);
+        count_drops([&] {
+            context_.broadcasts.add_alive(now, member, name_hash, alive.incarnation, bytes,
+                                          urgency_of(alive));
+        });
     }
 
     // The message queued about `name` refutes a suspicion. A node that misses it declares a running
@@ -46,9 +57,10 @@ public:
     }
 
 private:
-    void add(TimePoint now, const HashedName& name, Urgency urgency, std::optional<OpId> waiter) {
+    template <class Add>
+    void count_drops(const Add& add) {
         const std::uint64_t dropped_before = context_.broadcasts.dropped();
-        context_.broadcasts.add(now, name, encoded_, urgency, waiter);
+        add();
         const std::uint64_t dropped = context_.broadcasts.dropped() - dropped_before;
         if (dropped > 0) context_.metrics.count(metric_of<&Stats::broadcasts_dropped>, dropped);
     }

@@ -276,6 +276,9 @@ void Membership::insert(TimePoint now, const Claim& claim, AliveOrigin origin, s
 void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::optional<OpId> waiter,
                        Effects& out) {
     Member& member = context_.members[id];
+    const Description::Fields claimed = claim.fields(member.versions());
+    std::optional<Description> fresh;
+    if (!member.description.says(claimed)) fresh.emplace(claimed);
 
     wire::Alive passed_on = claim.message;
     passed_on.port = claim.address.port;
@@ -284,14 +287,12 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::opti
     // delegate crash.
     const auto held_versions = version_bytes(member.versions());
     if (!claim.versions) passed_on.versions = BytesView(held_versions);
-    broadcaster_.broadcast(now, HashedName{member.name(), claim.name_hash}, passed_on, waiter);
+    broadcaster_.broadcast_alive(now, fresh ? *fresh : member.description, claim.name_hash, passed_on,
+                                 waiter);
     if (member.state == NodeState::suspect) broadcaster_.mark_refutation(member.name());
 
     // Reported before the table changes, so that both agree if memory runs out.
-    const bool meta_changed = as_text(member.meta()) != as_text(claim.message.meta.bytes);
-    const Description::Fields claimed = claim.fields(member.versions());
-    std::optional<Description> fresh;
-    if (!member.description.says(claimed)) fresh.emplace(claimed);
+    const bool meta_changed = fresh && as_text(member.meta()) != as_text(claim.message.meta.bytes);
     report_change(now, member, claim, meta_changed, out);
     failure_rules_.end_suspicion(member);
     member.incarnation = claim.message.incarnation;

@@ -25,9 +25,9 @@ public:
         return message_bytes > taken ? std::min(meta_bytes_max, message_bytes - taken) : 0;
     }
 
-    explicit AliveMessage(const Member& member)
-        : AliveMessage(member.name(), member.address(), member.versions(), member.incarnation,
-                       member.description.wire_meta()) {}
+    explicit AliveMessage(const Member& member) : AliveMessage(member.description, member.incarnation) {}
+    AliveMessage(const Description& member, std::uint32_t incarnation)
+        : AliveMessage(member.name(), member.address(), member.versions(), incarnation, member.wire_meta()) {}
     AliveMessage(const LocalNode& local, std::uint32_t incarnation, BytesView meta)
         : AliveMessage(local.name, local.address, local.versions, incarnation,
                        meta.empty() ? wire::NilableBytes{} : wire::NilableBytes{meta}) {}

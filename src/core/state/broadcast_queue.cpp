@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <cmath>
 #include <new>
+#include <utility>
 
 #include "base/reserve_room.hpp"
+#include "core/state/alive_message.hpp"
+#include "wire/encode.hpp"
 
 namespace memberlist::core {
 
@@ -26,78 +29,112 @@ Place BroadcastQueue::place_of(std::uint32_t item) const {
             .item = item};
 }
 
+std::string_view BroadcastQueue::name_of(const Item& item) const {
+    if (item.text == none) return item.member.name();
+    const Text& text = texts_[item.text];
+    return as_text({text.bytes.data(), text.name_bytes});
+}
+
+// Valid until the next call.
+BytesView BroadcastQueue::message_of(const Item& item) {
+    if (item.text != none) return {texts_[item.text].message(), item.message_bytes};
+    encoded_.clear();
+    wire::encode(*AliveMessage(item.member, item.incarnation), encoded_);
+    MEMBERLIST_ASSERT(encoded_.size() == item.message_bytes);
+    return encoded_;
+}
+
 std::optional<std::uint32_t> BroadcastQueue::find(const HashedName& name) const {
-    return by_name_.find(name, [this](std::uint32_t item) { return items_[item].name(); });
+    return by_name_.find(name, [this](std::uint32_t item) { return name_of(items_[item]); });
 }
 
 void BroadcastQueue::add(TimePoint now, const HashedName& name, BytesView message, Urgency urgency,
                          std::optional<OpId> waiter) {
-    end_packet();  // has no effect unless an exception ended the last packet
     if (waiter) reserve_room(finished_, waiters_ + 1);
-    shortest_ = size() == 0 ? message.size() : std::min(shortest_, message.size());
-    const auto old = find(name);
-    if (old && items_[*old].message_bytes == message.size())
-        return replace(*old, now, message, urgency, waiter);
-    Item item{.text = ShortText(name.text, message),
-              .name_bytes = static_cast<std::uint32_t>(name.text.size()),
-              .message_bytes = static_cast<std::uint32_t>(message.size()),
-              .id = next_id_++,
-              .added = now,
-              .waiter = waiter,
-              .transmits = 0,
-              .urgency = urgency};
-    by_name_.reserve(by_name_.size() + 1);
-
-    if (old) drop(*old);
-    if (!make_room_for(item)) {
+    const auto item = claim_item(name, message.size(), urgency);
+    if (!item) {
         if (waiter) finished_.push_back(*waiter);
         return;
     }
-    const std::uint32_t added = items_.insert(std::move(item));
-    try {
-        order_.insert(place_of(added));
-    } catch (const std::bad_alloc&) {
-        items_.erase(added);
-        throw;
+    Item& queued = items_[*item];
+    if (queued.text != none) {
+        std::copy(message.begin(), message.end(), texts_[queued.text].message());
+        texts_[queued.text].waiter = waiter;
+    } else {
+        try {
+            queued.text = texts_.insert(name.text, message, waiter);
+        } catch (const std::bad_alloc&) {
+            release(*item, name.text.size());
+            throw;
+        }
+        queued.member = Description::none();
     }
-    by_name_.insert(name, added);
-    link_newest(added);
-    bytes_ += items_[added].bytes();
+    enqueue(*item, now, urgency);
     waiters_ += waiter ? 1U : 0U;
 }
 
-// Replaces a queued message by one of the same size, which needs no more room in the queue.
-void BroadcastQueue::replace(std::uint32_t item, TimePoint now, BytesView message, Urgency urgency,
-                             std::optional<OpId> waiter) {
+void BroadcastQueue::add_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
+                               std::uint32_t incarnation, std::size_t message_bytes, Urgency urgency) {
+    if (encoded_.capacity() < message_bytes) encoded_.reserve(2 * message_bytes);
+    const auto item = claim_item({member.name(), name_hash}, message_bytes, urgency);
+    if (!item) return;
+    Item& queued = items_[*item];
+    if (queued.text != none) texts_.erase(std::exchange(queued.text, none));
+    if (!queued.member.is_shared_with(member)) queued.member = member;
+    queued.incarnation = incarnation;
+    enqueue(*item, now, urgency);
+}
+
+// Returns the item for a new message, to be filled in and passed to enqueue() or release(); nullopt
+// if the queue has no room. It is the item of the replaced message if that has the same size.
+std::optional<std::uint32_t> BroadcastQueue::claim_item(const HashedName& name, std::size_t message_bytes,
+                                                        Urgency urgency) {
+    end_packet();  // has no effect unless an exception ended the last packet
+    shortest_ = size() == 0 ? message_bytes : std::min(shortest_, message_bytes);
+    const auto old = find(name);
+    if (old && items_[*old].message_bytes == message_bytes) {
+        order_.erase(place_of(*old));
+        finish(items_[*old]);
+        unlink(items_[*old]);
+        return *old;
+    }
+    by_name_.reserve(by_name_.size() + 1);
+    if (old) drop(*old);
+    const std::size_t bytes = name.text.size() + message_bytes;
+    if (!make_room_for(bytes, urgency)) return std::nullopt;
+    const std::uint32_t item = items_.insert(
+        Item{.name_hash = name.hash, .message_bytes = static_cast<std::uint32_t>(message_bytes)});
+    by_name_.insert(name, item);
+    bytes_ += bytes;
+    return item;
+}
+
+void BroadcastQueue::enqueue(std::uint32_t item, TimePoint now, Urgency urgency) {
     Item& queued = items_[item];
-    order_.erase(place_of(item));
-    finish(queued);
-    unlink(queued);
-    std::copy(message.begin(), message.end(), queued.text.data() + queued.name_bytes);
     queued.id = next_id_++;
     queued.added = now;
-    queued.waiter = waiter;
     queued.transmits = 0;
     queued.urgency = urgency;
     queued.rounds = 1;
+    queued.older = newest_;
     queued.newer = none;
-    link_newest(item);
+    (newest_ == none ? oldest_ : items_[newest_].newer) = item;
+    newest_ = item;
     try {
         order_.insert(place_of(item));
     } catch (const std::bad_alloc&) {
         erase(item);
         throw;
     }
-    waiters_ += waiter ? 1U : 0U;
 }
 
 // Returns false if the new message must stay out, because everything queued is more urgent or
 // because the message is too large for any queue.
-bool BroadcastQueue::make_room_for(const Item& newcomer) {
-    const bool can_fit = newcomer.bytes() <= limits_.bytes;
-    while (!can_fit || size() >= limits_.messages || bytes_ + newcomer.bytes() > limits_.bytes) {
+bool BroadcastQueue::make_room_for(std::size_t bytes, Urgency urgency) {
+    const bool can_fit = bytes <= limits_.bytes;
+    while (!can_fit || size() >= limits_.messages || bytes_ + bytes > limits_.bytes) {
         ++dropped_;
-        if (!can_fit || order_.last().tier < tier_of(newcomer.urgency, 0)) return false;
+        if (!can_fit || order_.last().tier < tier_of(urgency, 0)) return false;
         remove_last();
     }
     return true;
@@ -135,7 +172,7 @@ void BroadcastQueue::take(PacketRoom& room, std::uint32_t transmit_limit,
         if (sent_.size() == sent_.capacity()) reserve_room(sent_);
         Place place = *found;
         Item& item = items_[place.item];
-        on_message(item.message());
+        on_message(message_of(item));
         room.bytes -= room.part_overhead + place.size;
         --room.parts;
         order_.erase(next);
@@ -165,8 +202,8 @@ void BroadcastQueue::put_back_sent() {
 
 void BroadcastQueue::change_messages(FunctionRef<void(std::span<std::uint8_t>)> change) {
     for (std::uint32_t item = oldest_; item != none; item = items_[item].newer) {
-        Item& queued = items_[item];
-        change({queued.text.data() + queued.name_bytes, queued.message_bytes});
+        const Item& queued = items_[item];
+        if (queued.text != none) change({texts_[queued.text].message(), queued.message_bytes});
     }
 }
 
@@ -182,12 +219,6 @@ void BroadcastQueue::take_finished(std::vector<OpId>& out) {
 
 // --- a single item -------------------------------------------------------------------------------
 
-void BroadcastQueue::link_newest(std::uint32_t item) {
-    items_[item].older = newest_;
-    (newest_ == none ? oldest_ : items_[newest_].newer) = item;
-    newest_ = item;
-}
-
 void BroadcastQueue::unlink(const Item& item) {
     (item.older == none ? oldest_ : items_[item.older].newer) = item.newer;
     (item.newer == none ? newest_ : items_[item.newer].older) = item.older;
@@ -202,17 +233,23 @@ void BroadcastQueue::drop(std::uint32_t item) {
 
 // Removes an item that is no longer in the order.
 void BroadcastQueue::erase(std::uint32_t item) {
+    unlink(items_[item]);
+    release(item, name_of(items_[item]).size());
+}
+
+// Undoes claim_item().
+void BroadcastQueue::release(std::uint32_t item, std::size_t name_bytes) {
     const Item& gone = items_[item];
-    bytes_ -= gone.bytes();
-    unlink(gone);
-    by_name_.erase(gone.name(), item);
+    bytes_ -= name_bytes + gone.message_bytes;
+    by_name_.erase(gone.name_hash, item);
+    if (gone.text != none) texts_.erase(gone.text);
     items_.erase(item);
     by_name_.shrink();
 }
 
 void BroadcastQueue::finish(const Item& item) {
-    if (!item.waiter) return;
-    finished_.push_back(*item.waiter);
+    if (item.text == none || !texts_[item.text].waiter) return;
+    finished_.push_back(*texts_[item.text].waiter);
     --waiters_;
 }
 

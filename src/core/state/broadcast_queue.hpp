@@ -21,6 +21,7 @@
 #include "base/function_ref.hpp"
 #include "base/name_index.hpp"
 #include "base/slots.hpp"
+#include "core/state/description.hpp"
 #include "core/state/send_order.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/operation.hpp"
@@ -28,16 +29,16 @@
 
 namespace memberlist::core {
 
-// A byte string of fixed length. Stores up to 88 bytes in place, enough for news about a member
-// with a name of up to 16 bytes, an IPv4 address and no metadata. As separate heap blocks, such
-// strings would be scattered and keep pages in use.
+// A byte string of fixed length. Stores up to 128 bytes in place, enough for an accusation among
+// members with names of 30 bytes. As separate heap blocks, such strings would be scattered and keep
+// pages in use.
 class ShortText {
 public:
     // Joins `first` and `second`.
     ShortText(std::string_view first, BytesView second) {
         const std::size_t size = first.size() + second.size();
         if (size > near_.size()) far_ = std::make_unique_for_overwrite<std::uint8_t[]>(size);
-        std::copy(second.begin(), second.end(), std::copy(first.begin(), first.end(), data()));
+        std::copy(second.begin(), second.end(), std::copy_n(as_bytes(first).data(), first.size(), data()));
     }
 
     std::uint8_t* data() { return far_ ? far_.get() : near_.data(); }
@@ -45,7 +46,7 @@ public:
 
 private:
     std::unique_ptr<std::uint8_t[]> far_;
-    std::array<std::uint8_t, 88> near_;
+    std::array<std::uint8_t, 128> near_;
 };
 
 // Go has no urgency. In a large cluster in trouble, suspicions then crowd out the shorter
@@ -81,6 +82,10 @@ public:
     }
     void add(TimePoint now, const HashedName& name, BytesView message, Urgency urgency,
              std::optional<OpId> waiter);
+    // Queues the alive message about `member`, which has `message_bytes` when encoded. The queue
+    // shares the description, and encodes the message each time that it is sent.
+    void add_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
+                   std::uint32_t incarnation, std::size_t message_bytes, Urgency urgency);
     HashedName hashed(std::string_view name) const { return by_name_.hashed(name); }
 
     // Doubles the transmit limit of the message queued under `name`, if any.
@@ -102,7 +107,7 @@ public:
         if (!sent_.empty()) put_back_sent();
     }
 
-    // Passes each queued message to `change`, the oldest first, which may change its bytes.
+    // Passes each message from add() to `change`, the oldest first, which may change its bytes.
     void change_messages(FunctionRef<void(std::span<std::uint8_t> message)> change);
 
     // Reports an operation as finished whose message cannot be queued at all.
@@ -129,39 +134,52 @@ public:
 private:
     static constexpr std::uint32_t none = 0xffffffff;
 
-    struct Item {
-        ShortText text;  // the name, then the message
-        std::uint32_t name_bytes;
-        std::uint32_t message_bytes;
-        std::uint64_t id;  // the newer, the higher
-        TimePoint added;
+    struct Text {
+        Text(std::string_view name, BytesView message, std::optional<OpId> waiter_)
+            : bytes(name, message), name_bytes(name.size()), waiter(waiter_) {}
+        std::uint8_t* message() { return bytes.data() + name_bytes; }
+
+        ShortText bytes;  // the name, then the message
+        std::size_t name_bytes;
         std::optional<OpId> waiter;
-        std::uint32_t transmits;
-        Urgency urgency;
+    };
+    // The message is either in `texts_`, or given by `member` and `incarnation`.
+    struct Item {
+        Description member = Description::none();
+        std::uint32_t incarnation = 0;
+        std::uint32_t text = none;
+        std::uint32_t name_hash = 0;
+        std::uint32_t message_bytes = 0;
+        // Set by enqueue().
+        std::uint64_t id = 0;  // the newer, the higher
+        TimePoint added{};
+        std::uint32_t transmits = 0;
+        Urgency urgency{};
         std::uint8_t rounds = 1;  // multiplies the transmit limit
         // The items before and after it by age.
         std::uint32_t older = none;
         std::uint32_t newer = none;
-
-        std::string_view name() const { return as_text({text.data(), name_bytes}); }
-        BytesView message() const { return {text.data() + name_bytes, message_bytes}; }
-        std::size_t bytes() const { return std::size_t{name_bytes} + message_bytes; }
     };
 
+    std::string_view name_of(const Item& item) const;
+    BytesView message_of(const Item& item);
     std::optional<std::uint32_t> find(const HashedName& name) const;
-    void replace(std::uint32_t item, TimePoint now, BytesView message, Urgency urgency,
-                 std::optional<OpId> waiter);
+    std::optional<std::uint32_t> claim_item(const HashedName& name, std::size_t message_bytes,
+                                            Urgency urgency);
+    void enqueue(std::uint32_t item, TimePoint now, Urgency urgency);
     void put_back_sent();
     Place place_of(std::uint32_t item) const;
-    bool make_room_for(const Item& newcomer);
-    void link_newest(std::uint32_t item);
+    bool make_room_for(std::size_t bytes, Urgency urgency);
     void unlink(const Item& item);
     void erase(std::uint32_t item);
+    void release(std::uint32_t item, std::size_t name_bytes);
     void drop(std::uint32_t item);
     void finish(const Item& item);
 
     Limits limits_;
     Slots<Item> items_;
+    Slots<Text> texts_;
+    Bytes encoded_;  // reused for alive messages
     NameIndex by_name_;
     SendOrder order_;          // of all items except those in `sent_`
     std::vector<Place> sent_;  // in the current packet; end_packet() returns them to `order_`

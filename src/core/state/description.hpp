@@ -28,6 +28,8 @@ public:
     };
 
     explicit Description(const Fields& fields);
+    // A placeholder that must not be read. It takes half the room of a std::optional.
+    static Description none() { return Description(static_cast<Block*>(nullptr)); }
     Description(const Description& other) noexcept : block_(other.block_) {
         if (block_ != nullptr) block_->references.fetch_add(1, std::memory_order_relaxed);
     }
@@ -40,6 +42,9 @@ public:
     ~Description() {
         if (block_ != nullptr && block_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) free();
     }
+
+    // Whether one is a copy of the other.
+    bool is_shared_with(const Description& other) const { return block_ == other.block_; }
 
     std::string_view name() const { return {text(), block_->name_bytes}; }
     const SocketAddress& address() const { return block_->address; }
