@@ -3,6 +3,7 @@
 #include <array>
 #include <bit>
 
+#include "api/settings.hpp"
 #include "base/assert.hpp"
 #include "core/state/alive_message.hpp"
 #include "frame/packet_budget.hpp"
@@ -15,34 +16,9 @@ namespace {
 
 core::SwimConfig to_swim_config(const Config& config) {
     core::SwimConfig swim;
-    swim.probe_interval = config.probe_interval;
-    swim.probe_timeout = config.probe_timeout;
-    swim.resilience.pings_per_probe = config.pings_per_probe;
-    swim.resilience.prefers_responsive_helpers = config.prefer_responsive_helpers;
-    swim.resilience.extends_suspicions_on_loss = config.extend_suspicions_on_loss;
-    swim.indirect_checks = config.indirect_checks;
-    swim.stream_pings = !config.disable_tcp_pings;
-    swim.suspicion_mult = config.suspicion_mult;
-    swim.suspicion_max_timeout_mult = config.suspicion_max_timeout_mult;
-    swim.unreachable_first = config.unreachable_first;
-    swim.awareness_max_multiplier = config.awareness_max_multiplier;
-    swim.gossip_interval = config.gossip_interval;
-    swim.gossip_nodes = config.gossip_nodes;
-    swim.gossip_to_the_dead_time = config.gossip_to_the_dead_time;
-    swim.retransmit_mult = config.retransmit_mult;
-    swim.push_pull_interval = config.push_pull_interval;
-    swim.heal_interval = config.heal_interval;
-    swim.heal_retention = config.heal_retention;
-    swim.leave_streams = config.leave_streams;
-    swim.leave_hands_over_state = config.leave_hands_over_state;
-    swim.queue_check_interval = config.queue_check_interval;
-    swim.dead_node_reclaim_time = config.dead_node_reclaim_time;
+    copy_settings(settings::of_node, config, swim);
+    swim.limits = config.limits;
     swim.allowed_networks = config.allowed_networks;
-    swim.members_max = config.limits.members;
-    swim.members_bytes_max = config.limits.members_bytes;
-    swim.broadcasts_max = config.limits.broadcasts;
-    swim.relays_max = config.limits.relays;
-    swim.incarnation_jump_max = config.limits.incarnation_jump;
     return swim;
 }
 

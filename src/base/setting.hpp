@@ -92,6 +92,12 @@ inline std::string setting_milliseconds(std::uint64_t ticks) {
     return number + " ms";
 }
 
+template <class Owner>
+void copy_settings(std::span<const Setting<std::type_identity_t<Owner>>> rows, const Owner& from,
+                   std::type_identity_t<Owner>& to) {
+    for (const Setting<Owner>& row : rows) row.set(to, row.get(from));
+}
+
 // Returns an error for the first field that is out of its range. `prefix` goes before its name.
 template <class Owner>
 Result<void> check_settings(std::span<const Setting<std::type_identity_t<Owner>>> rows, const Owner& owner,

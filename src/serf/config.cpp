@@ -59,6 +59,7 @@ Result<void> Config::validate() const {
 
 CoreConfig core_config(const Config& config, Rng secret) {
     CoreConfig core;
+    copy_settings(settings::of_serf, config, core);
     core.name = config.node.name;
     core.tags = config.tags;
     core.keyring = config.node.keyring;
@@ -69,17 +70,6 @@ CoreConfig core_config(const Config& config, Rng secret) {
     core.retransmit_mult = config.node.retransmit_mult;
     core.gossip_interval = config.node.gossip_interval;
     core.gossip_bytes_max = gossip_bytes_max(config.node);
-    core.user_event_bytes_max = config.user_event_bytes_max;
-    core.query_bytes_max = config.query_bytes_max;
-    core.query_response_bytes_max = config.query_response_bytes_max;
-    core.broadcast_timeout = config.broadcast_timeout;
-    core.reap_interval = config.reap_interval;
-    core.reconnect_interval = config.reconnect_interval;
-    core.reconnect_timeout = config.reconnect_timeout;
-    core.tombstone_timeout = config.tombstone_timeout;
-    core.coalesce_period = config.coalesce_period;
-    core.quiescent_period = config.quiescent_period;
-    core.resolves_name_conflicts = config.resolves_name_conflicts;
     core.is_consul_client = config.is_consul_client;
     core.keeps_snapshot = !config.snapshot.empty();
     core.has_metrics = config.node.metrics != nullptr;

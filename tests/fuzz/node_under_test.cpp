@@ -36,9 +36,9 @@ endpoint::EndpointConfig NodeUnderTest::config_for(frame::FrameConfig frame) {
     config.swim.gossip_to_the_dead_time = 5s;
     config.swim.push_pull_interval = 7s;
     config.swim.dead_node_reclaim_time = 3s;
-    config.swim.members_max = 24;
-    config.swim.broadcasts_max = 12;
-    config.swim.relays_max = 8;
+    config.swim.limits.members = 24;
+    config.swim.limits.broadcasts = 12;
+    config.swim.limits.relays = 8;
     config.seeds = {"host0", "host1", "10.0.0.7:7946"};
     config.seed_rejoin_interval = 20s;
     config.streams.accepted_max = 16;
@@ -351,8 +351,8 @@ void NodeUnderTest::check_event(const Event& event) {
 void NodeUnderTest::check_state() const {
     FUZZ_CHECK(count_streams(frame::StreamRole::dialed) <= config_.streams.dialed_max);
     const core::MemberTable& members = endpoint_.members();
-    FUZZ_CHECK(members.size() <= config_.swim.members_max && members.live_count() == live_.size());
-    FUZZ_CHECK(endpoint_.state().broadcasts.size() <= config_.swim.broadcasts_max);
+    FUZZ_CHECK(members.size() <= config_.swim.limits.members && members.live_count() == live_.size());
+    FUZZ_CHECK(endpoint_.state().broadcasts.size() <= config_.swim.limits.broadcasts);
     for (const core::MemberId id : members.all()) {
         const core::Member& member = members[id];
         FUZZ_CHECK(members.find(member.name()) == id);

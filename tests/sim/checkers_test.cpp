@@ -135,7 +135,7 @@ TEST_CASE("a queue or a table above its limit is reported", "[sim][checker]") {
     Findings findings;
     BoundsChecker checker(findings);
     endpoint::EndpointConfig config;
-    config.swim.broadcasts_max = 10;
+    config.swim.limits.broadcasts = 10;
     config.swim.lost_members_max = 2;
     checker.on_step("a", {.members = 5, .broadcasts = 5, .lost = 2, .accepted = 4, .dialed = 4}, config, 5);
     checker.on_calm("a", {.members = 5, .accepted = 4});

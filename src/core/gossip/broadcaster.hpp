@@ -51,7 +51,7 @@ public:
     // would take the room of other news.
     void mark_refutation(std::string_view name) {
         constexpr double notable_loss = 0.05;
-        if (context_.config.resilience.repeats_refutations && context_.answers.loss() > notable_loss &&
+        if (context_.config.repeats_refutations && context_.answers.loss() > notable_loss &&
             context_.broadcasts.bytes() <= context_.budget.packet_bytes())
             context_.broadcasts.send_twice_as_often(name);
     }

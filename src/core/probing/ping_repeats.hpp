@@ -4,7 +4,7 @@
 // four times its mean deviation. One estimate serves all members. If some are near and some far,
 // the deviation is large, so the timeout suits the far ones, too.
 //
-// As long as no packets are lost, a silent member is probably gone, and Resilience::pings_per_probe
+// As long as no packets are lost, a silent member is probably gone, and Config::pings_per_probe
 // are enough. The more pings the latest answers took, the more a probe may send.
 #pragma once
 

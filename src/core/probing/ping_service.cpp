@@ -63,7 +63,7 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                                       {{"from", from}});
     }
     if (!may_answer(from)) return;
-    if (relays_.size() >= context_.config.relays_max) {
+    if (relays_.size() >= context_.config.limits.relays) {
         return context_.peer_log.drop(Errc::limit_exceeded, "too many indirect pings in flight",
                                       {{"node", request.node}});
     }

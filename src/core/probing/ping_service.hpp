@@ -1,7 +1,7 @@
 // PingService: answers pings, and pings on behalf of other nodes and of the application (Go: net.go
 // handlePing, handleIndirectPing; ping_delegate; Memberlist.Ping).
 //
-// Bounded: at most SwimConfig::relays_max pings on behalf of others are in flight, and at most 16
+// Bounded: at most NodeLimits::relays pings on behalf of others are in flight, and at most 16
 // pings per packet are answered or passed on. Each names the address for its answer, so a packet
 // full of them would flood a third party. Honest nodes send one. Not thread-safe.
 #pragma once

@@ -114,7 +114,7 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
 
 // Go never repeats a ping.
 void Prober::schedule_repeat(TimePoint now) {
-    const std::uint32_t usual_pings = context_.config.resilience.pings_per_probe;
+    const std::uint32_t usual_pings = context_.config.pings_per_probe;
     if (usual_pings == 1 || round_->ping_count >= repeats_.pings_allowed(usual_pings)) return;
     const Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
     const Duration overdue = repeats_.timeout().value_or(context_.config.probe_timeout / 2);
@@ -148,7 +148,7 @@ void Prober::pick_helpers(const Member& target) {
     const auto can_help = [&](const Member& member) {
         return context_.is_alive_peer(member) && member.name() != target.name();
     };
-    if (context_.config.resilience.prefers_responsive_helpers) {
+    if (context_.config.prefer_responsive_helpers) {
         pick_random(context_.members, context_.answers.responsive(), wanted, context_.rng, can_help,
                     helpers_);
         if (helpers_.size() == wanted) return;

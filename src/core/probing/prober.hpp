@@ -3,7 +3,7 @@
 //
 //   direct ping ──timeout──► indirect pings + stream ping ──interval over──► verdict
 //
-// The direct ping may be repeated until the verdict (Resilience::pings_per_probe). An ack ends the
+// The direct ping may be repeated until the verdict (Config::pings_per_probe). An ack ends the
 // round at any time. Rounds do not overlap: ticks that come due during a round start one more round
 // when it ends. Not thread-safe.
 #pragma once

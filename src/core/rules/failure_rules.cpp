@@ -86,7 +86,7 @@ void FailureRules::confirm_suspicion(TimePoint now, MemberId id, const wire::Sus
 SuspicionTimeouts FailureRules::timeouts() const {
     const SwimConfig& config = context_.config;
     Duration interval = config.probe_interval;
-    if (config.resilience.extends_suspicions_on_loss)
+    if (config.extend_suspicions_on_loss)
         interval += std::chrono::duration_cast<Duration>(interval * context_.answers.loss());
     return suspicion_timeouts(config.suspicion_mult, config.suspicion_max_timeout_mult,
                               context_.members.size(), interval);
@@ -117,7 +117,7 @@ void FailureRules::start_suspicion(TimePoint now, MemberId id, std::uint32_t inc
 void FailureRules::plan_look(TimePoint now, MemberId id) {
     constexpr std::size_t looks_per_suspicion = 5;  // by all nodes together
     const SwimConfig& config = context_.config;
-    if (!config.resilience.looks_at_suspects || config.push_pull_interval == 0s) return;
+    if (!config.looks_at_suspects || config.push_pull_interval == 0s) return;
     if (context_.rng.below(context_.members.live_count()) >= looks_per_suspicion) return;
     context_.members[id].suspicion->look_timer = context_.timers.schedule(
         now + timeouts().min / 3, {TimerKind::suspect_look, static_cast<std::uint64_t>(id)});

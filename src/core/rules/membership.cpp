@@ -14,7 +14,7 @@ namespace {
 constexpr Duration conflict_interval = std::chrono::seconds(30);
 
 // Forged messages can shorten a member's record or have it forgotten, and invented members then
-// take its place. One part in this many of `members_max` and `members_bytes_max` is for members
+// take its place. One part in this many of `limits.members` and `limits.members_bytes` is for members
 // that have answered us, so that they can return.
 constexpr std::size_t reserved_part = 8;
 
@@ -197,9 +197,9 @@ bool Membership::fits_the_table(const Claim& claim, std::optional<MemberId> know
         return size <= size_max - size_max / reserved_part ||
                (size <= size_max && may_use_reserve(claim, known));
     };
-    const bool has_place = known || fits(members.size() + 1, context_.config.members_max);
+    const bool has_place = known || fits(members.size() + 1, context_.config.limits.members);
     const bool has_room =
-        wanted <= held || fits(members.bytes() - held + wanted, context_.config.members_bytes_max);
+        wanted <= held || fits(members.bytes() - held + wanted, context_.config.limits.members_bytes);
     if (has_place && has_room) return true;
     context_.needs_room = true;
     context_.peer_log.drop(Errc::limit_exceeded, "the member table is full", {{"node", claim.message.node}});

@@ -28,7 +28,7 @@ void Refutation::refute(TimePoint now, std::uint32_t accused) {
 }
 
 void Refutation::answer(TimePoint now, std::string_view accuser, Effects& out) {
-    if (!context_.config.resilience.answers_accusers || context_.is_leaving) return;
+    if (!context_.config.answers_accusers || context_.is_leaving) return;
     const auto id = context_.members.find(accuser);
     if (!id || *id == context_.self || !answers_.take(now, context_.config.probe_interval)) return;
     ++context_.counters.direct_answers;

@@ -26,7 +26,7 @@ public:
         if (claimed <= known) return true;
         if (known == 0) return claimed != incarnation_last;
         const std::uint32_t ahead = claimed - known;
-        const bool is_near = config_.incarnation_jump_max == 0 || ahead <= config_.incarnation_jump_max;
+        const bool is_near = config_.limits.incarnation_jump == 0 || ahead <= config_.limits.incarnation_jump;
         return is_near &&
                (claimed <= config_.accusation_incarnation_max || ahead <= config_.incarnation_step_max);
     }

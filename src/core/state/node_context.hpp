@@ -104,7 +104,7 @@ struct NodeContext {
           lost(config_.heal_interval > 0s ? config_.lost_members_max : 0, config_.hash_key),
           former(config_.lost_members_max, config_.hash_key),
           awareness(config_.awareness_max_multiplier),
-          broadcasts({.messages = config_.broadcasts_max}, config_.hash_key),
+          broadcasts({.messages = config_.limits.broadcasts}, config_.hash_key),
           drops(metrics),
           ping_numbers_(config_.ping_key) {}
 
@@ -146,7 +146,7 @@ struct NodeContext {
     const Member& self_member() const { return members[self]; }
     bool may_ping_over_stream(std::string_view name) const {
         const auto* const disables = questions.disables_stream_pings;
-        return config.stream_pings && (disables == nullptr || !(*disables)(name));
+        return !config.disable_tcp_pings && (disables == nullptr || !(*disables)(name));
     }
     bool is_self(std::string_view name) const { return name == local.name; }
     bool is_alive_peer(const Member& member) const {

@@ -1,16 +1,16 @@
 // The timings of Go's three profiles (Go: config.go DefaultLANConfig, DefaultWANConfig,
-// DefaultLocalConfig). The LAN profile is what a default-constructed SwimConfig or Config holds.
+// DefaultLocalConfig). The LAN profile is what a default-constructed Config holds.
 #pragma once
 
 #include <chrono>
 
+#include "memberlist/config.hpp"
+
 namespace memberlist::core {
 
-// Both functions take any configuration with these field names, that is SwimConfig or the public
-// Config. They expect LAN timings and change only what differs from them.
+// Both functions expect LAN timings and change only what differs from them.
 
-template <class Timing>
-void use_wan_timing(Timing& config) {
+inline void use_wan_timing(Config& config) {
     using namespace std::chrono_literals;
     config.suspicion_mult = 6;
     config.push_pull_interval = 60s;
@@ -21,8 +21,7 @@ void use_wan_timing(Timing& config) {
     config.gossip_to_the_dead_time = 60s;
 }
 
-template <class Timing>
-void use_local_timing(Timing& config) {
+inline void use_local_timing(Config& config) {
     using namespace std::chrono_literals;
     config.indirect_checks = 1;
     config.retransmit_mult = 2;

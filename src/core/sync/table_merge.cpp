@@ -29,7 +29,7 @@ Result<bool> TableMerger::advance(TimePoint now, const wire::PushPull& remote, T
         if (auto judged = judge(merge); !judged) return judged.error();
         merge.stage_ = Stage::apply;
         merge.next_ = 0;
-        context_.members.expect(std::min(remote.nodes.size(), context_.config.members_max));
+        context_.members.expect(std::min(remote.nodes.size(), context_.config.limits.members));
     }
     if (merge.stage_ == Stage::apply) {
         if (!apply(now, remote, merge, out)) return false;
@@ -51,8 +51,8 @@ bool TableMerger::check(const wire::PushPull& remote, TableMerge& merge) {
     // Reserves all the room that collect_peer() may use, because a list that grows moves all its
     // entries in one step.
     if (merge.next_ == 0 && asks_policy(merge))
-        merge.peers_.reserve(
-            std::min(remote.nodes.size(), context_.config.members_bytes_max / MemberTable::bytes_of(0, 0)));
+        merge.peers_.reserve(std::min(remote.nodes.size(),
+                                      context_.config.limits.members_bytes / MemberTable::bytes_of(0, 0)));
     for (; merge.next_ < end; ++merge.next_) {
         const wire::PushNodeState& node = remote.nodes[merge.next_];
         check_versions(node, merge);
@@ -87,7 +87,7 @@ void TableMerger::collect_peer(const wire::PushNodeState& node, TableMerge& merg
     const auto state = state_of(node);
     if (!address || !state) return;
     merge.peer_bytes_ += MemberTable::bytes_of(node.name.size(), node.meta.bytes.size());
-    if (merge.peer_bytes_ > context_.config.members_bytes_max) return;  // judge() refuses the merge
+    if (merge.peer_bytes_ > context_.config.limits.members_bytes) return;  // judge() refuses the merge
     merge.peers_.push_back({.name = std::string(node.name),
                             .address = *address,
                             .meta = to_bytes(node.meta.bytes),
@@ -111,7 +111,7 @@ void TableMerger::note_own_record(const wire::PushNodeState& node, TableMerge& m
 Result<void> TableMerger::judge(TableMerge& merge) const {
     if (merge.incompatible_ && !merge.has_compatible_) return *merge.incompatible_;
     if (!asks_policy(merge)) return {};
-    if (merge.peer_bytes_ > context_.config.members_bytes_max)
+    if (merge.peer_bytes_ > context_.config.limits.members_bytes)
         return Error{Errc::limit_exceeded, "merge refused: the peer lists more members than we could hold"};
     const std::vector<Node> peers = std::move(merge.peers_);
     if (const std::error_code refusal = context_.questions.admission->on_merge(peers))

@@ -10,13 +10,14 @@
 #include "memberlist/keyring.hpp"
 #include "memberlist/log.hpp"
 #include "memberlist/time.hpp"
-#include "serf/member.hpp"
+#include "serf/config.hpp"
 
 namespace memberlist::serf {
 
-struct CoreConfig {
+// Of its base, it holds the fields that have a row in serf/settings.hpp, `tags` and
+// `is_consul_client`. The others keep their defaults.
+struct CoreConfig : Config {
     std::string name;
-    Tags tags;
     std::shared_ptr<Keyring> keyring;  // null: no encryption
     std::shared_ptr<Clock> clock;      // only its time_of_day() is used; null: the system's
     // Whether the shell saves the keys after each change (SaveKeys).
@@ -31,24 +32,8 @@ struct CoreConfig {
 
     // A query's answers are accepted for this many gossip intervals, more in large clusters.
     std::uint32_t query_timeout_mult = 16;
-    std::size_t user_event_bytes_max = 512;
-    std::size_t query_bytes_max = 1024;
-    std::size_t query_response_bytes_max = 1024;
-
-    Duration broadcast_timeout = std::chrono::seconds(5);
-    Duration reap_interval = std::chrono::seconds(15);
-    Duration reconnect_interval = std::chrono::seconds(30);
-    Duration reconnect_timeout = std::chrono::hours(24);
-    Duration tombstone_timeout = std::chrono::hours(24);
     Duration recent_intent_timeout = std::chrono::minutes(5);
 
-    // Events are collected for this long, or until none has come for the second time. Zero: they
-    // are reported at once.
-    Duration coalesce_period{};
-    Duration quiescent_period{};
-
-    bool resolves_name_conflicts = true;
-    bool is_consul_client = false;
     bool keeps_snapshot = false;
     bool has_metrics = false;
     // How often the queues are measured, if there are metrics. Zero: never.

@@ -259,15 +259,15 @@ TEST_CASE("configured settings are passed on to the layers below") {
     CHECK(engine.endpoint.local.first_incarnation == 77);
     CHECK(engine.endpoint.require_node_names);
     CHECK(engine.endpoint.swim.allowed_networks == config.allowed_networks);
-    CHECK(engine.endpoint.swim.members_max == 11);
-    CHECK(engine.endpoint.swim.members_bytes_max == 65'537);
-    CHECK(engine.endpoint.swim.broadcasts_max == 12);
-    CHECK(engine.endpoint.swim.relays_max == 13);
+    CHECK(engine.endpoint.swim.limits.members == 11);
+    CHECK(engine.endpoint.swim.limits.members_bytes == 65'537);
+    CHECK(engine.endpoint.swim.limits.broadcasts == 12);
+    CHECK(engine.endpoint.swim.limits.relays == 13);
     CHECK(engine.endpoint.streams.accepted_max == 14);
     CHECK(engine.endpoint.streams.accepted_per_source_max == 16);
     CHECK(engine.endpoint.streams.push_pulls_max == 17);
     CHECK(engine.endpoint.streams.held_bytes_max == 1'048'577);
-    CHECK(engine.endpoint.swim.incarnation_jump_max == 2'048);
+    CHECK(engine.endpoint.swim.limits.incarnation_jump == 2'048);
     CHECK(engine.endpoint.allowed_sources == config.allowed_sources);
     CHECK(engine.endpoint.streams.join_parallel == 15);
 }
@@ -277,25 +277,19 @@ TEST_CASE("the options against packet loss reach the protocol") {
     config.pings_per_probe = 7;
     config.prefer_responsive_helpers = GENERATE(false, true);
     config.extend_suspicions_on_loss = GENERATE(false, true);
-    const core::Resilience resilience = api::to_engine_config(config)->endpoint.swim.resilience;
+    const core::SwimConfig resilience = api::to_engine_config(config)->endpoint.swim;
     CHECK(resilience.pings_per_probe == 7);
-    CHECK(resilience.prefers_responsive_helpers == config.prefer_responsive_helpers);
-    CHECK(resilience.extends_suspicions_on_loss == config.extend_suspicions_on_loss);
+    CHECK(resilience.prefer_responsive_helpers == config.prefer_responsive_helpers);
+    CHECK(resilience.extend_suspicions_on_loss == config.extend_suspicions_on_loss);
 }
 
 TEST_CASE("the default limits are those of the layers below") {
-    const core::SwimConfig swim;
     const endpoint::StreamLimits streams;
     const Config::Limits limits;
-    CHECK(limits.members == swim.members_max);
-    CHECK(limits.members_bytes == swim.members_bytes_max);
-    CHECK(limits.broadcasts == swim.broadcasts_max);
-    CHECK(limits.relays == swim.relays_max);
     CHECK(limits.accepted_streams == streams.accepted_max);
     CHECK(limits.accepted_streams_per_source == streams.accepted_per_source_max);
     CHECK(limits.push_pulls == streams.push_pulls_max);
     CHECK(limits.held_bytes == streams.held_bytes_max);
-    CHECK(limits.incarnation_jump == swim.incarnation_jump_max);
     CHECK(limits.join_parallel == streams.join_parallel);
 }
 

@@ -178,7 +178,7 @@ TEST_CASE("stats list accusers by number of accusations, and the age of the olde
     core::SwimConfig config;
     config.gossip_interval = 0s;
     config.probe_interval = 1h;
-    config.broadcasts_max = 4;
+    config.limits.broadcasts = 4;
     test::SwimScript s(config);
     api::MemberView view;
     view.publish(s.swim.state(), {});

@@ -8,7 +8,7 @@ using namespace memberlist::test;
 
 TEST_CASE("the member table and the length of names are bounded") {
     core::SwimConfig config;
-    config.members_max = 3;
+    config.limits.members = 3;
     SwimScript s(config);
     s.alive("n1");
     s.alive("n2");
@@ -20,7 +20,7 @@ TEST_CASE("the member table and the length of names are bounded") {
 
 TEST_CASE("the total memory of all members is bounded") {
     core::SwimConfig config;
-    config.members_bytes_max = 600;
+    config.limits.members_bytes = 600;
     SwimScript s(config);
     s.alive("n1", 1, {}, std::string(100, 'm'));
     s.alive("n2", 1, {}, std::string(100, 'm'));
@@ -36,7 +36,7 @@ TEST_CASE("the total memory of all members is bounded") {
 
 TEST_CASE("a member that has answered us can return to a table full of invented members") {
     core::SwimConfig config;
-    config.members_bytes_max = 2'000;
+    config.limits.members_bytes = 2'000;
     SwimScript s(config);
     const std::string meta(100, 'm');
     s.alive("n2", 1, {}, meta);
@@ -68,12 +68,12 @@ TEST_CASE("a member that has answered us can return to a table full of invented 
     // The limit holds for it, too.
     s.alive("n2", 4, {}, std::string(1'000, 'm'));
     CHECK(s.member("n2").incarnation == 3);
-    CHECK(s.swim.state().members.bytes() <= config.members_bytes_max);
+    CHECK(s.swim.state().members.bytes() <= config.limits.members_bytes);
 }
 
 TEST_CASE("a member that has answered us can return although invented members have taken all other places") {
     core::SwimConfig config;
-    config.members_max = 16;
+    config.limits.members = 16;
     SwimScript s(config);
     s.alive("n2");
     s.answer_next_ping();
@@ -90,7 +90,7 @@ TEST_CASE("a member that has answered us can return although invented members ha
 
 TEST_CASE("a full table forgets the long dead and admits newcomers before its probe round ends") {
     core::SwimConfig config;
-    config.members_max = 200;
+    config.limits.members = 200;
     SwimScript s(config);
     for (int i = 0; i < 200; ++i) s.alive("invented" + std::to_string(i));
     s.dead("invented0", 1, "n9");

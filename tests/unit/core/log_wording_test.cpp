@@ -25,7 +25,7 @@ struct Logged {
 
 TEST_CASE("a probe that fails is told step by step", "[core][log]") {
     core::SwimConfig config;
-    config.stream_pings = false;
+    config.disable_tcp_pings = true;
     Logged log(config);
     log.script.run_for(3s);
     const std::string& first = log.recorder.lines.at(0);

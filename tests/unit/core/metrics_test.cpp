@@ -54,7 +54,7 @@ TEST_CASE("the health metric is reported only when it changes", "[core][metrics]
 
 TEST_CASE("a probe by a node in poor health counts as degraded", "[core][metrics]") {
     core::SwimConfig config;
-    config.resilience.pings_per_probe = 1;  // each ping begins a probe
+    config.pings_per_probe = 1;  // each ping begins a probe
     Measured m(config);
     m.script.alive("n2");
     m.next_ping();
@@ -143,7 +143,7 @@ TEST_CASE("an empty queue has no age, and an interval of zero measures nothing",
 
 TEST_CASE("a full queue tells how many broadcasts it gave up", "[core][metrics]") {
     core::SwimConfig config;
-    config.broadcasts_max = 2;
+    config.limits.broadcasts = 2;
     Measured m(config);
     for (const char* name : {"n2", "n3", "n4"}) m.script.alive(name);
     CHECK(m.recorder.counted("memberlist.queue.dropped") == 2);  // our own message is one of them

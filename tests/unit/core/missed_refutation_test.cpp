@@ -46,8 +46,8 @@ TEST_CASE("a node looks once at a suspect whose refutation is overdue") {
 
 TEST_CASE("a node that makes no push/pulls or no stream pings does not look at suspects") {
     core::SwimConfig config;
-    config.stream_pings = GENERATE(false, true);
-    if (config.stream_pings) config.push_pull_interval = 0s;
+    config.disable_tcp_pings = GENERATE(false, true);
+    if (!config.disable_tcp_pings) config.push_pull_interval = 0s;
     SwimScript s(config);
     s.alive("n2");
     s.suspect("n2", 1, "n3");

@@ -117,7 +117,7 @@ TEST_CASE("without an answer the requester gets a NACK after the probe timeout, 
 
 TEST_CASE("pings on behalf of others are bounded, and so are their addresses") {
     core::SwimConfig config;
-    config.relays_max = 2;
+    config.limits.relays = 2;
     SwimScript s(config);
     for (int i = 0; i < 3; ++i) s.message(indirect(false));
     CHECK(s.sent_of(MessageType::ping).size() == 2);

@@ -100,7 +100,7 @@ TEST_CASE("a member is suspected in time if stream pings fail, are off or are no
     for (const bool is_switched_off : {true, false}) {
         for (const auto& versions : {with_nack, without_stream_ping}) {
             auto config = timing(10ms, 200ms);
-            config.stream_pings = !is_switched_off;
+            config.disable_tcp_pings = is_switched_off;
             SwimScript s(config);
             s.alive("n4", 1, {}, {}, versions);
             run_until_probed(s, "n4");

@@ -25,7 +25,7 @@ Sent next_ping(SwimScript& s) {
 // As in Go: one ping per probe.
 core::SwimConfig pinging_once() {
     core::SwimConfig config;
-    config.resilience.pings_per_probe = 1;
+    config.pings_per_probe = 1;
     return config;
 }
 
@@ -120,7 +120,7 @@ TEST_CASE("an answered stream ping saves a member whose packets are lost") {
 
 TEST_CASE("stream pings can be switched off, and are not sent to peers that do not know them") {
     core::SwimConfig config;
-    config.stream_pings = false;
+    config.disable_tcp_pings = true;
     SwimScript off(config);
     off.alive("n2");
     next_ping(off);

@@ -1,4 +1,4 @@
-// Tests RecentAnswers, and the two options of Resilience that use it.
+// Tests RecentAnswers, and the two options that use it.
 #include "core/state/recent_answers.hpp"
 
 #include <set>
@@ -14,13 +14,13 @@ namespace {
 
 // Thirty other members, n2 to n31. Each probe sends one ping.
 struct ProbingNode : SwimScript {
-    explicit ProbingNode(core::Resilience resilience) : SwimScript(with(resilience)) {
+    ProbingNode(bool Config::*option, bool is_on) : SwimScript(with(option, is_on)) {
         for (int i = 2; i <= 31; ++i) alive("n" + std::to_string(i));
     }
-    static core::SwimConfig with(core::Resilience resilience) {
+    static core::SwimConfig with(bool Config::*option, bool is_on) {
         core::SwimConfig config;
-        config.resilience = resilience;
-        config.resilience.pings_per_probe = 1;
+        config.*option = is_on;
+        config.pings_per_probe = 1;
         return config;
     }
 
@@ -64,20 +64,20 @@ TEST_CASE("the latest sixteen members that answered promptly are remembered, eac
 
 TEST_CASE("helpers are members that answered recently, but only if that is asked for") {
     const bool prefers = GENERATE(true, false);
-    ProbingNode s({.prefers_responsive_helpers = prefers});
+    ProbingNode s(&Config::prefer_responsive_helpers, prefers);
     std::set<std::string> answered;
     for (int i = 0; i < 3; ++i) answered.insert(s.answer_promptly());
     CHECK((s.lose_next_ping() == answered) == prefers);
 }
 
 TEST_CASE("if too few members answered recently, any member may help") {
-    ProbingNode s({.prefers_responsive_helpers = true});
+    ProbingNode s(&Config::prefer_responsive_helpers, true);
     s.answer_promptly();
     CHECK(s.lose_next_ping().size() == 3);
 }
 
 TEST_CASE("a member that the table has forgotten no longer counts as responsive") {
-    SwimScript s(ProbingNode::with({.prefers_responsive_helpers = true}));
+    SwimScript s(ProbingNode::with(&Config::prefer_responsive_helpers, true));
     s.alive("n2");
     s.answer_next_ping();
     REQUIRE(s.swim.state().answers.responsive().size() == 1);
@@ -89,7 +89,7 @@ TEST_CASE("a member that the table has forgotten no longer counts as responsive"
 
 TEST_CASE("suspicions last up to twice as long while pings are lost, but only if that is asked for") {
     const bool extends = GENERATE(true, false);
-    ProbingNode s({.extends_suspicions_on_loss = extends});
+    ProbingNode s(&Config::extend_suspicions_on_loss, extends);
     const Duration usual = core::suspicion_timeouts(4, 6, 31, 1s).max;
     CHECK(s.suspicion_of("n2") == usual);
     s.alive("n2", 2);

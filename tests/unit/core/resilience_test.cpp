@@ -1,4 +1,4 @@
-// core::Resilience: what a node does against false deaths when packets are lost.
+// What a node does against false deaths when packets are lost.
 #include <set>
 
 #include "core/probing/ping_repeats.hpp"
@@ -12,17 +12,18 @@ using wire::MessageType;
 
 namespace {
 
-core::SwimConfig with(core::Resilience resilience) {
+core::SwimConfig with(std::uint32_t pings_per_probe, bool answers_accusers) {
     core::SwimConfig config;
-    config.resilience = resilience;
+    config.pings_per_probe = pings_per_probe;
+    config.answers_accusers = answers_accusers;
     return config;
 }
 
-core::SwimConfig repeating() { return with({.pings_per_probe = 2, .answers_accusers = false}); }
+core::SwimConfig repeating() { return with(2, false); }
 
 // Neither probes nor gossips.
 core::SwimConfig answering() {
-    core::SwimConfig config = with({.pings_per_probe = 1, .answers_accusers = true});
+    core::SwimConfig config = with(1, true);
     config.gossip_interval = config.push_pull_interval = 0s;
     config.probe_interval = 1000s;
     return config;
@@ -71,7 +72,7 @@ TEST_CASE("an overdue ping is repeated once as long as no packets are lost", "[c
 
 TEST_CASE("a probe of a silent member sends as many pings as configured", "[core][resilience]") {
     const std::uint32_t wanted = GENERATE(1U, 3U, 10U);
-    core::SwimConfig config = with({.pings_per_probe = wanted, .answers_accusers = false});
+    core::SwimConfig config = with(wanted, false);
     config.probe_timeout = 100ms;  // so that there is time for ten pings
     SwimScript s(config);
     s.alive("n2");
@@ -201,7 +202,7 @@ TEST_CASE("accusers are answered at most twice per probe interval, and only at a
 
 TEST_CASE("with everything off, a probe sends one ping and accusers wait for gossip, as in Go",
           "[core][resilience]") {
-    SwimScript s(with({.pings_per_probe = 1, .answers_accusers = false}));
+    SwimScript s(with(1, false));
     s.alive("n2");
     CHECK(pings_of_next_probe(s, 10).size() == 1);
     s.sent.clear();

@@ -15,7 +15,7 @@ TEST_CASE("a Go node whose only refutation was lost is not declared dead") {
     const bool looks = GENERATE(true, false);
     Cluster cluster;
     cluster.start("judge", [&](endpoint::EndpointConfig& config, core::Questions&) {
-        config.swim.resilience.looks_at_suspects = looks;
+        config.swim.looks_at_suspects = looks;
     });
     cluster.start("go", like_go);
     cluster.join("judge", {"go"});

@@ -32,7 +32,7 @@ Duration detection_bound(const CalmFacts& facts) {
     const double slow_rounds = awareness * (2 * gone * (1 + swim.indirect_checks) + awareness);
     const auto suspicion = core::suspicion_timeouts(swim.suspicion_mult, swim.suspicion_max_timeout_mult,
                                                     facts.nodes, swim.probe_interval);
-    const int extension = swim.resilience.extends_suspicions_on_loss ? 2 : 1;
+    const int extension = swim.extend_suspicions_on_loss ? 2 : 1;
     return times(swim.probe_interval, slow_rounds + 2 * nodes) + extension * suspicion.max;
 }
 

@@ -27,9 +27,9 @@ void pick_protocol(endpoint::EndpointConfig& config, Rng& rng) {
     if (one_in(5, rng)) swim.corrects_the_outdated = false;
     if (one_in(5, rng)) swim.urgent_news_first = false;
     if (one_in(5, rng)) swim.catches_up = false;
-    if (one_in(5, rng)) swim.stream_pings = false;
+    if (one_in(5, rng)) swim.disable_tcp_pings = true;
     if (one_in(5, rng)) config.frame.packet_bytes_max = 512 + rng.below(1'500);
-    if (one_in(10, rng)) swim.broadcasts_max = 2 + rng.below(6);
+    if (one_in(10, rng)) swim.limits.broadcasts = 2 + rng.below(6);
 }
 
 LinkProfile pick_network(Rng& rng) {
@@ -66,7 +66,7 @@ std::uint32_t pick_pings_per_probe(Rng& rng) {
 // remembering each other.
 void pick_limits(endpoint::EndpointConfig& config, std::size_t nodes, bool has_seeds, Rng& rng) {
     core::SwimConfig& swim = config.swim;
-    if (one_in(6, rng)) swim.relays_max = 1 + rng.below(3);
+    if (one_in(6, rng)) swim.limits.relays = 1 + rng.below(3);
     if (one_in(6, rng)) swim.merge_entries_per_step = 1 + rng.below(4);
     if (one_in(6, rng)) swim.merge_effects_per_step = 1 + rng.below(4);
     if (one_in(6, rng)) swim.members_encoded_per_step = 1 + rng.below(4);
@@ -80,9 +80,10 @@ void pick_limits(endpoint::EndpointConfig& config, std::size_t nodes, bool has_s
     // answered before, and has to hold all nodes.
     constexpr std::size_t reserved_part = 8;
     constexpr std::size_t name_and_meta_bytes = 256;
-    if (one_in(3, rng)) swim.members_max = reserved_part * nodes;
+    if (one_in(3, rng)) swim.limits.members = reserved_part * nodes;
     if (one_in(6, rng))
-        swim.members_bytes_max = reserved_part * nodes * core::MemberTable::bytes_of(0, name_and_meta_bytes);
+        swim.limits.members_bytes =
+            reserved_part * nodes * core::MemberTable::bytes_of(0, name_and_meta_bytes);
 }
 
 // What older releases announced: some highest protocol version, and that they speak version 2.
@@ -99,11 +100,11 @@ std::string limits_text(const endpoint::EndpointConfig& config) {
     const auto add = [&](std::size_t limit, std::size_t usual_limit, const char* what) {
         if (limit != usual_limit) text += ", at most " + std::to_string(limit) + " " + what;
     };
-    add(config.swim.members_max, usual.swim.members_max, "members");
-    add(config.swim.members_bytes_max, usual.swim.members_bytes_max, "bytes of members");
-    add(config.swim.broadcasts_max, usual.swim.broadcasts_max, "broadcasts");
+    add(config.swim.limits.members, usual.swim.limits.members, "members");
+    add(config.swim.limits.members_bytes, usual.swim.limits.members_bytes, "bytes of members");
+    add(config.swim.limits.broadcasts, usual.swim.limits.broadcasts, "broadcasts");
     add(config.swim.lost_members_max, usual.swim.lost_members_max, "lost members");
-    add(config.swim.relays_max, usual.swim.relays_max, "relayed pings");
+    add(config.swim.limits.relays, usual.swim.limits.relays, "relayed pings");
     add(config.swim.members_encoded_per_step, usual.swim.members_encoded_per_step,
         "members encoded per step");
     add(config.swim.merge_entries_per_step, usual.swim.merge_entries_per_step, "entries merged per step");
@@ -136,17 +137,17 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
     calm.piece_max = chaos.piece_max;
     has_seeds = one_in(2, rng);
     if (has_seeds) config.seed_rejoin_interval = one_in(2, rng) ? 1min : 5min;
-    config.swim.resilience = {.pings_per_probe = pick_pings_per_probe(rng),
-                              .answers_accusers = !one_in(4, rng)};
-    config.swim.resilience.repeats_refutations = config.swim.resilience.answers_accusers;
+    config.swim.pings_per_probe = pick_pings_per_probe(rng);
+    config.swim.answers_accusers = !one_in(4, rng);
+    config.swim.repeats_refutations = config.swim.answers_accusers;
     if (one_in(3, rng)) zones = 2 + static_cast<std::uint32_t>(rng.below(3));
     chaos_between_zones = pick_network(rng);
     chaos_between_zones.delay += rng.below(Duration(150ms));
     calm_between_zones = calm;
     calm_between_zones.delay += rng.below(Duration(60ms));  // no timeout expires
     pick_limits(config, nodes, has_seeds, rng);
-    config.swim.resilience.prefers_responsive_helpers = one_in(4, rng);
-    config.swim.resilience.extends_suspicions_on_loss = one_in(4, rng);
+    config.swim.prefer_responsive_helpers = one_in(4, rng);
+    config.swim.extend_suspicions_on_loss = one_in(4, rng);
     if (one_in(5, rng)) config.swim.ignores_hearsay = false;
 }
 
@@ -169,8 +170,8 @@ std::string Swarm::to_string() const {
         " bytes, delay " + ms(chaos.delay) + " + " + ms(chaos.jitter) + ", loss " +
         std::to_string(chaos.loss_ppm) + " ppm, skew up to " + std::to_string(skew_max_ppm) + " ppm";
     if (mixes_versions) text += ", mixed versions";
-    if (config.swim.resilience.prefers_responsive_helpers) text += ", responsive helpers";
-    if (config.swim.resilience.extends_suspicions_on_loss) text += ", extended suspicions";
+    if (config.swim.prefer_responsive_helpers) text += ", responsive helpers";
+    if (config.swim.extend_suspicions_on_loss) text += ", extended suspicions";
     if (!config.swim.ignores_hearsay) text += ", trusts hearsay";
     if (has_delegate) text += ", delegate";
     if (has_seeds) text += ", seeds";

@@ -46,13 +46,13 @@ public:
     void on_step(std::string_view node, const Sizes& sizes, const endpoint::EndpointConfig& config,
                  std::size_t names) {
         const core::SwimConfig& swim = config.swim;
-        check(node, "members", sizes.members, std::min(swim.members_max, names));
-        check(node, "bytes of members", sizes.member_bytes, swim.members_bytes_max);
-        check(node, "broadcasts", sizes.broadcasts, std::min(swim.broadcasts_max, names));
+        check(node, "members", sizes.members, std::min(swim.limits.members, names));
+        check(node, "bytes of members", sizes.member_bytes, swim.limits.members_bytes);
+        check(node, "broadcasts", sizes.broadcasts, std::min(swim.limits.broadcasts, names));
         check(node, "lost members", sizes.lost, std::min(swim.lost_members_max, names));
         check(node, "accepted streams", sizes.accepted, config.streams.accepted_max);
         check(node, "dialed streams", sizes.dialed, config.streams.dialed_max);
-        check(node, "relayed pings", sizes.relays, swim.relays_max);
+        check(node, "relayed pings", sizes.relays, swim.limits.relays);
     }
     // Called when all nodes have been answering for longer than a ping may take.
     void on_calm(std::string_view node, const Sizes& sizes) {

@@ -137,8 +137,7 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
         }
         is_gossip = is_gossip || is_first;
         const auto* alive = std::get_if<wire::Alive>(&*message);
-        const bool may_be_repeated =
-            alive != nullptr && alive->incarnation > 1 && swim.resilience.repeats_refutations;
+        const bool may_be_repeated = alive != nullptr && alive->incarnation > 1 && swim.repeats_refutations;
         broadcast_limits_.on_broadcast(name, subject, hash_of(bytes), may_be_repeated ? 2 * limit : limit);
     }
     if (is_gossip && sees_as_dead(host, to)) ++counters_.gossip_to_the_dead;

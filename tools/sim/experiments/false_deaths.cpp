@@ -21,22 +21,10 @@ core::SwimConfig go_config() {
     return swim;
 }
 
-core::SwimConfig our_config(core::Resilience resilience) {
-    core::SwimConfig swim;
-    swim.resilience = resilience;
-    return swim;
-}
-
 template <class T>
-core::SwimConfig with_only(T core::Resilience::*measure, T value) {
-    core::SwimConfig swim = our_config(core::no_resilience);
-    swim.resilience.*measure = value;
-    return swim;
-}
-
-core::SwimConfig trusting_hearsay() {
-    core::SwimConfig swim;
-    swim.ignores_hearsay = false;
+core::SwimConfig with(std::type_identity_t<T> core::SwimConfig::*measure, T value,
+                      core::SwimConfig swim = {}) {
+    swim.*measure = value;
     return swim;
 }
 
@@ -216,22 +204,24 @@ std::vector<ClusterKind> main_cluster_kinds() {
 }
 
 std::vector<ClusterKind> partial_cluster_kinds() {
-    using core::Resilience;
+    using core::SwimConfig;
+    SwimConfig none;
+    core::drop_resilience(none);
+    SwimConfig all = with(&SwimConfig::pings_per_probe, 10U);
+    all.prefer_responsive_helpers = all.extend_suspicions_on_loss = true;
     return {
-        {"no measure", our_config(core::no_resilience)},
-        {"only repeated pings", with_only(&Resilience::pings_per_probe, 2U)},
-        {"only direct answers", with_only(&Resilience::answers_accusers, true)},
-        {"only looks at suspects", with_only(&Resilience::looks_at_suspects, true)},
-        {"only repeated refutations", with_only(&Resilience::repeats_refutations, true)},
-        {"only responsive helpers", with_only(&Resilience::prefers_responsive_helpers, true)},
-        {"only extended suspicions", with_only(&Resilience::extends_suspicions_on_loss, true)},
-        {"C++ that trusts hearsay", trusting_hearsay()},
-        {"C++ with ten pings", our_config({.pings_per_probe = 10})},
-        {"C++ with responsive helpers", our_config({.prefers_responsive_helpers = true})},
-        {"C++ with extended suspicions", our_config({.extends_suspicions_on_loss = true})},
-        {"C++ with all three", our_config({.pings_per_probe = 10,
-                                           .prefers_responsive_helpers = true,
-                                           .extends_suspicions_on_loss = true})},
+        {"no measure", none},
+        {"only repeated pings", with(&SwimConfig::pings_per_probe, 2U, none)},
+        {"only direct answers", with(&SwimConfig::answers_accusers, true, none)},
+        {"only looks at suspects", with(&SwimConfig::looks_at_suspects, true, none)},
+        {"only repeated refutations", with(&SwimConfig::repeats_refutations, true, none)},
+        {"only responsive helpers", with(&SwimConfig::prefer_responsive_helpers, true, none)},
+        {"only extended suspicions", with(&SwimConfig::extend_suspicions_on_loss, true, none)},
+        {"C++ that trusts hearsay", with(&SwimConfig::ignores_hearsay, false)},
+        {"C++ with ten pings", with(&SwimConfig::pings_per_probe, 10U)},
+        {"C++ with responsive helpers", with(&SwimConfig::prefer_responsive_helpers, true)},
+        {"C++ with extended suspicions", with(&SwimConfig::extend_suspicions_on_loss, true)},
+        {"C++ with all three", all},
     };
 }
 

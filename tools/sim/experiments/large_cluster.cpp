@@ -31,7 +31,7 @@ void describe(std::size_t nodes) {
 
 void make_lean(endpoint::EndpointConfig& config) {
     config.frame.compression = wire::Compression::none;
-    config.swim.broadcasts_max = 512;
+    config.swim.limits.broadcasts = 512;
     config.swim.lost_members_max = 128;
 }
 

@@ -23,7 +23,7 @@ Cluster::Customize as_published(const SwimGroup& group) {
         core::drop_extensions(swim);
         swim.probe_interval = swim_period;
         swim.indirect_checks = 1;
-        swim.stream_pings = false;
+        swim.disable_tcp_pings = true;
         swim.gossip_nodes = 0;
         swim.push_pull_interval = 0s;
         swim.awareness_max_multiplier = 1;
