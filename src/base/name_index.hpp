@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/keyed_hash.hpp"
+#include "os/compiler.hpp"
 
 namespace memberlist {
 
@@ -30,9 +31,15 @@ public:
 
     HashedName hashed(std::string_view name) const { return {name, static_cast<std::uint32_t>(hash_(name))}; }
 
+    // Speeds up a search that follows a little later.
+    void prefetch(std::uint32_t name_hash) const {
+        if (size_ > 0) MEMBERLIST_PREFETCH(&places_[home(name_hash)]);
+    }
+
     // `name_of`: gives the name of an entry.
     template <class NameOf>
-    std::optional<std::uint32_t> find(const HashedName& name, const NameOf& name_of) const {
+    [[gnu::always_inline]] std::optional<std::uint32_t> find(const HashedName& name,
+                                                             const NameOf& name_of) const {
         if (size_ == 0) return std::nullopt;
         for (std::size_t at = home(name.hash); places_[at].entry != none; at = next(at)) {
             if (places_[at].hash == name.hash && name_of(places_[at].entry) == name.text)

@@ -7,3 +7,10 @@
 #else
 #define MEMBERLIST_INLINED
 #endif
+
+// Begins to load the memory at `address` into the processor's cache.
+#ifdef __GNUC__
+#define MEMBERLIST_PREFETCH(address) __builtin_prefetch(address)
+#else
+#define MEMBERLIST_PREFETCH(address) static_cast<void>(address)
+#endif

@@ -143,6 +143,14 @@ std::set<std::string> names_in_stats() {
     return names;
 }
 
+// Each packet looks up several names, and most names begin alike.
+struct ShorterFirst {
+    using is_transparent = void;
+    bool operator()(std::string_view a, std::string_view b) const {
+        return a.size() != b.size() ? a.size() < b.size() : a < b;
+    }
+};
+
 }  // namespace
 
 class CollectedMetrics::Impl {
@@ -205,7 +213,7 @@ private:
     const std::set<std::string> in_stats_ = names_in_stats();
     mutable std::mutex mutex_;
     prometheus::Registry registry_;
-    std::map<std::string, Spellings, std::less<>> metrics_;  // owned by `registry_`
+    std::map<std::string, Spellings, ShorterFirst> metrics_;  // owned by `registry_`
 };
 
 CollectedMetrics::CollectedMetrics() : impl_(std::make_unique<Impl>()) {}

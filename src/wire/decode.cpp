@@ -18,7 +18,9 @@ constexpr std::size_t slice_bytes_max = 1024 * 1024;
 // takes nearly as long as decoding it.
 template <class Message, class Variant>
 Result<Variant> decode_as(BytesView body, const Limits& limits) {
-    Result<Variant> decoded(Variant(std::in_place_type<Message>));
+    // Copying a temporary would wait until each of its fields has been stored.
+    static const Result<Variant> blank{Variant(std::in_place_type<Message>)};
+    Result<Variant> decoded(blank);
     msgpack::Reader reader(body, limits.msgpack_depth);
     msgpack::read_struct(reader, *std::get_if<Message>(&*decoded));
     if (reader.has_failed()) decoded = reader.failure();

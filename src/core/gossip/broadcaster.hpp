@@ -18,7 +18,7 @@ public:
     // sent often enough or replaced.
     template <class Message>
     void broadcast(TimePoint now, std::string_view name, const Message& message,
-                   std::optional<OpId> waiter = std::nullopt) {
+                   const std::optional<OpId>& waiter = std::nullopt) {
         encoded_.clear();
         wire::encode(message, encoded_);
         if (encoded_.size() <= context_.budget.message_bytes_max()) {
@@ -35,7 +35,7 @@ public:
     // The same for an alive message that says what `member` does, in a fraction of the memory. A
     // node that joins queues one for each member of the cluster.
     void broadcast_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
-                         const wire::Alive& alive, std::optional<OpId> waiter) {
+                         const wire::Alive& alive, const std::optional<OpId>& waiter) {
         const std::size_t bytes = wire::encoded_size(alive);
         const bool has_more_versions = alive.versions.bytes.size() != version_bytes({}).size();
         if (waiter || has_more_versions || bytes > context_.budget.message_bytes_max())

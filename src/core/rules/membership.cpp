@@ -36,14 +36,14 @@ Node Membership::Claim::to_node(std::size_t meta_limit) const {
 }
 
 void Membership::on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
-                          std::optional<OpId> waiter) {
+                          const std::optional<OpId>& waiter) {
     const HashedName name = context_.members.hashed(alive.node);
     on_alive(now, alive, name.hash, context_.members.find(name), origin, out, waiter);
 }
 
 void Membership::on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t name_hash,
-                          std::optional<MemberId> known, AliveOrigin origin, Effects& out,
-                          std::optional<OpId> waiter) {
+                          const std::optional<MemberId>& known, AliveOrigin origin, Effects& out,
+                          const std::optional<OpId>& waiter) {
     if (known && repeats(alive, *known)) return;
     const bool is_about_us = context_.is_self(alive.node);
     if (context_.is_leaving && is_about_us) return;
@@ -77,8 +77,11 @@ bool Membership::repeats(const wire::Alive& alive, MemberId known) const {
 }
 
 std::optional<Membership::Claim> Membership::check(const wire::Alive& alive, std::uint32_t name_hash,
-                                                   AliveOrigin origin, std::optional<MemberId> known) {
-    auto address = context_.address_in(alive.address.bytes, alive.port);
+                                                   AliveOrigin origin, const std::optional<MemberId>& known) {
+    const bool stays =
+        known && context_.repeats_address(context_.members[*known], alive.address.bytes, alive.port);
+    auto address =
+        stays ? context_.members[*known].address() : context_.address_in(alive.address.bytes, alive.port);
     const auto versions = parse_versions(alive.versions.bytes);
     // Others may believe even a malformed or oversized message about us, so we refute it like any
     // other.
@@ -103,7 +106,7 @@ std::optional<Membership::Claim> Membership::check(const wire::Alive& alive, std
 // it crashes peers up to v0.6.0. If there is an admission policy, a message without versions is
 // dropped, as in Go.
 bool Membership::has_versions(const wire::Alive& alive, const std::optional<ProtocolVersions>& versions,
-                              std::optional<MemberId> known) const {
+                              const std::optional<MemberId>& known) const {
     if (versions) return true;
     return known && alive.versions.bytes.empty() && context_.questions.admission == nullptr;
 }
@@ -152,7 +155,7 @@ bool Membership::has_incarnation(const wire::Alive& alive) {
 
 // Go believes any incarnation. A member at the last one cannot refute the next suspicion.
 bool Membership::has_believable_incarnation(const wire::Alive& alive, AliveOrigin origin,
-                                            std::optional<MemberId> known) {
+                                            const std::optional<MemberId>& known) {
     const IncarnationPolicy& policy = context_.incarnations;
     const bool calls_for_refutation = context_.is_self(alive.node) && origin == AliveOrigin::peer;
     const std::uint32_t known_incarnation = known ? context_.members[*known].incarnation : 0;
@@ -179,7 +182,7 @@ bool Membership::admits(const Claim& claim, AliveOrigin origin) {
 
 // Our own record needs no permission. Go requires it; a node that is outside its own networks then
 // has no record of itself.
-bool Membership::may_be_at(const Claim& claim, AliveOrigin origin, std::optional<MemberId> known) {
+bool Membership::may_be_at(const Claim& claim, AliveOrigin origin, const std::optional<MemberId>& known) {
     if (origin == AliveOrigin::ourselves) return true;
     if (!known) return context_.addresses.admits_member(claim.message.node, claim.address);
     const Member& member = context_.members[*known];
@@ -187,7 +190,7 @@ bool Membership::may_be_at(const Claim& claim, AliveOrigin origin, std::optional
            context_.addresses.admits_move(member.name(), member.address(), claim.address);
 }
 
-bool Membership::fits_the_table(const Claim& claim, std::optional<MemberId> known) {
+bool Membership::fits_the_table(const Claim& claim, const std::optional<MemberId>& known) {
     if (context_.is_self(claim.message.node)) return true;  // we need our own record
     const MemberTable& members = context_.members;
     const std::size_t wanted =
@@ -260,8 +263,8 @@ bool Membership::is_news(const Member& member, const Claim& claim, AddressVerdic
     return incarnation > member.incarnation || (incarnation == member.incarnation && !is_echo);
 }
 
-void Membership::insert(TimePoint now, const Claim& claim, AliveOrigin origin, std::optional<OpId> waiter,
-                        Effects& out) {
+void Membership::insert(TimePoint now, const Claim& claim, AliveOrigin origin,
+                        const std::optional<OpId>& waiter, Effects& out) {
     if (!fits_the_table(claim, std::nullopt)) return;
     const MemberId id = context_.members.insert(Description(claim.fields({})), claim.name_hash, context_.rng);
     if (origin == AliveOrigin::ourselves) context_.self = id;
@@ -273,7 +276,7 @@ void Membership::insert(TimePoint now, const Claim& claim, AliveOrigin origin, s
     }
 }
 
-void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, std::optional<OpId> waiter,
+void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std::optional<OpId>& waiter,
                        Effects& out) {
     Member& member = context_.members[id];
     const Description::Fields claimed = claim.fields(member.versions());
@@ -318,7 +321,7 @@ void Membership::report_change(TimePoint now, const Member& member, const Claim&
 
 // The member table forgets the dead, but a member that comes back to its address is still the one
 // that has answered us.
-bool Membership::has_answered_at(const Claim& claim, std::optional<MemberId> known) const {
+bool Membership::has_answered_at(const Claim& claim, const std::optional<MemberId>& known) const {
     if (known) {
         const Member& member = context_.members[*known];
         if (member.has_answered && member.address() == claim.address) return true;
@@ -328,12 +331,12 @@ bool Membership::has_answered_at(const Claim& claim, std::optional<MemberId> kno
 }
 
 // Even a member that has left since: the leave may have been forged.
-bool Membership::may_use_reserve(const Claim& claim, std::optional<MemberId> known) const {
+bool Membership::may_use_reserve(const Claim& claim, const std::optional<MemberId>& known) const {
     const LostMember* former = context_.former.find(claim.message.node);
     return has_answered_at(claim, known) || (former != nullptr && former->address == claim.address);
 }
 
-void Membership::announce_self(TimePoint now, Effects& out, std::optional<OpId> waiter) {
+void Membership::announce_self(TimePoint now, Effects& out, const std::optional<OpId>& waiter) {
     Bytes meta;
     const std::size_t meta_limit =
         AliveMessage::meta_room(context_.local.name.size(), context_.budget.message_bytes_max());

@@ -82,15 +82,15 @@ public:
           verification_(verification) {}
 
     void on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
-                  std::optional<OpId> waiter = std::nullopt);
+                  const std::optional<OpId>& waiter = std::nullopt);
     // The same for a caller that has looked up the member. `name_hash`: of its name; `known`:
     // nullopt if we do not know it.
     void on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t name_hash,
-                  std::optional<MemberId> known, AliveOrigin origin, Effects& out,
-                  std::optional<OpId> waiter = std::nullopt);
+                  const std::optional<MemberId>& known, AliveOrigin origin, Effects& out,
+                  const std::optional<OpId>& waiter = std::nullopt);
 
     // Announces ourselves with a new incarnation and fresh metadata.
-    void announce_self(TimePoint now, Effects& out, std::optional<OpId> waiter = std::nullopt);
+    void announce_self(TimePoint now, Effects& out, const std::optional<OpId>& waiter = std::nullopt);
 
 private:
     enum class AddressVerdict : std::uint8_t { same, moves, refused };
@@ -109,27 +109,28 @@ private:
 
     // Returns nullopt if a rule refuses the message. Rules count and log their refusals.
     std::optional<Claim> check(const wire::Alive& alive, std::uint32_t name_hash, AliveOrigin origin,
-                               std::optional<MemberId> known);
+                               const std::optional<MemberId>& known);
     bool repeats(const wire::Alive& alive, MemberId known) const;
     bool has_versions(const wire::Alive& alive, const std::optional<ProtocolVersions>& versions,
-                      std::optional<MemberId> known) const;
+                      const std::optional<MemberId>& known) const;
     bool are_fields_bounded(const wire::Alive& alive) const;
     bool has_bounded_fields(const wire::Alive& alive);
     bool has_compatible_versions(const Claim& claim);
     bool has_incarnation(const wire::Alive& alive);
     bool has_believable_incarnation(const wire::Alive& alive, AliveOrigin origin,
-                                    std::optional<MemberId> known);
-    bool fits_the_table(const Claim& claim, std::optional<MemberId> known);
+                                    const std::optional<MemberId>& known);
+    bool fits_the_table(const Claim& claim, const std::optional<MemberId>& known);
     bool admits(const Claim& claim, AliveOrigin origin);
-    bool may_be_at(const Claim& claim, AliveOrigin origin, std::optional<MemberId> known);
+    bool may_be_at(const Claim& claim, AliveOrigin origin, const std::optional<MemberId>& known);
     AddressVerdict judge_address(TimePoint now, Member& member, const Claim& claim, Effects& out);
     void report_conflict(TimePoint now, Member& member, const Claim& claim, Effects& out);
     bool is_news(const Member& member, const Claim& claim, AddressVerdict verdict) const;
-    bool has_answered_at(const Claim& claim, std::optional<MemberId> known) const;
-    bool may_use_reserve(const Claim& claim, std::optional<MemberId> known) const;
-    void insert(TimePoint now, const Claim& claim, AliveOrigin origin, std::optional<OpId> waiter,
+    bool has_answered_at(const Claim& claim, const std::optional<MemberId>& known) const;
+    bool may_use_reserve(const Claim& claim, const std::optional<MemberId>& known) const;
+    void insert(TimePoint now, const Claim& claim, AliveOrigin origin, const std::optional<OpId>& waiter,
                 Effects& out);
-    void adopt(TimePoint now, MemberId id, const Claim& claim, std::optional<OpId> waiter, Effects& out);
+    void adopt(TimePoint now, MemberId id, const Claim& claim, const std::optional<OpId>& waiter,
+               Effects& out);
     void report_change(TimePoint now, const Member& member, const Claim& claim, bool meta_changed,
                        Effects& out);
 

@@ -1,7 +1,6 @@
 #include "core/state/broadcast_queue.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <new>
 #include <utility>
 
@@ -44,64 +43,65 @@ BytesView BroadcastQueue::message_of(const Item& item) {
     return encoded_;
 }
 
-std::optional<std::uint32_t> BroadcastQueue::find(const HashedName& name) const {
-    return by_name_.find(name, [this](std::uint32_t item) { return name_of(items_[item]); });
+std::uint32_t BroadcastQueue::find(const HashedName& name) const {
+    return by_name_.find(name, [this](std::uint32_t item) { return name_of(items_[item]); }).value_or(none);
 }
 
 void BroadcastQueue::add(TimePoint now, const HashedName& name, BytesView message, Urgency urgency,
-                         std::optional<OpId> waiter) {
+                         const std::optional<OpId>& waiter) {
     if (waiter) reserve_room(finished_, waiters_ + 1);
     const auto item = claim_item(name, message.size(), urgency);
-    if (!item) {
+    if (item == none) {
         if (waiter) finished_.push_back(*waiter);
         return;
     }
-    Item& queued = items_[*item];
+    Item& queued = items_[item];
     if (queued.text != none) {
         std::copy(message.begin(), message.end(), texts_[queued.text].message());
-        texts_[queued.text].waiter = waiter;
+        texts_[queued.text].waiter.reset();
     } else {
         try {
-            queued.text = texts_.insert(name.text, message, waiter);
+            queued.text = texts_.insert(name.text, message);
         } catch (const std::bad_alloc&) {
-            release(*item, name.text.size());
+            release(item, name.text.size());
             throw;
         }
         queued.member = Description::none();
     }
-    enqueue(*item, now, urgency);
-    waiters_ += waiter ? 1U : 0U;
+    enqueue(item, now, urgency);
+    if (!waiter) return;
+    texts_[queued.text].waiter = waiter;
+    ++waiters_;
 }
 
 void BroadcastQueue::add_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
                                std::uint32_t incarnation, std::size_t message_bytes, Urgency urgency) {
     if (encoded_.capacity() < message_bytes) encoded_.reserve(2 * message_bytes);
     const auto item = claim_item({member.name(), name_hash}, message_bytes, urgency);
-    if (!item) return;
-    Item& queued = items_[*item];
+    if (item == none) return;
+    Item& queued = items_[item];
     if (queued.text != none) texts_.erase(std::exchange(queued.text, none));
     if (!queued.member.is_shared_with(member)) queued.member = member;
     queued.incarnation = incarnation;
-    enqueue(*item, now, urgency);
+    enqueue(item, now, urgency);
 }
 
-// Returns the item for a new message, to be filled in and passed to enqueue() or release(); nullopt
+// Returns the item for a new message, to be filled in and passed to enqueue() or release(); `none`
 // if the queue has no room. It is the item of the replaced message if that has the same size.
-std::optional<std::uint32_t> BroadcastQueue::claim_item(const HashedName& name, std::size_t message_bytes,
-                                                        Urgency urgency) {
+std::uint32_t BroadcastQueue::claim_item(const HashedName& name, std::size_t message_bytes, Urgency urgency) {
     end_packet();  // has no effect unless an exception ended the last packet
     shortest_ = size() == 0 ? message_bytes : std::min(shortest_, message_bytes);
     const auto old = find(name);
-    if (old && items_[*old].message_bytes == message_bytes) {
-        order_.erase(place_of(*old));
-        finish(items_[*old]);
-        unlink(items_[*old]);
-        return *old;
+    if (old != none && items_[old].message_bytes == message_bytes) {
+        order_.erase(place_of(old));
+        finish(items_[old]);
+        unlink(items_[old]);
+        return old;
     }
     by_name_.reserve(by_name_.size() + 1);
-    if (old) drop(*old);
+    if (old != none) drop(old);
     const std::size_t bytes = name.text.size() + message_bytes;
-    if (!make_room_for(bytes, urgency)) return std::nullopt;
+    if (!make_room_for(bytes, urgency)) return none;
     const std::uint32_t item = items_.insert(
         Item{.name_hash = name.hash, .message_bytes = static_cast<std::uint32_t>(message_bytes)});
     by_name_.insert(name, item);
@@ -147,7 +147,7 @@ void BroadcastQueue::remove_last() {
 
 void BroadcastQueue::remove(std::string_view name) {
     end_packet();
-    if (const auto old = find(hashed(name))) drop(*old);
+    if (const auto old = find(hashed(name)); old != none) drop(old);
 }
 
 void BroadcastQueue::take(PacketRoom& room, std::uint32_t transmit_limit,
@@ -254,8 +254,9 @@ void BroadcastQueue::finish(const Item& item) {
 }
 
 std::uint32_t retransmit_limit(std::uint32_t retransmit_mult, std::size_t members) {
-    return retransmit_mult *
-           static_cast<std::uint32_t>(std::ceil(std::log10(static_cast<double>(members) + 1)));
+    std::uint32_t digits = 0;  // ceil(log10(members + 1))
+    for (; members > 0; members /= 10) ++digits;
+    return retransmit_mult * digits;
 }
 
 }  // namespace memberlist::core

@@ -77,11 +77,11 @@ public:
     // Queues `message` and replaces the one queued under `name`, if any. take_finished() reports
     // `waiter` once the message has been sent often enough, dropped or replaced.
     void add(TimePoint now, std::string_view name, BytesView message, Urgency urgency = Urgency::patient,
-             std::optional<OpId> waiter = std::nullopt) {
+             const std::optional<OpId>& waiter = std::nullopt) {
         add(now, hashed(name), message, urgency, waiter);
     }
     void add(TimePoint now, const HashedName& name, BytesView message, Urgency urgency,
-             std::optional<OpId> waiter);
+             const std::optional<OpId>& waiter);
     // Queues the alive message about `member`, which has `message_bytes` when encoded. The queue
     // shares the description, and encodes the message each time that it is sent.
     void add_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
@@ -90,7 +90,7 @@ public:
 
     // Doubles the transmit limit of the message queued under `name`, if any.
     void send_twice_as_often(std::string_view name) {
-        if (const auto item = find(hashed(name))) items_[*item].rounds = 2;
+        if (const auto item = find(hashed(name)); item != none) items_[item].rounds = 2;
     }
     // Removes the message queued under `name`, if any, and reports its waiter.
     void remove(std::string_view name);
@@ -135,8 +135,7 @@ private:
     static constexpr std::uint32_t none = 0xffffffff;
 
     struct Text {
-        Text(std::string_view name, BytesView message, std::optional<OpId> waiter_)
-            : bytes(name, message), name_bytes(name.size()), waiter(waiter_) {}
+        Text(std::string_view name, BytesView message) : bytes(name, message), name_bytes(name.size()) {}
         std::uint8_t* message() { return bytes.data() + name_bytes; }
 
         ShortText bytes;  // the name, then the message
@@ -163,9 +162,9 @@ private:
 
     std::string_view name_of(const Item& item) const;
     BytesView message_of(const Item& item);
-    std::optional<std::uint32_t> find(const HashedName& name) const;
-    std::optional<std::uint32_t> claim_item(const HashedName& name, std::size_t message_bytes,
-                                            Urgency urgency);
+    // Both return an item, or `none`.
+    std::uint32_t find(const HashedName& name) const;
+    std::uint32_t claim_item(const HashedName& name, std::size_t message_bytes, Urgency urgency);
     void enqueue(std::uint32_t item, TimePoint now, Urgency urgency);
     void put_back_sent();
     Place place_of(std::uint32_t item) const;

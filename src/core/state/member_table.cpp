@@ -51,11 +51,6 @@ void MemberTable::remove(MemberId id) {
     by_name_.shrink();  // the list of ids stays as it is: it is small
 }
 
-std::optional<MemberId> MemberTable::find(const HashedName& name) const {
-    const auto found = by_name_.find(name, [this](std::uint32_t id) { return members_[id].name(); });
-    return found ? std::optional(static_cast<MemberId>(*found)) : std::nullopt;
-}
-
 void MemberTable::describe(MemberId id, Description description) {
     Member& member = (*this)[id];
     MEMBERLIST_ASSERT(member.name() == description.name());

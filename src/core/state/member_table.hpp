@@ -68,7 +68,12 @@ public:
     void remove(MemberId id);
 
     HashedName hashed(std::string_view name) const { return by_name_.hashed(name); }
-    std::optional<MemberId> find(const HashedName& name) const;
+    // Inlined, because returning a small std::optional from a call takes as long as the search.
+    [[gnu::always_inline]] std::optional<MemberId> find(const HashedName& name) const {
+        const auto found = by_name_.find(name, [this](std::uint32_t id) { return members_[id].name(); });
+        if (!found) return std::nullopt;
+        return static_cast<MemberId>(*found);
+    }
     std::optional<MemberId> find(std::string_view name) const { return find(hashed(name)); }
     // Whether `id` names a member. An id that was valid once may name
     // another one now.
@@ -123,7 +128,6 @@ public:
     // Whether a member may have an address as its name. Few clusters do that.
     bool has_names_like_addresses() const { return names_like_addresses_ > 0; }
 
-    // The index by name, for tests.
     const NameIndex& by_name() const { return by_name_; }
 
 private:

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <functional>
 #include <optional>
 #include <string_view>
@@ -177,7 +178,14 @@ struct NodeContext {
     bool repeats_address(const Member& member, BytesView ip, std::uint16_t port) const {
         const SocketAddress& known = member.address();
         const BytesView known_ip = known.ip.wire_bytes();
-        return std::equal(known_ip.begin(), known_ip.end(), ip.begin(), ip.end()) &&
+        constexpr std::size_t v4_bytes = 4;
+        constexpr std::size_t v6_bytes = 16;
+        // With a constant size, the comparison needs no call.
+        const auto has_same = [&](std::size_t bytes) {
+            return std::memcmp(known_ip.data(), ip.data(), bytes) == 0;
+        };
+        return ip.size() == known_ip.size() &&
+               (ip.size() == v4_bytes ? has_same(v4_bytes) : has_same(v6_bytes)) &&
                known.port == port_or_default(port) && known.scope_id == 0;
     }
 

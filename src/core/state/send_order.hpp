@@ -54,15 +54,16 @@ public:
     // Inserts at least the first of `places`, and those after it for which the order has no other
     // place in between. Returns how many.
     std::size_t insert(std::span<const Place> places);
-    void insert(const Place& place) {
+    void insert(Place place) {
         const bool is_first =
             !lists_.empty() && !lists_.back().empty() && place.is_before(lists_.back().back());
         // The usual case: a new broadcast, which goes first.
         if (is_first && lists_.back().size() < std::min(lists_.back().capacity(), places_per_list)) {
-            lists_.back().push_back(place);
+            lists_.back().emplace_back() = place;
             ++size_;
         } else {
-            insert({&place, 1});
+            const Place copy = place;  // so that `place` can stay in registers
+            insert({&copy, 1});
         }
     }
     // Erases the place at `position`, which then points to the next one, or to none if the next one

@@ -26,8 +26,8 @@ inline std::array<std::uint8_t, 6> version_bytes(const ProtocolVersions& v) {
 
 // Whether a version vector says what we know.
 inline bool repeats_versions(const ProtocolVersions& known, BytesView vector) {
-    const auto bytes = version_bytes(known);
-    return vector.size() >= bytes.size() && std::equal(bytes.begin(), bytes.end(), vector.begin());
+    return vector.size() >= 6 &&
+           known == ProtocolVersions{vector[0], vector[1], vector[2], vector[3], vector[4], vector[5]};
 }
 
 // nullopt if the vector is too short, or if its range of protocol versions is empty or includes 0.

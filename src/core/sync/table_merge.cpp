@@ -1,5 +1,7 @@
 #include "core/sync/table_merge.hpp"
 
+#include <array>
+#include <span>
 #include <utility>
 
 #include "core/state/versions.hpp"
@@ -18,6 +20,35 @@ std::optional<NodeState> state_of(const wire::PushNodeState& node) {
     if (node.state < 0 || node.state > static_cast<std::int64_t>(NodeState::left)) return std::nullopt;
     return static_cast<NodeState>(node.state);
 }
+
+// Hashes the names of a table a few entries ahead, so that no search waits for its hash or for
+// memory.
+class HashedNames {
+public:
+    HashedNames(const NameIndex& index, std::span<const wire::PushNodeState> nodes)
+        : index_(index), rest_(nodes) {}
+
+    HashedName next() {
+        if (next_ == hashes_.size()) hash_more();
+        const std::string_view name = rest_.front().name;
+        rest_ = rest_.subspan(1);
+        return {name, hashes_[next_++]};
+    }
+
+private:
+    void hash_more() {
+        next_ = 0;
+        for (std::size_t i = 0; i < std::min(hashes_.size(), rest_.size()); ++i) {
+            hashes_[i] = index_.hashed(rest_[i].name).hash;
+            index_.prefetch(hashes_[i]);
+        }
+    }
+
+    const NameIndex& index_;
+    std::span<const wire::PushNodeState> rest_;
+    std::array<std::uint32_t, 16> hashes_{};
+    std::size_t next_ = hashes_.size();
+};
 
 }  // namespace
 
@@ -55,8 +86,8 @@ bool TableMerger::check(const wire::PushPull& remote, TableMerge& merge) {
                                       context_.config.limits.members_bytes / MemberTable::bytes_of(0, 0)));
     for (; merge.next_ < end; ++merge.next_) {
         const wire::PushNodeState& node = remote.nodes[merge.next_];
-        check_versions(node, merge);
-        collect_peer(node, merge);
+        if (!merge.has_compatible_) check_versions(node, merge);
+        if (asks_policy(merge)) collect_peer(node, merge);
         note_own_record(node, merge);
     }
     return end == remote.nodes.size();
@@ -66,7 +97,7 @@ bool TableMerger::check(const wire::PushPull& remote, TableMerge& merge) {
 // forged entry blocks every join and push/pull of a cluster. Here an entry that does not fit us is
 // skipped (Membership), and the exchange fails only if none does.
 void TableMerger::check_versions(const wire::PushNodeState& node, TableMerge& merge) const {
-    if (merge.has_compatible_ || state_of(node) != NodeState::alive || context_.is_self(node.name)) return;
+    if (state_of(node) != NodeState::alive || context_.is_self(node.name)) return;
     const auto versions = parse_versions(node.versions.bytes);
     if (!versions) return;
     const auto reason = incompatibility(*versions, context_.local.versions);
@@ -82,7 +113,6 @@ bool TableMerger::asks_policy(const TableMerge& merge) const {
 }
 
 void TableMerger::collect_peer(const wire::PushNodeState& node, TableMerge& merge) const {
-    if (!asks_policy(merge)) return;
     const auto address = context_.address_in(node.address.bytes, node.port);
     const auto state = state_of(node);
     if (!address || !state) return;
@@ -126,19 +156,20 @@ bool TableMerger::apply(TimePoint now, const wire::PushPull& remote, TableMerge&
     const std::size_t end =
         std::min(remote.nodes.size(), merge.next_ + context_.config.merge_entries_per_step);
     const std::size_t effects_max = out.list().size() + context_.config.merge_effects_per_step;
+    HashedNames names(context_.members.by_name(), std::span(remote.nodes).subspan(merge.next_));
     for (; merge.next_ < end && out.list().size() < effects_max; ++merge.next_) {
         const wire::PushNodeState& node = remote.nodes[merge.next_];
-        const HashedName name = context_.members.hashed(node.name);
+        const HashedName name = names.next();
         const auto known = context_.members.find(name);
-        if (is_repeated(remote, known, merge)) continue;
+        if (!merge.marks_.empty() && is_repeated(remote, known, merge)) continue;
         if (known && is_known(node, *known)) {
-            note_answer(node, merge);
+            if (merge.seeks_partner()) note_answer(node, merge);
             continue;
         }
         const std::size_t effects = out.list().size();
         const std::uint64_t news = context_.counters.news();
         apply_entry(now, node, name, known, out);
-        note_answer(node, merge);
+        if (merge.seeks_partner()) note_answer(node, merge);
         const bool is_news = context_.counters.news() != news;
         merge.had_news_ = merge.had_news_ || is_news;
         if (!is_news && out.list().size() == effects) continue;
@@ -166,7 +197,7 @@ bool TableMerger::apply_repeated(TimePoint now, const wire::PushPull& remote, Ta
 
 // Whether the next entry must wait, because earlier ones have changed its member and many others.
 // If so, notes it if it is the newest about the member since.
-bool TableMerger::is_repeated(const wire::PushPull& remote, std::optional<MemberId> known,
+bool TableMerger::is_repeated(const wire::PushPull& remote, const std::optional<MemberId>& known,
                               TableMerge& merge) const {
     const auto index = known ? static_cast<std::size_t>(*known) : merge.marks_.size();
     if (index >= merge.marks_.size() || merge.marks_[index] == TableMerge::unchanged) return false;
@@ -195,9 +226,9 @@ void TableMerger::mark_changed(MemberId id, TableMerge& merge) {
 // lists there. A peer that dialed us proves nothing: it may have chosen any port of its own.
 void TableMerger::note_answer(const wire::PushNodeState& node, TableMerge& merge) const {
     const auto& peer = context_.peer_log.sender();
-    if (merge.partner_ || !peer || state_of(node) != NodeState::alive) return;
+    if (!peer || state_of(node) != NodeState::alive) return;
     const bool has_dialed = merge.role_ == StreamRole::dialed;
-    if ((!has_dialed && !merge.join_) || IpAddress::from_bytes(node.address.bytes) != peer->ip) return;
+    if (IpAddress::from_bytes(node.address.bytes) != peer->ip) return;
     const auto id = context_.members.find(node.name);
     if (!id) return;
     const Member& member = context_.members[*id];
@@ -222,7 +253,7 @@ bool TableMerger::is_known(const wire::PushNodeState& node, MemberId known) cons
 }
 
 void TableMerger::apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
-                              std::optional<MemberId> known, Effects& out) {
+                              const std::optional<MemberId>& known, Effects& out) {
     const auto state = state_of(node);
     if (!state) return;
     const std::string_view us = context_.local.name;

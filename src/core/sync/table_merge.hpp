@@ -42,6 +42,8 @@ private:
 
     enum class Stage : std::uint8_t { check, apply, apply_repeated };
 
+    bool seeks_partner() const { return !partner_ && (join_ || role_ == StreamRole::dialed); }
+
     bool join_;
     StreamRole role_;
     std::optional<MemberId> partner_;
@@ -91,11 +93,12 @@ private:
 
     bool apply(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
     bool apply_repeated(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
-    bool is_repeated(const wire::PushPull& remote, std::optional<MemberId> known, TableMerge& merge) const;
+    bool is_repeated(const wire::PushPull& remote, const std::optional<MemberId>& known,
+                     TableMerge& merge) const;
     static void mark_changed(MemberId id, TableMerge& merge);
     bool is_known(const wire::PushNodeState& node, MemberId known) const;
     void apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
-                     std::optional<MemberId> known, Effects& out);
+                     const std::optional<MemberId>& known, Effects& out);
     void note_answer(const wire::PushNodeState& node, TableMerge& merge) const;
 
     NodeContext& context_;
