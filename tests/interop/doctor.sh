@@ -167,6 +167,19 @@ print("hex:" + (len(pair).to_bytes(4, "big") + pair).hex())
 PYTHON
 }
 
+# Answers push/pulls over dskit's transport with a state that holds no rings, and ignores packets.
+garbled_member='import socketserver
+class Member(socketserver.StreamRequestHandler):
+    def handle(self):
+        if self.rfile.read(1) == b"\2":
+            self.wfile.write(b"\6\x82\xa5Nodes\1\xacUserStateLen\4\x84\xa4Name\xa7garbled\xa4Addr\xa4\x7f\0\0\1"
+                             b"\xa3Vsn\xa6\1\5\2\0\0\0\xa4Port\xcd" + port.to_bytes(2, "big") + b"junk")
+        self.rfile.read()
+server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Member)
+port = server.server_address[1]
+print("""{"event":"listening","address":"127.0.0.1:%d"}""" % port, flush=True)
+server.serve_forever()'
+
 check_rings() {
     local fresh=$((EPOCHSECONDS + 3600))  # for as long as the test may take
     start_node old go-peer --state "$(ring_state old 127.0.0.1:9095 1000 1)"
@@ -177,6 +190,12 @@ check_rings() {
     start_node two go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 2)" --join "${address[one]}"
     finds "members with other tokens" 2 "rings-differ" "other tokens" "${address[one]}"
     for name in old lone one two; do stop "$name" KILL; done
+    start garbled python3 -c "$garbled_member"
+    finds "rings that cannot be read" 1 "no-way-back rings-unreadable" "garbled .* not that of dskit" \
+        "${address[garbled]}" --transport dskit
+    start_node ringless go-peer --state junk
+    finds_nothing "without dskit's transport, a state need not hold rings" "${address[ringless]}"
+    for name in garbled ringless; do stop "$name" KILL; done
 }
 
 check_tls() {

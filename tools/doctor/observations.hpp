@@ -72,6 +72,7 @@ struct ObservedMember {
     /// Its hash rings, at the beginning and at the end; empty unless it runs dskit.
     transports::Rings first_rings = {};
     transports::Rings last_rings = {};
+    std::string rings_error = {};  ///< Why they cannot be read; only with dskit's transport.
 };
 
 // How packets pass between two members, given by their positions in Observations::members.

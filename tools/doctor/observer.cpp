@@ -159,6 +159,13 @@ private:
         member.is_alertmanager = reply.is_alertmanager;
         member.first_view = std::move(reply.view);
         member.first_rings = std::move(reply.rings);
+        note_rings_error(member, reply.rings_error);
+    }
+
+    // With other transports, the state may be that of any application.
+    void note_rings_error(ObservedMember& member, const std::string& error) const {
+        if (options_.route.framing == transports::Framing::dskit && !error.empty())
+            member.rings_error = error;
     }
 
     // Tries paths and packet sizes, and listens to gossip, all at once.
@@ -252,6 +259,7 @@ private:
             co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout, options_.route);
         member.last_view = std::move(reply.view);
         member.last_rings = std::move(reply.rings);
+        note_rings_error(member, reply.rings_error);
     }
 
     void read_buffer_drops() {

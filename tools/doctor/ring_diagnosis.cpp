@@ -84,9 +84,23 @@ std::vector<std::string> members_that_differ(const Observations& seen, const Ins
     return is_still_so ? differing : std::vector<std::string>();
 }
 
+void diagnose_unreadable_rings(const Observations& seen, std::vector<Finding>& findings) {
+    for (const ObservedMember& member : seen.members) {
+        if (member.rings_error.empty()) continue;
+        findings.push_back(
+            {.severity = Severity::warning,
+             .kind = "rings-unreadable",
+             .members = {member.name},
+             .problem = "The rings of " + shown(member) + " cannot be read: " + member.rings_error + ".",
+             .advice = "They were not compared with those of other members. If it runs dskit, look at its "
+                       "log and its ring pages."});
+    }
+}
+
 }  // namespace
 
 void diagnose_rings(const Observations& seen, std::vector<Finding>& findings) {
+    diagnose_unreadable_rings(seen, findings);
     const auto newest = newest_instances(seen);
     if (newest.empty()) return;
     const Hosts hosts(seen);

@@ -60,7 +60,11 @@ bool take_members(const wire::StreamMessage& answer, StreamReply& reply) {
     if (state == nullptr) return false;
     reply.view.emplace();
     reply.is_alertmanager = is_alertmanager_state(state->user_state);
-    if (auto rings = transports::read_rings(state->user_state)) reply.rings = std::move(*rings);
+    if (auto rings = transports::read_rings(state->user_state)) {
+        reply.rings = std::move(*rings);
+    } else {
+        reply.rings_error = rings.error().message();
+    }
     reply.view_bytes = state->user_state.size();
     for (const wire::PushNodeState& node : state->nodes) {
         reply.view_bytes += field_bytes + node.name.size() + node.meta.bytes.size();

@@ -15,6 +15,7 @@ struct StreamReply {
     std::size_t view_bytes = 0;    ///< About the size of that list on the wire.
     bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.
     transports::Rings rings;       ///< Or with these.
+    std::string rings_error;       ///< Why the state cannot be read as rings.
 };
 
 // Sends a push/pull without members, to which the node answers with its own list.
