@@ -96,4 +96,9 @@ recognizes "a server that echoes" "$echo" "speaks another protocol"
 recognizes "a server that waits for a line" "$lines" "speaks another protocol"
 expect_in_time "a node without a key is still a node" 2 "does not share our key" \
     "${doctor[@]}" "${address[b]}" --encrypt "$key"
+start_node labeled --transport dskit --label blue
+expect_in_time "for a dskit node with a label, the advice names the transport, too" 2 "--label.*--transport" \
+    "${doctor[@]}" --json "${address[labeled]}"
+expect_in_time "so does that of memberlist-debug-members" 1 "--label.*--transport" \
+    "$1/memberlist-debug-members" "${address[labeled]}"
 conclude

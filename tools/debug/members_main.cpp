@@ -116,7 +116,7 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
         advice = other_transport(addresses, config, route, options.timeout);
     // The key and the label matter only once we are connected.
     if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code))
-        advice = "check --keys-file or --encrypt, and --label";
+        advice = "check --keys-file or --encrypt, and --label and --transport";
     complain(program, options.target + ": " + why.message() + (advice.empty() ? "" : "; " + advice));
     return ExitCode::failure;
 }

@@ -40,10 +40,9 @@ Explanation explain(const ObservedTarget& target) {
             return {node + " lists no members, so it has probably left its cluster.",
                     "Try another member, or start the node again."};
         case StreamAnswer::closed:
-            return {
-                node + " closes the connection without an answer, as nodes with a different label do.",
-                "Pass the label of the cluster with --label, or none if it has none. Or the port may belong "
-                "to another program."};
+            return {node + " closes the connection without an answer, as nodes with a different label do.",
+                    "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "
+                    "dskit, also pass --transport dskit. Or the port may belong to another program."};
         case StreamAnswer::other_key:
             return {
                 node + " does not share our key: " + target.error + ".",
