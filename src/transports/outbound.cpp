@@ -4,6 +4,7 @@
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 #include <asio/post.hpp>
+#include <string>
 #include <utility>
 
 namespace memberlist::transports {
@@ -47,10 +48,14 @@ void Outbound::send(const SocketAddress& to, Bytes frame) {
     Peer& peer = peers_[to];
     const std::size_t limit = channel_.limits.held_bytes;
     const bool is_peer_full = peer.held > 0 && peer.held + frame.size() > limit / 4;
-    if (is_peer_full || held_ + frame.size() > limit || peer.waiting.size() >= waiting_max) {
+    if (is_peer_full || held_ + frame.size() > limit) {
         forget_if_idle(to);
         return channel_.on_drop(
             to, {Errc::limit_exceeded, "packet not sent: too much waits; see TransportLimits::held_bytes"});
+    }
+    if (peer.waiting.size() >= waiting_max) {
+        return channel_.on_drop(to, {Errc::limit_exceeded, "packet not sent: " + std::to_string(waiting_max) +
+                                                               " packets already wait for this peer"});
     }
     peer.waiting.push_back(std::move(frame));
     peer.held += peer.waiting.back().size();
@@ -90,7 +95,11 @@ asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
         if (error == std::errc::timed_out)
             self.channel_.on_drop(writer->to,
                                   {Errc::timed_out, "packets not sent, because the peer stalled"});
-        if (error == Errc::limit_exceeded || error == std::errc::too_many_files_open)
+        if (error == Errc::limit_exceeded)
+            self.channel_.on_drop(
+                writer->to, {Errc::limit_exceeded,
+                             "packets not sent: too many connections; see TransportLimits::connections"});
+        if (error == std::errc::too_many_files_open)
             self.channel_.on_drop(writer->to,
                                   {Errc::limit_exceeded, "packets not sent: too many connections"});
     }

@@ -181,6 +181,29 @@ TEST_CASE("a peer that never answers the handshake delays no other, and its queu
     CHECK(a.list.ping(b.list.local_node()));
 }
 
+TEST_CASE("a packet that is not sent is reported with the limit that it met") {
+    const Authority authority;
+    std::string reported;
+    asio::io_context io;
+    const tcp::acceptor deaf(io, {asio::ip::address_v4::loopback(), 0});
+    Channel channel{.tls = Tls::create(authority.issue("node")).value(), .limits = patient};
+    channel.limits.connections = 1;
+    channel.on_drop = [&](const SocketAddress&, const Error& why) {
+        reported += why.message();
+        io.stop();
+    };
+    const auto outbound = std::make_shared<Outbound>(io.get_executor(), channel);
+    const int packets = GENERATE(2, 1'025);
+    for (int i = 0; i < packets; ++i) outbound->send(address_of(deaf.local_endpoint()), Bytes(1));
+    io.run_for(test::patience);
+    INFO(reported);
+    const char* const limit = packets == 2 ? "TransportLimits::connections" : "1024 packets already wait";
+    CHECK(reported.find(limit) != std::string::npos);
+    outbound->close();
+    io.restart();
+    io.run_for(test::patience);
+}
+
 // Without TLS, these would keep the node's own thread from ending.
 TEST_CASE("a node ends, and frees its port, while peers keep connections open") {
     const Framing framing = GENERATE(Framing::dskit, Framing::alertmanager);
