@@ -15,8 +15,9 @@ keeps_secret() {
     expect "$1 is refused" 2 "${@:2}"
     report "$1 is not repeated" "$(grep -e "${key%==}" -e hunter2 "$dir/out" "$dir/err")"
 }
-keeps_secret "the value of a wrong option" "no option --key$" "$program" --key hunter2
-keeps_secret "the same after an equals sign" "no option --key$" "$program" --key=hunter2
+keeps_secret "the value of a wrong option" "no option --password$" "$program" --password hunter2
+keeps_secret "the same after an equals sign" "no option --password$" "$program" --password=hunter2
+keeps_secret "a bad key after --key, an alias of --encrypt" "base64" "$program" --key 'hunter2!'
 keeps_secret "an option and its value as one word" "no option --rpc-auth$" "$program" "--rpc-auth hunter2"
 keeps_secret "a keyring in the place of its file" "cannot read the file" "$program" --serf --keyring-file "[\"$key\"]"
 keeps_secret "the second word of a secret" "argument 6 was not" "$program" --serf --rpc 127.0.0.1:0 --rpc-auth my hunter2

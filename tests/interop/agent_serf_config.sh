@@ -36,6 +36,7 @@ pid[a]=$!
 await a " listening a $own_net.1:7946"
 await a "'statsd_addr' in $dir/serf/10-base.json is ignored.*/metrics" log
 expect "the RPC shows the tags of the folder" 0 '^a .*role.*web' "${a[@]}" members
+expect "--rpc-addr is an alias of --rpc" 0 '^a ' "$program" serf members --rpc-addr "$own_net.1:7373"
 
 echo secret >"$dir/rpc.key"
 chmod 644 "$dir/rpc.key"

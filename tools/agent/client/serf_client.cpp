@@ -21,7 +21,7 @@ std::string on_one_line(std::string text) {
 }  // namespace
 
 void add_rpc_address(CLI::App& app, RpcAddress& agent) {
-    app.add_option("--rpc", agent.address, "Address of the agent's RPC (default: 127.0.0.1:7373)")
+    app.add_option("--rpc,--rpc-addr", agent.address, "Address of the agent's RPC (default: 127.0.0.1:7373)")
         ->type_name("HOST:PORT")
         ->envname("SERF_RPC_ADDR");
     CLI::Option* const key = app.add_option("--rpc-auth", agent.key, "Key for the agent's RPC")

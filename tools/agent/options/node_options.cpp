@@ -74,7 +74,7 @@ OptionRows node_options() {
     const auto read_meta = [](const std::string& path) { return read_meta_file(path); };
     const auto use_tcp_pings = [](Options& to, bool yes) { to.config.disable_tcp_pings = !yes; };
     return {
-        {"Encryption", "--encrypt,--secret-key", takes("BASE64", parse_keyring, &Config::keyring),
+        {"Encryption", "--encrypt,--secret-key,--key", takes("BASE64", parse_keyring, &Config::keyring),
          "Key of 16, 24 or 32 bytes, for AES-128, -192 or -256. Other users of this host can see it on the "
          "command line; to hide it, use the environment variable MEMBERLIST_ENCRYPT or --keys-file",
          {.environment_variable = "MEMBERLIST_ENCRYPT"}},
