@@ -90,6 +90,16 @@ TEST_CASE("the RPC wants its key before any other command", "[tools][loopback]")
     CHECK(client.session.is_accepted());
 }
 
+TEST_CASE("auth needs the handshake, and a stream needs the key", "[tools][loopback]") {
+    Client early("secret");
+    CHECK_FALSE(early.send("auth", {{"AuthKey", "secret"}}));
+    CHECK(early.error() == "Handshake required");
+    Client client("secret");
+    client.shake_hands();
+    CHECK(client.send("stream", {{"Type", "*"}}));
+    CHECK(client.error() == "Authentication required");
+}
+
 TEST_CASE("requests may arrive in any pieces, and others than requests end the connection",
           "[tools][loopback]") {
     Client client;

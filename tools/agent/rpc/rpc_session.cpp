@@ -50,8 +50,8 @@ bool RpcSession::is_idle() const {
 // --- requests ------------------------------------------------------------------------------------
 
 const RpcSession::OwnCommand RpcSession::own_commands[] = {
-    {"handshake", "Version", &RpcSession::handshake},
-    {"auth", "AuthKey", &RpcSession::authorize},
+    {"handshake", "Version", &RpcSession::handshake, Needs::nothing},
+    {"auth", "AuthKey", &RpcSession::authorize, Needs::handshake_only},
     {"stream", "Type", &RpcSession::stream},
     {"monitor", "LogLevel", &RpcSession::monitor},
     {"stop", "Stop", &RpcSession::stop},
@@ -114,7 +114,8 @@ bool RpcSession::take(rpc::Value value) {
 bool RpcSession::handle(const Request& request) {
     const OwnCommand* const own = find_own_command(request.command);
     const RpcCommand* const other = find_rpc_command(request.command);
-    if (!has_handshake_ && request.command != "handshake") {
+    const Needs needs = own != nullptr ? own->needs : Needs::key;
+    if (!has_handshake_ && needs != Needs::nothing) {
         answer(request, {"Handshake required", {}});
         return false;
     }
@@ -123,7 +124,7 @@ bool RpcSession::handle(const Request& request) {
         answer(request, {"Unsupported command", {}});
         return false;
     }
-    if (!is_authorized_ && request.command != "handshake" && request.command != "auth") {
+    if (!is_authorized_ && needs == Needs::key) {
         answer(request, {"Authentication required", {}});
     } else if (own != nullptr) {
         (this->*own->run)(request);

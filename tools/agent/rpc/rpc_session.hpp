@@ -57,11 +57,14 @@ private:
         std::uint64_t id;
         LogReader lines;
     };
+    // What a client must have sent before a command. The key comes after the handshake.
+    enum class Needs : std::uint8_t { nothing, handshake_only, key };
     // A command that belongs to the connection.
     struct OwnCommand {
         std::string_view name;
         std::string_view fields;  // as in RpcCommand
         void (RpcSession::*run)(const Request&);
+        Needs needs = Needs::key;
     };
     static const OwnCommand own_commands[];
     static const OwnCommand* find_own_command(std::string_view name);
