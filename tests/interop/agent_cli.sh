@@ -98,6 +98,7 @@ check_bad_input_of_agent() {
     refuses "networks without our own address" "allowed_networks" "127.0.0.1" "${with_name[@]}" --allow-network 10.0.0.0/8
     refuses "an invalid source network" "allow-source" "ADDRESS/BITS" "${with_name[@]}" --allow-source here
     refuses "a limit without a number" "limit" "NAME=NUMBER" "${with_name[@]}" --limit accepted_streams
+    refuses "an open RPC without a key" "--rpc-auth-file" "rpc_auth" "${with_name[@]}" --serf --rpc 0.0.0.0:7373
     refuses "an unknown limit" "limit" "one of members.*held_bytes" "${with_name[@]}" --limit streams=1
     refuses "a limit above its range, and above 32 bits" "limits.held_bytes" "1048576 to 68719476736" \
         "${with_name[@]}" --limit held_bytes=68719476737

@@ -25,9 +25,9 @@ Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, b
     const auto resolved = tools::resolve(io, address, usual_port);
     if (!resolved) return resolved.error();
     if (!resolved->front().ip.is_loopback() && !has_key)
-        return Error{
-            Errc::invalid_argument,
-            "other hosts can reach this address; give it a key with --rpc-auth-file, or use 127.0.0.1"};
+        return Error{Errc::invalid_argument,
+                     "other hosts can reach this address; give it a key with --rpc-auth-file (or rpc_auth in "
+                     "Serf's configuration), or use 127.0.0.1"};
     auto listener = listen_on(resolved->front());
     if (!listener) return listener.error();
     return std::unique_ptr<RpcServer>(new RpcServer(std::move(*listener), clients_max));
