@@ -130,7 +130,8 @@ void Swim::gossip_round(TimePoint now, Effects& out) {
 }
 
 bool Swim::needs_gossip_ticks() const {
-    return gossip_.may_have_some() || verification_.has_sample() || context_.is_leaving;
+    return gossip_.may_have_some() || verification_.has_sample() || push_pull_.is_catching_up() ||
+           context_.is_leaving;
 }
 
 void Swim::pace_gossip(TimePoint now) {

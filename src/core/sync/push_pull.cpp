@@ -37,6 +37,8 @@ void PushPull::on_tick(Effects& out) {
 
 void PushPull::on_merged(const wire::PushPull& remote, bool had_news) {
     peer_state_bytes_ = std::max(peer_state_bytes_, remote.user_state.size());
+    if (had_news && last_round_ && context_.members.size() > members_without_scaling)
+        last_round_->is_needed = true;
     // A table with less than half of our members does not show that we have caught up.
     if (!had_news && remote.nodes.size() >= context_.members.size() / 2)
         news_when_caught_up_ = context_.counters.news();
@@ -62,12 +64,24 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     const Duration between = std::max(catch_up_pause, pause);
     const bool has_news = context_.counters.news() != news_when_caught_up_;
     if (!is_slow || !has_news) next_catch_up_ = std::max(next_catch_up_, now + pause);
-    if (!is_slow) next_check_ = now + catch_up_share * between;
-    if (!is_slow || now < (has_news ? next_catch_up_ : next_check_)) return;
+    if (!is_slow) {
+        next_check_ = now + catch_up_share * between;
+        return end_catching_up(now, out);
+    }
+    if (now < (has_news ? next_catch_up_ : next_check_)) return;
     next_catch_up_ = now + between;
     next_check_ = now + catch_up_share * between;
     jitter_ = draw_jitter();
+    last_round_ = LastRound{.earliest = next_catch_up_, .is_needed = last_round_ && last_round_->is_needed};
     exchange(out);
+}
+
+// The peers of the earlier exchanges were catching up themselves. What both of us lacked is no
+// longer gossiped, and in a large cluster the next regular exchange is minutes away.
+void PushPull::end_catching_up(TimePoint now, Effects& out) {
+    if (!last_round_ || now < last_round_->earliest) return;
+    if (last_round_->is_needed) exchange(out);
+    last_round_.reset();
 }
 
 Duration PushPull::gossip_time(std::size_t bytes) const {

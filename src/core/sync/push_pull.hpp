@@ -39,8 +39,11 @@ public:
 
     // Call after each gossip tick. Begins an extra push/pull, at most once per second, while more
     // news is queued than fits into a packet, and a quarter as often once a peer's table has told
-    // us nothing new. That peer may have missed the same news as we have.
+    // us nothing new. That peer may have missed the same news as we have. If these exchanges
+    // brought news, one more follows when the queue is short again.
     void catch_up(TimePoint now, Effects& out);
+    // Whether catch_up() has work even if nothing is queued.
+    bool is_catching_up() const { return last_round_ && last_round_->is_needed; }
     // Call after merging a peer's state.
     void on_merged(const wire::PushPull& remote, bool had_news);
 
@@ -59,6 +62,12 @@ public:
     void encode_record(std::string_view name, Bytes& out) const;
 
 private:
+    struct LastRound {
+        TimePoint earliest;
+        bool is_needed;  // an exchange has brought news that gossip had not
+    };
+
+    void end_catching_up(TimePoint now, Effects& out);
     void exchange(Effects& out);
     std::int64_t draw_jitter() { return 500 + static_cast<std::int64_t>(rng_.below(1'000)); }
     void measure_local_state(std::size_t bytes) const;
@@ -76,7 +85,8 @@ private:
     std::size_t peer_state_bytes_ = 0;       // of the largest that a peer has sent lately
     std::uint64_t news_when_caught_up_ = 0;  // SwimCounters::news() at that time
     TimePoint next_catch_up_{};
-    TimePoint next_check_{};  // of an exchange although there has been no news
+    TimePoint next_check_{};               // of an exchange although there has been no news
+    std::optional<LastRound> last_round_;  // while we catch up
 };
 
 // Appends the entry of a PUSH_PULL message about `member`.

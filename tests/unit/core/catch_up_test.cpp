@@ -82,3 +82,30 @@ TEST_CASE("nodes that fall behind together do not catch up in the same second") 
     }
     CHECK(seconds.size() >= 6);
 }
+
+TEST_CASE("in a large cluster, a node that has missed news makes one more push/pull after its backlog") {
+    const int members = GENERATE(20, 40);
+    const std::uint32_t their_incarnation = GENERATE(1U, 2U);
+    SwimScript s(only_catching_up());
+    hear_of(s, members, 1);
+    s.run_for(1s);
+    REQUIRE_FALSE(s.syncs.empty());
+    const SocketAddress address = SwimScript::address_of("n5");
+    const Bytes versions{1, 5, 2, 0, 0, 0};
+    wire::PushPull reply;
+    reply.nodes.push_back({.name = "n5",
+                           .address = address.ip.wire_bytes(),
+                           .port = address.port,
+                           .meta = {},
+                           .incarnation = their_incarnation,
+                           .state = 0,
+                           .versions = BytesView(versions)});
+    merge_reply(s, reply);
+    const core::NodeContext& state = s.swim.state();
+    for (int tick = 0; tick < 1'000 && state.broadcasts.bytes() > state.budget.packet_bytes(); ++tick) {
+        s.syncs.clear();
+        s.run_for(200ms);
+    }
+    s.run_for(1min);
+    CHECK(s.syncs.size() == (members > 32 && their_incarnation == 2 ? 1U : 0U));
+}
