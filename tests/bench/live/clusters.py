@@ -83,11 +83,10 @@ def now():
 def measure_many(bench):
     """Measures a cluster that is large for one machine."""
     with Cluster(bench, "C++") as cluster:
-        nodes = cluster.grow(bench.plan.many)
-        at_start = sum(node.failed_probes() for node in nodes)
+        nodes = cluster.start_together(bench.plan.many)
         time.sleep(bench.plan.many_seconds)
-        later = sum(node.failed_probes() for node in nodes) - at_start
+        listed = [node.members() for node in nodes]
+        suspicions = sum(node.failed_probes() for node in nodes)
         memory = sum(node.memory_mb() for node in nodes) / 1000
-        informed = sum(node.members() == len(nodes) for node in nodes)
-    return {"C++": {"many": {"memory": figure("GB", [memory]), "suspicions at the start": figure("", [at_start]),
-                             "suspicions": figure("", [later]), "informed": figure("", [informed])}}}
+    return {"C++": {"many": {"memory": figure("GB", [memory]), "listed": figure("", [sum(listed) / len(nodes)]),
+                             "suspicions": figure("", [suspicions]), "informed": figure("", [listed.count(len(nodes))])}}}

@@ -42,15 +42,17 @@ class Node:
     """A memberlist-agent or go-peer that writes its events to a file. The kernel stops it when this
     program ends, for whatever reason."""
 
-    def __init__(self, bench, kind, name, host, seed=None, core=None, arguments=()):
+    def __init__(self, bench, kind, name, host, seed=None, core=None, arguments=(), gate=None):
         self.bench, self.kind, self.name, self.host = bench, kind, name, host
         self.events = bench.folder / f"{host}.json"
         self.ready_event = b'"event":"joined"' if seed else b'"event":"listening"'
         self.is_ready = False
         prefix = ["setpriv", "--pdeathsig", "KILL", *(["taskset", "-c", str(core)] if core is not None else [])]
+        if gate is not None:
+            prefix += ["nice", "-n", "19", "sh", "-c", 'read -r _; exec "$@"', "sh"]
         with self.events.open("wb") as events, bench.errors.open("ab") as errors:
             self.process = subprocess.Popen([*prefix, *command(bench, kind, name, host, seed), *arguments], env=ENVIRONMENT,
-                                            stdin=subprocess.DEVNULL, stdout=events, stderr=errors)
+                                            stdin=gate or subprocess.DEVNULL, stdout=events, stderr=errors)
 
     def check_running(self):
         if self.process.poll() is not None:
@@ -114,11 +116,12 @@ class Cluster:
     def address(self, i):
         return f"127.{self.network}.{i // 250}.{i % 250 + 1}"
 
-    def start(self):
-        """Starts one more node and returns it without waiting."""
+    def start(self, gate=None):
+        """Starts one more node and returns it without waiting. `gate` is a pipe, whose end the
+        node waits for."""
         i = len(self.nodes)
         seed = self.nodes[i % min(i, SEEDS)] if i else None
-        self.nodes.append(Node(self.bench, next(self.kinds), f"n{i}", self.address(i), seed, **self.options))
+        self.nodes.append(Node(self.bench, next(self.kinds), f"n{i}", self.address(i), seed, gate=gate, **self.options))
         return self.nodes[-1]
 
     def grow(self, size, limit=60):
@@ -128,6 +131,16 @@ class Cluster:
             count = min(BATCH, size - len(self.nodes)) if self.nodes else 1
             batch = [self.start() for _ in range(count)]
             wait_until(f"{len(self.nodes)} nodes join", lambda: all(node.becomes_ready() for node in batch), limit)
+        return self.nodes
+
+    def start_together(self, size):
+        """Starts nodes until there are `size`, all at the same moment. They yield the processor to
+        the seeds, which would otherwise answer all joins with a thousandth of a core each."""
+        self.grow(min(SEEDS, size - 1))
+        reading, writing = os.pipe()
+        with open(reading, "rb") as gate, open(writing, "wb"):
+            while len(self.nodes) < size:
+                self.start(gate)
         return self.nodes
 
     def wait_until_calm(self, limit=120):

@@ -22,7 +22,7 @@ class Plan:
     pause: float = 1  # seconds between two changes
     changes_seconds: int = 35  # from the first change; traffic is measured that long
     many: int = 2_000
-    many_seconds: int = 120
+    many_seconds: int = 180
     steps_runs: int = 3
     steps_members: int = 100_000
 

@@ -29,9 +29,9 @@ OTHER_LINES = (
     ("flood with 1,000 members: CPU time per message", "1,000 members/cpu"),
     ("from the program's start until it has joined", "start"),
     ("2,000 nodes: memory of all", "many/memory"),
-    ("2,000 nodes: false suspicions while they start", "many/suspicions at the start"),
-    ("2,000 nodes: false suspicions in the next two minutes", "many/suspicions"),
-    ("2,000 nodes: nodes that list all others after that", "many/informed"),
+    ("2,000 nodes, three minutes after their start: members that each lists, on average", "many/listed"),
+    ("2,000 nodes: nodes that list all others by then", "many/informed"),
+    ("2,000 nodes: false suspicions until then", "many/suspicions"),
     ("100,000 changing members: longest step", "step"),
 )
 SUMMARY = """\
