@@ -31,8 +31,8 @@ public:
 
     HashedName hashed(std::string_view name) const { return {name, static_cast<std::uint32_t>(hash_(name))}; }
 
-    // Speeds up a search that follows a little later.
-    void prefetch(std::uint32_t name_hash) const {
+    // Speeds up a search that follows a little later. Inlined, or GCC removes the call as useless.
+    [[gnu::always_inline]] void prefetch(std::uint32_t name_hash) const {
         if (size_ > 0) MEMBERLIST_PREFETCH(&places_[home(name_hash)]);
     }
 

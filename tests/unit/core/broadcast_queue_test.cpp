@@ -4,7 +4,9 @@
 #include <unordered_map>
 
 #include "base/rng.hpp"
+#include "core/state/alive_message.hpp"
 #include "support/catch.hpp"
+#include "wire/encode.hpp"
 
 using namespace memberlist;
 using namespace memberlist::core;
@@ -255,4 +257,39 @@ TEST_CASE("the retransmit limit is Go's") {
     CHECK(retransmit_limit(3, 1) == 3);
     CHECK(retransmit_limit(3, 99) == 6);
     CHECK(retransmit_limit(4, 1000) == 16);
+}
+
+TEST_CASE("an alive message that is encoded when it is sent behaves like its bytes") {
+    const BroadcastQueue::Limits limits{.messages = 6, .bytes = 520};
+    BroadcastQueue mixed(limits);
+    BroadcastQueue encoded(limits);
+    Rng rng(1);
+    for (std::uint64_t step = 0; step < 3'000; ++step) {
+        const std::string name = "n" + std::to_string(rng.below(8));
+        const Bytes meta(40 * rng.below(2), static_cast<std::uint8_t>(step));
+        const Description member(
+            {.name = name,
+             .address = *SocketAddress::parse(step % 7 == 0 ? "[::1]:1" : "10.0.0.1:7946"),
+             .meta = step % 3 == 0 ? wire::NilableBytes{} : BytesView(meta)});
+        const auto incarnation = static_cast<std::uint32_t>(rng.below(300));
+        const AliveMessage alive(member, incarnation);
+        Bytes bytes;
+        wire::encode(*alive, bytes);
+        const auto waiter = rng.below(3) == 0 ? std::optional(OpId{step}) : std::nullopt;
+        encoded.add(now, name, bytes, Urgency::prompt, waiter);
+        if (waiter) {
+            mixed.add(now, name, bytes, Urgency::prompt, waiter);
+        } else {
+            mixed.add_alive(now, member, mixed.hashed(name).hash, incarnation, wire::encoded_size(*alive),
+                            Urgency::prompt);
+        }
+        if (step % 2 == 0) REQUIRE(take(mixed, room(250), 3) == take(encoded, room(250), 3));
+        REQUIRE(mixed.bytes() == encoded.bytes());
+    }
+    CHECK(mixed.dropped() > 0);
+    std::vector<OpId> finished;
+    std::vector<OpId> expected;
+    mixed.take_finished(finished);
+    encoded.take_finished(expected);
+    CHECK(finished == expected);
 }

@@ -101,13 +101,13 @@ TEST_CASE("after failed allocations a deadline index fires exactly what was sche
 
 TEST_CASE("a broadcast queue without memory keeps its order, its bytes and its waiters", "[core][memory]") {
     const std::size_t failures = fail_each_allocation([](Allocations& allocations) {
-        BroadcastQueue queue({.messages = 6, .bytes = 900});
+        BroadcastQueue queue({.messages = 6, .bytes = 1'140});
         std::vector<OpId> waiting;
         std::vector<OpId> finished;
         for (std::size_t i = 0; i < 30; ++i) {
             const std::string name = long_name(i % 9);
             // Too long to be stored in place. Some replace a message of the same length.
-            const Bytes message(90 + i % 9 + (i % 4 == 0 ? 1 : 0), 'm');
+            const Bytes message(130 + i % 9 + (i % 4 == 0 ? 1 : 0), 'm');
             const auto waiter = static_cast<OpId>(i);
             const bool is_added = allocations.suffice_for(
                 [&] { queue.add(TimePoint{1s * i}, name, message, Urgency::patient, waiter); });
@@ -115,7 +115,7 @@ TEST_CASE("a broadcast queue without memory keeps its order, its bytes and its w
             REQUIRE(queue.size() == queue.by_name().size());
             if (i % 4 != 0) continue;
             allocations.suffice_for([&] {
-                PacketRoom room{.bytes = 250, .part_overhead = 2, .parts = 9};
+                PacketRoom room{.bytes = 330, .part_overhead = 2, .parts = 9};
                 Bytes packet;
                 queue.take(room, 2, [&](BytesView taken) { append(packet, taken); });
                 queue.end_packet();
