@@ -14,8 +14,8 @@ namespace {
 constexpr Duration conflict_interval = std::chrono::seconds(30);
 
 // Forged messages can shorten a member's record or have it forgotten, and invented members then
-// take its place. One part in this many of `limits.members` and `limits.members_bytes` is for members
-// that have answered us, so that they can return.
+// take its place. One part in this many of `limits.members` and `limits.members_bytes` is for
+// members that have answered us, so that they can return.
 constexpr std::size_t reserved_part = 8;
 
 }  // namespace

@@ -117,7 +117,8 @@ void TableMerger::collect_peer(const wire::PushNodeState& node, TableMerge& merg
     const auto state = state_of(node);
     if (!address || !state) return;
     merge.peer_bytes_ += MemberTable::bytes_of(node.name.size(), node.meta.bytes.size());
-    if (merge.peer_bytes_ > context_.config.limits.members_bytes) return;  // judge() refuses the merge
+    // judge() refuses the merge
+    if (merge.peer_bytes_ > context_.config.limits.members_bytes) return;
     merge.peers_.push_back({.name = std::string(node.name),
                             .address = *address,
                             .meta = to_bytes(node.meta.bytes),
