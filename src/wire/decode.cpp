@@ -14,13 +14,20 @@ namespace {
 // Members with unknown fields take longer than others, up to 6 ns per byte.
 constexpr std::size_t slice_bytes_max = 1024 * 1024;
 
+// Never destroys its value: a node may still run while the process exits.
+template <class T>
+union Lasting {
+    T value;
+    ~Lasting() {}  // NOLINT(modernize-use-equals-default): that one would be deleted
+};
+
 // Decodes `body` as a `Message`, one alternative of `Variant`. In place, because copying a message
 // takes nearly as long as decoding it.
 template <class Message, class Variant>
 Result<Variant> decode_as(BytesView body, const Limits& limits) {
     // Copying a temporary would wait until each of its fields has been stored.
-    static const Result<Variant> blank{Variant(std::in_place_type<Message>)};
-    Result<Variant> decoded(blank);
+    static const Lasting<Result<Variant>> blank{Variant(std::in_place_type<Message>)};
+    Result<Variant> decoded(blank.value);
     msgpack::Reader reader(body, limits.msgpack_depth);
     msgpack::read_struct(reader, *std::get_if<Message>(&*decoded));
     if (reader.has_failed()) decoded = reader.failure();
