@@ -39,6 +39,7 @@ check_messages_of_last_seconds() {
     ((go_count == 0)) || senders+=(go-1)
     ((cpp_count == 0)) || senders+=(cpp-1)
     since=$(awk -v now="$(since_start)" 'BEGIN { print now - 10 }')
+    read_events   # after looking at the clock, because reading may take longer than that
     for name in "${nodes[@]}"; do
         heard_since "$since" "$name" "${senders[@]}" ||
             give_up "$name did not hear ${senders[*]} by packet and by stream in the last 10 s"
