@@ -332,8 +332,7 @@ bool Membership::has_answered_at(const Claim& claim, const std::optional<MemberI
 
 // Even a member that has left since: the leave may have been forged.
 bool Membership::may_use_reserve(const Claim& claim, const std::optional<MemberId>& known) const {
-    const LostMember* former = context_.former.find(claim.message.node);
-    return has_answered_at(claim, known) || (former != nullptr && former->address == claim.address);
+    return has_answered_at(claim, known) || context_.former.contains(claim.message.node, claim.address);
 }
 
 void Membership::announce_self(TimePoint now, Effects& out, const std::optional<OpId>& waiter) {

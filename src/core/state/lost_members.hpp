@@ -46,6 +46,10 @@ public:
     void remove_lost_before(TimePoint time);
 
     const LostMember* find(std::string_view name) const;
+    bool contains(std::string_view name, const SocketAddress& address) const {
+        const LostMember* lost = find(name);
+        return lost != nullptr && lost->address == address;
+    }
     // Sets LostMember::next_try. Ignores a name that is not in the list.
     void postpone(std::string_view name, TimePoint until) {
         if (const LostMember* lost = find(name))

@@ -14,19 +14,18 @@ std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
             lists_itself_ = true;
         } else if (is_known(node.name, *address)) {
             return LookVerdict::ours;
-        } else {
-            lists_others_ = true;
+        } else if (!context_.former.contains(node.name, *address)) {
+            lists_strangers_ = true;
         }
     }
     if (next_ < reply.nodes.size()) return std::nullopt;
-    return lists_itself_ && !lists_others_ ? LookVerdict::ours : LookVerdict::foreign;
+    return lists_itself_ && !lists_strangers_ ? LookVerdict::ours : LookVerdict::foreign;
 }
 
 bool ClusterCheck::is_known(std::string_view name, const SocketAddress& address) const {
     const auto id = context_.members.find(name);  // ourselves included
     if (id && context_.members[*id].address() == address) return true;
-    const LostMember* lost = context_.lost.find(name);
-    return lost != nullptr && lost->address == address;
+    return context_.lost.contains(name, address);
 }
 
 }  // namespace memberlist::core

@@ -5,8 +5,9 @@
 // to our cluster if the table in its reply lists
 //   - us, at our address, or
 //   - another member that we know, or remember as lost, at the address that we know, or
-//   - nobody but the node itself, under the name that we expect: it has restarted, or has forgotten
-//     everybody.
+//   - the node itself, under the name that we expect, and at most members that have left us: it has
+//     restarted, or has forgotten the rest. Those that left prove nothing by themselves, as they may
+//     have moved to another cluster.
 // The states in which they are listed do not matter.
 #pragma once
 
@@ -42,7 +43,7 @@ private:
     const SocketAddress address_;
     std::size_t next_ = 0;  // the entry to read next
     bool lists_itself_ = false;
-    bool lists_others_ = false;
+    bool lists_strangers_ = false;
 };
 
 }  // namespace memberlist::core

@@ -73,6 +73,20 @@ TEST_CASE("a node belongs to our cluster if it lists a member of ours by name an
     CHECK(judge(s, {{"new name", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::ours);
 }
 
+TEST_CASE("a member that left us is no stranger in a node's table, and no proof either") {
+    SwimScript s;
+    s.alive("n3");
+    s.answer_next_ping();
+    s.dead("n3", 1, "n3");
+    s.run_for(90s);
+    REQUIRE_FALSE(s.knows("n3"));
+    REQUIRE(s.swim.state().former.find("n3") != nullptr);
+    CHECK(judge(s, {home("n2"), home("n3")}) == LookVerdict::ours);
+    CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}}) == LookVerdict::foreign);
+    CHECK(judge(s, {home("n2"), home("n3"), {"web", at("10.9.9.9:7946")}}) == LookVerdict::foreign);
+    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::foreign);
+}
+
 TEST_CASE("the verdict does not depend on how many entries are read at a time") {
     core::SwimConfig config;
     config.merge_entries_per_step = GENERATE(1U, 3U, 9U, 10U, 11U, 12U);
