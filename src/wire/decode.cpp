@@ -1,5 +1,7 @@
 #include "wire/decode.hpp"
 
+#include <array>
+#include <new>
 #include <string>
 
 #include "msgpack/reader.hpp"
@@ -16,9 +18,13 @@ constexpr std::size_t slice_bytes_max = 1024 * 1024;
 
 // Never destroys its value: a node may still run while the process exits.
 template <class T>
-union Lasting {
-    T value;
-    ~Lasting() {}  // NOLINT(modernize-use-equals-default): that one would be deleted
+class Lasting {
+public:
+    explicit Lasting(const T& value) { new (storage_.data()) T(value); }
+    const T& value() const { return *std::launder(reinterpret_cast<const T*>(storage_.data())); }
+
+private:
+    alignas(T) std::array<std::byte, sizeof(T)> storage_{};
 };
 
 // Decodes `body` as a `Message`, one alternative of `Variant`. In place, because copying a message
@@ -27,7 +33,7 @@ template <class Message, class Variant>
 Result<Variant> decode_as(BytesView body, const Limits& limits) {
     // Copying a temporary would wait until each of its fields has been stored.
     static const Lasting<Result<Variant>> blank{Variant(std::in_place_type<Message>)};
-    Result<Variant> decoded(blank.value);
+    Result<Variant> decoded(blank.value());
     msgpack::Reader reader(body, limits.msgpack_depth);
     msgpack::read_struct(reader, *std::get_if<Message>(&*decoded));
     if (reader.has_failed()) decoded = reader.failure();
