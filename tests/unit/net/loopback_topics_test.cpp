@@ -121,8 +121,7 @@ TEST_CASE("a broadcast of the largest accepted size reaches every other node onc
         if (i > 0) REQUIRE((*nodes.back())->join({nodes.front()->address()}));
     }
     for (auto& node : nodes) {
-        for (std::size_t i = 0; i < count; ++i)
-            REQUIRE(node->events().wait_for_join("n" + std::to_string(i)));
+        for (auto& other : nodes) REQUIRE(node->events().wait_for_join((*other)->local_node().name));
     }
     std::size_t size = 1'400;
     while (!(*nodes[3])->broadcast("news", Bytes(size, 'n'))) REQUIRE(--size > 1'200);
