@@ -34,12 +34,23 @@ class DskitNode:
         return {(e["instance"], e["heartbeat"]) for e in self.events(kind) if e["heartbeat"] in seconds}
 
 
-def check_agents(run: Run, members: int) -> None:
+def agent_logs(run: Run) -> dict[str, str]:
+    names = [name for name in list(run.processes) if name.startswith("cpp-")]
+    return {name: (run.folder / f"{name}.log").read_text(errors="replace") for name in names}
+
+
+def wait_for_agents(run: Run, members: int) -> None:
+    """Gossip may miss a node, which then learns of a join by push/pull."""
+    run.wait_until(
+        f"all agents list {members} members",
+        lambda: all(f"members={members}" in log for log in agent_logs(run).values()),
+    )
+
+
+def check_agents(run: Run) -> None:
     """Without its guests, a cluster would miss nothing, and they would cost nothing."""
-    for name, process in list(run.processes.items()):
-        log = (run.folder / f"{name}.log").read_text(errors="replace")
-        is_member = process.poll() is None and f"members={members}" in log and " leave " not in log
-        if name.startswith("cpp-") and not is_member:
+    for name, log in agent_logs(run).items():
+        if run.processes[name].poll() is not None or " leave " in log:
             raise OSError(f"{name} was not a member all the time")
 
 
@@ -52,11 +63,13 @@ def measure_cluster(run: Run, load: list[str], _sent: SentBytes, port: int, has_
             run.start_agent(f"cpp-{other}", other, [port], ["--transport", "dskit", *run.agent_flags])
         else:
             DskitNode(run, other, port, ["-instances=0"])
+    if has_agents:
+        wait_for_agents(run, 2 + ADDED)
     run.pause(LEAD_SECONDS)
     began = int(time.time())
     run.pause(SECONDS + LEAD_SECONDS)
     if has_agents:
-        check_agents(run, 2 + ADDED)
+        check_agents(run)
     seconds = range(began, began + SECONDS)
     written = missed = 0
     for writer, reader in ((first, second), (second, first)):

@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from dskit import LARGE, DskitNode, check_agents
+from dskit import LARGE, DskitNode, check_agents, wait_for_agents
 from harness import Run
 
 from transports import prepare
@@ -38,11 +38,12 @@ def measure(run: Run, load: list[str], seconds: int) -> list[tuple[float, float]
     for port in range(9102, 9105):
         DskitNode(run, port, 9100, ["-instances=0", "-quiet"])
         run.start_agent(f"cpp-{port}", port + 10, [9100], run.agent_flags)
+    wait_for_agents(run, 8)
     run.pause(10)
     sides = [[run.processes[f"{side}-{port}"].pid for port in range(9102, 9105)] for side in ("go", "cpp")]
     before = {pid: cpu_seconds(pid) for side in sides for pid in side}
     run.pause(seconds)
-    check_agents(run, 8)
+    check_agents(run)
     return [
         (
             statistics.median(cpu_seconds(pid) - before[pid] for pid in side) * 1000 / seconds,
