@@ -37,7 +37,8 @@ OTHER_LINES = (
 SUMMARY = """\
 `scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's, and memory is
 the PSS unless it says private. foca and al8n's memberlist are Rust crates, in [minimal programs](../interop/README.md#rust-peers); the echo
-only answers packets. The idle clusters run at the same time, and the programs answer pings in turns.
+only answers packets. The idle clusters run at the same time, and the programs answer pings in turns. The last row is a single run, with 64
+bytes of metadata and no compression.
 
 {peers}
 
