@@ -6,8 +6,8 @@
 //   - us, at our address, or
 //   - another member that we know, or remember as lost, at the address that we know, or
 //   - the node itself, under the name that we expect, and at most former members: it has
-//     restarted, or has forgotten the rest. Members that left (NodeContext::former) prove nothing by
-//     themselves, as they may have moved to another cluster.
+//     restarted, or has forgotten the rest. Members that left (NodeContext::former) prove nothing
+//     by themselves, as they may have moved to another cluster.
 // The states in which they are listed do not matter.
 #pragma once
 
