@@ -141,6 +141,7 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
     serf::RpcClient listener = agent.client();
     std::atomic<bool> is_listening{false};
     std::atomic<bool> is_answered{false};
+    std::atomic<bool> has_ended{false};
     std::string answer;
     std::jthread other([&] {
         serf::RpcClient sender = agent.client();
@@ -152,6 +153,7 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
             answer = as_text(reply.payload);
             is_answered = true;
         });
+        has_ended = true;
     });
     const auto followed = listener.follow_events("user,query:load", [&](const serf::Event& event) {
         if (const auto* query = std::get_if<serf::Query>(&event)) {
@@ -164,7 +166,11 @@ TEST_CASE("a client of the RPC follows events and queries, and may answer inside
         return true;
     });
     CHECK(eventually([&] { return is_answered.load(); }));
-    agent.clock->time = agent.clock->now() + std::chrono::seconds(2);  // ends the query
+    // A timer counts from when the node's thread starts it, which may be after the first jump.
+    CHECK(eventually([&] {
+        agent.clock->time = agent.clock->now() + std::chrono::seconds(2);
+        return has_ended.load();
+    }));
     other.join();
     CHECK(followed);
     CHECK(answer == "0.7");
