@@ -207,8 +207,8 @@ std::vector<ClusterKind> partial_cluster_kinds() {
     using core::SwimConfig;
     SwimConfig none;
     core::drop_resilience(none);
-    SwimConfig all = with(&SwimConfig::pings_per_probe, 10U);
-    all.prefer_responsive_helpers = all.extend_suspicions_on_loss = true;
+    SwimConfig all_options = with(&SwimConfig::pings_per_probe, 10U);
+    all_options.prefer_responsive_helpers = all_options.extend_suspicions_on_loss = true;
     return {
         {"no measure", none},
         {"only repeated pings", with(&SwimConfig::pings_per_probe, 2U, none)},
@@ -221,7 +221,7 @@ std::vector<ClusterKind> partial_cluster_kinds() {
         {"C++ with ten pings", with(&SwimConfig::pings_per_probe, 10U)},
         {"C++ with responsive helpers", with(&SwimConfig::prefer_responsive_helpers, true)},
         {"C++ with extended suspicions", with(&SwimConfig::extend_suspicions_on_loss, true)},
-        {"C++ with all three", all},
+        {"C++ with all three", all_options},
     };
 }
 
