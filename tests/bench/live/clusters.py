@@ -9,6 +9,8 @@ from nodes import Cluster, Failed, wait_until
 from plan import figure
 
 LOAD_MAX = 0.8  # share of all cores that idle nodes may need
+# The push/pull that ends catching up follows the last gossip, the later the larger the table is.
+CATCH_UP_SECONDS_PER_NODE = 0.02
 
 
 def measure_sizes(bench, kind):
@@ -31,6 +33,7 @@ def measure_idle(bench, kind, size, seconds):
     with Cluster(bench, kind) as cluster:
         nodes = cluster.grow(size)
         cluster.wait_until_calm()
+        time.sleep(size * CATCH_UP_SECONDS_PER_NODE)
         cpu, sent, start = [node.cpu_seconds() for node in nodes], kernel.sent_bytes(), time.monotonic()
         time.sleep(seconds)
         seconds = time.monotonic() - start
