@@ -164,8 +164,15 @@ TEST_CASE("answers that wait take a limited number of bytes, and then the client
     output.answer(Bytes(mebibyte - 1));
     output.answer({1});
     CHECK_FALSE(output.is_closed());
-    output.answer({2});
+    CHECK_FALSE(output.answer({2}));
     CHECK(output.is_closed());
+}
+
+TEST_CASE("a client that has hung up is not blamed for unread answers", "[tools]") {
+    ClientOutput output(std::chrono::milliseconds(0));
+    CHECK(output.answer({1}));
+    output.close();
+    CHECK(output.answer({2}));
 }
 
 TEST_CASE("a client that does not read its answers does not hold up events", "[tools][loopback]") {

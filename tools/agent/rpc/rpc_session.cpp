@@ -135,10 +135,7 @@ bool RpcSession::handle(const Request& request) {
 }
 
 void RpcSession::answer(const Request& request, const RpcAnswer& answer) {
-    Bytes message = rpc::message(request.id, answer.error, answer.body);
-    if (output_->is_closed()) return;
-    output_->answer(std::move(message));
-    if (output_->is_closed() && is_accepted())
+    if (!output_->answer(rpc::message(request.id, answer.error, answer.body)) && is_accepted())
         complain("a client of --rpc was disconnected: it has not read its answers for " +
                  std::to_string(ClientOutput::usual_patience.count()) + " s");
 }

@@ -11,11 +11,11 @@ constexpr std::size_t client_bytes_max = 1024 * 1024;  // of answers, and of rec
 
 }  // namespace
 
-void ClientOutput::answer(Bytes message) {
+bool ClientOutput::answer(Bytes message) {
     std::unique_lock lock(mutex_);
     const bool is_reading =
         changed_.wait_for(lock, patience_, [&] { return has_room_for(message) || is_closed_; });
-    if (is_closed_) return;
+    if (is_closed_) return true;
     if (is_reading) {
         answer_bytes_ += message.size();
         answers_.push_back(std::move(message));
@@ -23,6 +23,7 @@ void ClientOutput::answer(Bytes message) {
         is_closed_ = true;
     }
     changed_.notify_all();
+    return is_reading;
 }
 
 // With the lock. A single answer may be larger.

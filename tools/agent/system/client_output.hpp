@@ -23,8 +23,8 @@ public:
         : patience_(patience), records_max_(records_max) {}
 
     // Adds an answer to a request. If too many wait, blocks until the client has read some of them,
-    // or closes this object if it does not.
-    void answer(Bytes message);
+    // or closes this object if it does not. Returns false if this call has closed it.
+    bool answer(Bytes message);
     // Adds a record of a stream. Drops it if too many wait, unless it is the stream's last: clients
     // wait for that.
     void record(Bytes message, bool is_last = false);
