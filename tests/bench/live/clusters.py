@@ -9,6 +9,7 @@ from nodes import Cluster, Failed, wait_until
 from plan import figure
 
 LOAD_MAX = 0.8  # share of all cores that idle nodes may need
+MEMORY_RESERVE = 0.25  # share of the memory that was available before a large cluster started
 # The push/pull that ends catching up follows the last gossip, the later the larger the table is.
 CATCH_UP_SECONDS_PER_NODE = 0.02
 
@@ -84,12 +85,20 @@ def now():
 
 
 def measure_many(bench):
-    """Measures a cluster that is large for one machine."""
+    """Measures a cluster that is large for one machine. Nodes that lack CPU time pile up
+    push/pulls, so it ends early if they would use up the memory."""
+    reserve = MEMORY_RESERVE * kernel.available_memory_mb()
     with Cluster(bench, "C++") as cluster:
         nodes = cluster.start_together(bench.plan.many)
-        time.sleep(bench.plan.many_seconds)
+        start = time.monotonic()
+        while time.monotonic() < start + bench.plan.many_seconds and kernel.available_memory_mb() > reserve:
+            time.sleep(0.1)
+        for node in nodes:
+            node.process.send_signal(signal.SIGSTOP)
+        seconds = time.monotonic() - start
         listed = [node.members() for node in nodes]
         suspicions = sum(node.failed_probes() for node in nodes)
         memory = sum(node.memory_mb() for node in nodes) / 1000
-    return {"C++": {"many": {"memory": figure("GB", [memory]), "listed": figure("", [sum(listed) / len(nodes)]),
+    return {"C++": {"many": {"seconds": figure("s", [seconds]),
+                             "memory": figure("GB", [memory]), "listed": figure("", [sum(listed) / len(nodes)]),
                              "suspicions": figure("", [suspicions]), "informed": figure("", [listed.count(len(nodes))])}}}

@@ -27,6 +27,10 @@ def memory_mb(pid, kind):
     return int(re.search(rf"^{kind}: +(\d+)", text, re.MULTILINE)[1]) * 1024 / 1e6
 
 
+def available_memory_mb() -> float:
+    return int(re.findall(r"MemAvailable: +(\d+)", pathlib.Path("/proc/meminfo").read_text())[0]) * 1024 / 1e6
+
+
 def wake_ups(pid):
     """How often the threads of a process have waited."""
     return sum(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read_text(), re.MULTILINE)[1])
