@@ -28,10 +28,6 @@ must in a partition.
 **Lean runs** save memory: compression is off, and each node keeps at most 512 queued broadcasts and 128 lost members. The rows for 1,000
 nodes show the difference.
 
-**The row for the partition of 10,000 nodes** is without the last push/pull that ends catching up; with it, that
-size is not measured. All but two nodes agree within 48 seconds. A node whose backlog ends before it has all the news then waits for its
-regular push/pull.
-
 **`accuser` allows a few false deaths.** With 300 nodes, a refutation misses a node with a chance of e^-12, so 3.3 of its 540,000
 suspicions are expected to go unrefuted. Go nodes repeat such accusations, which makes false deaths more likely.
 
