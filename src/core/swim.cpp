@@ -1,5 +1,6 @@
 #include "core/swim.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/overloaded.hpp"
@@ -99,6 +100,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
         case TimerKind::gossip_tick:
             last_gossip_tick_ = due;
             gossip_timer_ = tick_again(due, now, timer.kind, context_.config.gossip_interval);
+            notice_overload(due, now);
             return gossip_round(now, out);
         case TimerKind::push_pull_tick:
             repeat(now, timer.kind, push_pull_.interval());
@@ -121,6 +123,17 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
             repeat(now, timer.kind, context_.config.queue_check_interval);
             return check_queue(now);
     }
+}
+
+// A node that misses a tick while much news waits lacks CPU time. Its probes would fail and make
+// more news, and its extra push/pulls would pile up. Go doubts itself only after a failed probe.
+void Swim::notice_overload(TimePoint due, TimePoint now) {
+    const SwimConfig& config = context_.config;
+    constexpr Duration harmless = std::chrono::milliseconds(100);
+    const bool has_missed_tick = now - due >= std::max(config.gossip_interval, harmless);
+    if (!has_missed_tick || !config.catches_up || !push_pull_.is_gossip_slow()) return;
+    push_pull_.postpone_catching_up(now);
+    context_.adjust_health(1);
 }
 
 void Swim::gossip_round(TimePoint now, Effects& out) {

@@ -116,6 +116,7 @@ private:
     void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
     void send_extra_pings(TimePoint now, Effects& out);
     void fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out);
+    void notice_overload(TimePoint due, TimePoint now);
     void gossip_round(TimePoint now, Effects& out);
     bool needs_gossip_ticks() const;
     TimerId tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval);

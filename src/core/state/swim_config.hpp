@@ -29,7 +29,8 @@ struct SwimConfig : Config {
     /// A push/pull that lists a suspect does not say who accuses it. We do not count its sender as
     /// a further accuser, and gossip no accusation of our own.
     bool ignores_hearsay = true;
-    /// Makes further push/pulls while there is more news than a gossip packet holds.
+    /// Makes further push/pulls while there is more news than a gossip packet holds. A node that
+    /// misses gossip ticks meanwhile probes more patiently instead.
     bool catches_up = true;
     /// Pings new members before their first probe, so that healing knows that they exist.
     bool verifies_new_members = true;

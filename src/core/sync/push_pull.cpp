@@ -56,8 +56,7 @@ void PushPull::exchange(Effects& out) {
 
 void PushPull::catch_up(TimePoint now, Effects& out) {
     if (!context_.config.catches_up || context_.config.push_pull_interval == 0s) return;
-    // As long as the queue roughly fits a packet, all news travels in every one.
-    const bool is_slow = context_.broadcasts.bytes() > context_.budget.packet_bytes();
+    const bool is_slow = is_gossip_slow();
     // The reply may hold the state of an application that we do not run.
     const std::size_t bytes = context_.members.bytes() + std::max(user_state_bytes_, peer_state_bytes_);
     const Duration pause = gossip_time(bytes) / catch_up_share * jitter_ / 1'000;
@@ -74,6 +73,11 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     jitter_ = draw_jitter();
     last_round_ = LastRound{.earliest = next_catch_up_, .is_needed = last_round_ && last_round_->is_needed};
     exchange(out);
+}
+
+void PushPull::postpone_catching_up(TimePoint now) {
+    next_catch_up_ = std::max(next_catch_up_, now + catch_up_pause);
+    next_check_ = std::max(next_check_, now + catch_up_pause);
 }
 
 // The peers of the earlier exchanges were catching up themselves. What both of us lacked is no

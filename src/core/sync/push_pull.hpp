@@ -42,6 +42,9 @@ public:
     // us nothing new. That peer may have missed the same news as we have. If these exchanges
     // brought news, one more follows when the queue is short again.
     void catch_up(TimePoint now, Effects& out);
+    void postpone_catching_up(TimePoint now);
+    // As long as the queue roughly fits a packet, all news travels in every one.
+    bool is_gossip_slow() const { return context_.broadcasts.bytes() > context_.budget.packet_bytes(); }
     // Whether catch_up() has work even if nothing is queued.
     bool is_catching_up() const { return last_round_ && last_round_->is_needed; }
     // Call after merging a peer's state.

@@ -265,6 +265,38 @@ TEST_CASE("a node whose last push/pull brought news makes another one") {
     CHECK(s.syncs.size() == 1);
 }
 
+TEST_CASE("a node that misses ticks while much news waits doubts its health, and catches up later") {
+    core::SwimConfig config;
+    config.probe_interval = 0s;
+    config.retransmit_mult = 40;
+    SwimScript s(config);
+    fall_behind(s);
+    s.lateness = config.gossip_interval;
+    s.run_for(10s);
+    CHECK(s.syncs.empty());
+    CHECK(s.swim.state().awareness.score() == 7);
+    s.lateness = 0s;
+    s.run_for(1500ms);
+    CHECK(s.syncs.size() == 1);
+}
+
+TEST_CASE("other late ticks leave a node's health alone") {
+    core::SwimConfig config;
+    config.probe_interval = 0s;
+    Duration lateness = config.gossip_interval;
+    bool is_behind = true;
+    SECTION("little news") { is_behind = false; }
+    SECTION("no tick is missed") { lateness -= 1ms; }
+    SECTION("ticks are short") { lateness = config.gossip_interval = 20ms; }
+    SECTION("like Go") { core::drop_extensions(config); }
+    SwimScript s(config);
+    s.alive("n30");
+    if (is_behind) fall_behind(s);
+    s.lateness = lateness;
+    s.run_for(5s);
+    CHECK(s.swim.state().awareness.score() == 0);
+}
+
 TEST_CASE("a node that seems to have caught up checks every four seconds until its queue is empty") {
     core::SwimConfig config;
     config.probe_interval = 0s;
