@@ -10,8 +10,9 @@ from plan import figure
 
 LOAD_MAX = 0.8  # share of all cores that idle nodes may need
 MEMORY_RESERVE = 0.25  # share of the memory that was available before a large cluster started
-# The push/pull that ends catching up follows the last gossip, the later the larger the table is.
-CATCH_UP_SECONDS_PER_NODE = 0.02
+# Each node's first push/pull comes within this time, however rare the later ones are.
+FIRST_PUSH_PULL_SECONDS = 60
+RARE_PUSH_PULLS_FROM = 300  # nodes
 
 
 def measure_sizes(bench, kind):
@@ -34,7 +35,7 @@ def measure_idle(bench, kind, size, seconds):
     with Cluster(bench, kind) as cluster:
         nodes = cluster.grow(size)
         cluster.wait_until_calm()
-        time.sleep(size * CATCH_UP_SECONDS_PER_NODE)
+        time.sleep(FIRST_PUSH_PULL_SECONDS if size >= RARE_PUSH_PULLS_FROM else 0)
         cpu, sent, start = [node.cpu_seconds() for node in nodes], kernel.sent_bytes(), time.monotonic()
         time.sleep(seconds)
         seconds = time.monotonic() - start
@@ -85,8 +86,8 @@ def now():
 
 
 def measure_many(bench):
-    """Measures a cluster that is large for one machine. Nodes that lack CPU time pile up
-    push/pulls, so it ends early if they would use up the memory."""
+    """Measures a cluster that is large for one machine. It ends early if the nodes would use up
+    the memory."""
     reserve = MEMORY_RESERVE * kernel.available_memory_mb()
     with Cluster(bench, "C++") as cluster:
         nodes = cluster.start_together(bench.plan.many)

@@ -37,7 +37,7 @@ ROWS = {
 }
 # These rows repeat others with another program, and take almost as long with fewer nodes.
 NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go")
-ROW_SECONDS_MAX = 480
+ROW_SECONDS_MAX = 600
 
 
 def measure(name, bench, save):
