@@ -297,6 +297,18 @@ TEST_CASE("other late ticks leave a node's health alone") {
     CHECK(s.swim.state().awareness.score() == 0);
 }
 
+TEST_CASE("late ticks cost no health if there is nobody to tell the news") {
+    SwimScript s;
+    for (int i = 2; i < 100; ++i) {
+        const std::string name = "n" + std::to_string(i);
+        s.alive(name);
+        s.dead(name, 1, name);
+    }
+    s.lateness = 1s;
+    s.run_for(5s);
+    CHECK(s.swim.state().awareness.score() == 0);
+}
+
 TEST_CASE("a node that seems to have caught up checks every four seconds until its queue is empty") {
     core::SwimConfig config;
     config.probe_interval = 0s;
