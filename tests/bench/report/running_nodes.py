@@ -52,8 +52,8 @@ ack, because their numbers are unguessable. Go's count from 1, and become as lon
 """
 SIZES = """\
 
-In the idle clusters below, bytes count whole IP packets. From 300 nodes on, push/pulls are so rare that the 15 s of the measurement catch
-them by chance.
+In the idle clusters below, bytes count whole IP packets. From 300 nodes on, push/pulls are so rare that the 15 s of the measurement miss
+most of them; [the computed figures](performance.md#scale) include them.
 
 {table}
 
