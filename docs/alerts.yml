@@ -27,7 +27,7 @@ groups:
     expr: memberlist_health_score > 0
     for: 5m
     annotations:
-      summary: "{{ $labels.instance }} is not getting answers to some of its pings"
+      summary: "{{ $labels.instance }} is overloaded, or some of its pings get no answer"
       description: >-
         Its health score has been above 0 for 5 minutes. It is short of CPU time, or its network is losing packets.
 
