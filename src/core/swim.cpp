@@ -132,9 +132,9 @@ void Swim::notice_overload(TimePoint due, TimePoint now) {
     constexpr Duration harmless = std::chrono::milliseconds(100);
     const bool has_missed_tick = now - due >= std::max(config.gossip_interval, harmless);
     if (!has_missed_tick || !config.catches_up || !push_pull_.is_gossip_slow()) return;
-    if (context_.members.live_count() < 2) return;  // no probe would restore our health
     push_pull_.postpone_catching_up(now);
-    context_.adjust_health(1);
+    const bool probes = config.probe_interval > Duration::zero() && context_.members.live_count() > 1;
+    if (probes) context_.adjust_health(1);  // nothing else would restore it
 }
 
 void Swim::gossip_round(TimePoint now, Effects& out) {

@@ -267,7 +267,7 @@ TEST_CASE("a node whose last push/pull brought news makes another one") {
 
 TEST_CASE("a node that misses ticks while much news waits doubts its health, and catches up later") {
     core::SwimConfig config;
-    config.probe_interval = 0s;
+    config.probe_interval = 24h;
     config.retransmit_mult = 40;
     SwimScript s(config);
     fall_behind(s);
@@ -280,12 +280,31 @@ TEST_CASE("a node that misses ticks while much news waits doubts its health, and
     CHECK(s.syncs.size() == 1);
 }
 
-TEST_CASE("other late ticks leave a node's health alone") {
+TEST_CASE("a node that misses ticks also postpones its check whether it has caught up") {
     core::SwimConfig config;
     config.probe_interval = 0s;
+    config.retransmit_mult = 40;
+    config.push_pull_interval = 1h;
+    SwimScript s(config);
+    const auto table = fall_behind(s);
+    s.run_for(500ms);
+    REQUIRE(merge(s, table));
+    s.syncs.clear();
+    s.lateness = config.gossip_interval;
+    s.run_for(10s);
+    CHECK(s.syncs.empty());
+    s.lateness = 0s;
+    s.run_for(1500ms);
+    CHECK(s.syncs.size() == 1);
+}
+
+TEST_CASE("other late ticks leave a node's health alone") {
+    core::SwimConfig config;
+    config.probe_interval = 24h;
     Duration lateness = config.gossip_interval;
     bool is_behind = true;
     SECTION("little news") { is_behind = false; }
+    SECTION("no probe would restore it") { config.probe_interval = 0s; }
     SECTION("no tick is missed") { lateness -= 1ms; }
     SECTION("ticks are short") { lateness = config.gossip_interval = 20ms; }
     SECTION("like Go") { core::drop_extensions(config); }
