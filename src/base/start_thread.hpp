@@ -2,6 +2,8 @@
 // no signals, so that they reach the application's threads.
 #pragma once
 
+#include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -22,6 +24,18 @@ std::thread start_thread(std::string_view name, Work work) {
             os::name_thread(shown);
             work();
         });
+}
+
+// The same for a thread that nobody joins. It cannot end before it is detached: MinGW's winpthreads
+// would give its record to the next thread too early, which then crashes or never runs.
+template <class Work>
+void start_detached(std::string_view name, Work work) {
+    const auto detaching = std::make_shared<std::mutex>();
+    const std::lock_guard lock(*detaching);
+    start_thread(name, [detaching, work = std::move(work)]() mutable {
+        work();
+        const std::lock_guard detached(*detaching);
+    }).detach();
 }
 
 }  // namespace memberlist

@@ -105,7 +105,7 @@ void Resolver::forget(JoinId join) {
 }
 
 void Resolver::start_detached_thread(std::function<void()> work) {
-    start_thread("resolver", std::move(work)).detach();
+    start_detached("resolver", std::move(work));
 }
 
 // Fails all waiting requests, unless another thread is still running and will process them.

@@ -164,7 +164,7 @@ void LineQueue::State::report_drops() {
 }
 
 LineQueue::LineQueue(Config config) : state_(std::make_shared<State>(std::move(config))) {
-    start_thread("output", [state = state_] { state->write_lines(); }).detach();
+    start_detached("output", [state = state_] { state->write_lines(); });
 }
 
 LineQueue::~LineQueue() {
