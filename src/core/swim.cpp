@@ -134,7 +134,7 @@ void Swim::notice_overload(TimePoint due, TimePoint now) {
     if (!has_missed_tick || !config.catches_up || !push_pull_.is_gossip_slow()) return;
     push_pull_.postpone_catching_up(now);
     const bool probes = config.probe_interval > Duration::zero() && context_.members.live_count() > 1;
-    if (probes) context_.adjust_health(1);  // nothing else would restore it
+    if (probes) context_.adjust_health(1);  // only a probe restores it
 }
 
 void Swim::gossip_round(TimePoint now, Effects& out) {

@@ -20,8 +20,8 @@ as its seeds. [Performance](performance.md#scale) has the figures for quiet clus
 
 {details}
 
-Each row is a single run, and a figure in bold is a failure. "False deaths" counts how often a node declared a running member dead, as it
-must in a partition.
+Each row is a single run, at the commit that `docs/scale.json` records for it. A figure in bold is a failure. "False deaths" counts how often
+a node declared a running member dead, as it must in a partition.
 
 {events}
 

@@ -39,7 +39,8 @@ SUMMARY = """\
 `scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's, and memory is
 the PSS unless it says private. foca and al8n's memberlist are Rust crates, in [minimal programs](../interop/README.md#rust-peers); the echo
 only answers packets. The idle clusters run at the same time, and the programs answer pings in turns. The last row is a single run, with 64
-bytes of metadata and no compression.
+bytes of metadata and no compression. foca's program reads one packet per system call, and ours reads batches. The time per ping varies by up
+to a factor of two between turns.
 
 {peers}
 
@@ -48,7 +49,8 @@ A mixed cluster is half Go:
 {table}
 
 The times for 100 nodes are medians of four changes; those for a crash vary by seconds. C++ nodes send up to four bytes more per ping and
-ack, because their numbers are unguessable. Go's count from 1, and become as long after 18 hours.
+ack, because their numbers are unguessable. Go's count from 1, and become as long after 18 hours. That makes about 8 B per second. The bytes
+in the table are from one run, and the cause of the remaining difference is unknown.
 """
 SIZES = """\
 
