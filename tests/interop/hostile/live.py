@@ -268,7 +268,8 @@ class Cluster:
         self.agents = []
         try:
             for name in self.names:
-                seeds = ["--join", f"127.0.0.1:{self.agents[0].port}"] if self.agents else []
+                # Joins all others: gossip can miss a node, which then waits for a push/pull.
+                seeds = [word for agent in self.agents for word in ("--join", f"127.0.0.1:{agent.port}")]
                 self.agents.append(self.start(name, *seeds))
             self.victim, self.peers = self.agents[0], self.agents[1:]
             self.wait_until_whole()
