@@ -53,6 +53,8 @@ public:
     void on_look(const SocketAddress& at, std::string_view name, LookVerdict verdict, Effects& out) {
         healing_.on_look(at, name, verdict, out);
     }
+    // See PartitionHealing::on_joined_alone().
+    void on_joined_alone() { healing_.on_joined_alone(); }
     // A leave stream has ended. `arrived`: it was answered.
     void on_leave_stream(OpId operation, bool arrived, Effects& out) {
         waits_.on_leave_stream(operation, arrived, out);

@@ -12,6 +12,7 @@
 #include "endpoint/streams/look.hpp"
 #include "endpoint/streams/own_name_ping.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
+#include "endpoint/streams/seed_look.hpp"
 #include "endpoint/streams/stream_ping.hpp"
 #include "endpoint/streams/suspect_look.hpp"
 #include "wire/decode.hpp"
@@ -57,9 +58,13 @@ Endpoint::Endpoint(EndpointConfig config, Rng rng, Entropy& entropy, core::Quest
       packet_reader_(config_.frame, cipher_),
       joins_(config_.streams, swim_.state().log),
       seeds_(config_.streams.seeds_remembered_max),
-      seed_joining_(config_, Rng(rng.next())),
+      seed_joining_(config_, seed_guard_, Rng(rng.next())),
       streams_(config_, swim_, cipher_, effects_) {
-    joins_.set_on_proven([this](const std::string& seed) { seeds_.prove(seed); });
+    joins_.set_on_proven([this](const std::string& seed, JoinKind kind) {
+        seeds_.prove(seed);
+        seed_guard_.on_reached(seed);
+        if (kind == JoinKind::alone) swim_.on_joined_alone();
+    });
 }
 
 void Endpoint::start(TimePoint now, Actions& out) {
@@ -286,7 +291,7 @@ void Endpoint::perform_effects(TimePoint now, Actions& out) {
 
 void Endpoint::complete_step(TimePoint now, Actions& out) {
     perform_effects(now, out);
-    joins_.skip_members(swim_.state().members);
+    joins_.skip_members(swim_.state().members, swim_.state().self);
     while (const auto attempt = joins_.next_attempt()) begin_attempt(now, *attempt, out);
     if (!effects_.list().empty()) perform_effects(now, out);
     joins_.finish_complete(out);
@@ -310,6 +315,8 @@ void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions&
 
 std::unique_ptr<Conversation> Endpoint::conversation_for(const JoinAttempt& attempt) {
     if (attempt.step == JoinStep::ping) return std::make_unique<OwnNamePing>(swim_, joins_, attempt);
+    if (attempt.is_unasked && seed_guard_.needs_look(attempt.to))
+        return std::make_unique<SeedLook>(swim_.state(), seed_guard_, joins_, attempt);
     return std::make_unique<JoinExchange>(swim_, effects_, joins_, attempt);
 }
 
@@ -346,7 +353,11 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
                 streams_.open(now, look.to, std::move(look.name),
                               std::make_unique<SuspectLook>(swim_, effects_), out);
             },
-            [&](core::Announce& announce) { out.push(Announce{std::move(announce.event)}); },
+            [&](core::Announce& announce) {
+                if (const auto* const gone = std::get_if<NodeLeft>(&announce.event))
+                    seed_guard_.on_member_gone(gone->node.address);
+                out.push(Announce{std::move(announce.event)});
+            },
             [&](core::Finish& finish) {
                 out.push(Finish{
                     .operation = finish.operation, .error = finish.error, .round_trip = finish.round_trip});

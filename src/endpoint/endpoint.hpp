@@ -136,6 +136,7 @@ private:
     JoinOperations joins_;
     JoinEchoes echoes_{swim_, joins_};
     SeedMemory seeds_;
+    SeedGuard seed_guard_{config_, swim_.state()};
     SeedJoining seed_joining_;
     StreamDriver streams_;
     OperationDeadlines limits_;               // see is_limited()

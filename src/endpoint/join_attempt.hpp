@@ -36,6 +36,8 @@ struct JoinAttempt {
     JoinStep step = JoinStep::push;
     /// Our incarnation, as sent in this exchange.
     std::uint32_t told_incarnation = 0;
+    /// The first exchange of a background join, which may have to be a look (seed_guard.hpp).
+    bool is_unasked = false;
 };
 
 struct JoinVerdict {

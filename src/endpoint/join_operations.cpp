@@ -72,7 +72,8 @@ void JoinOperations::on_resolved(JoinId id, std::size_t seed, const std::string&
         // Two seeds may lead to the same address. Try it once.
         const bool is_new = join.targets.try_emplace(address).second;
         state->addresses.push_back(address);
-        if (is_new) enqueue(join, {.join = id, .to = address, .name = name});
+        const bool is_unasked = join.plan.kind != JoinKind::requested;
+        if (is_new) enqueue(join, {.join = id, .to = address, .name = name, .is_unasked = is_unasked});
     }
     state->error = std::move(error);
 }
@@ -121,15 +122,17 @@ JoinOperations::SeedState* JoinOperations::settle(JoinId id, std::size_t seed) {
 
 // --- attempts ------------------------------------------------------------------------------------
 
-void JoinOperations::skip_members(const core::MemberTable& members) {
+void JoinOperations::skip_members(const core::MemberTable& members, core::MemberId self) {
     for (auto& entry : joins_) {
         Join& join = entry.second;
         if (join.plan.kind != JoinKind::seed_rejoin || join.unsettled > 0) continue;
         if (std::exchange(join.has_skipped_members, true)) continue;
+        bool has_peer = false;
         for (const core::MemberId member : members.live()) {
             const auto target = join.targets.find(members[member].address());
-            if (target != join.targets.end() && !members[member].is_unreachable)
-                target->second.is_member = true;
+            if (target == join.targets.end() || members[member].is_unreachable) continue;
+            target->second.is_member = true;
+            if (member != self && !std::exchange(has_peer, true)) note_proven(join, target->first);
         }
         std::erase_if(join.waiting,
                       [&](const JoinAttempt& attempt) { return join.targets[attempt.to].is_member; });
@@ -158,6 +161,20 @@ void JoinOperations::on_connected(const JoinAttempt& attempt) {
 std::size_t JoinOperations::parallel_max(const Join& join) const {
     if (join.plan.kind != JoinKind::seed_rejoin) return limits_.join_parallel;
     return join.unsettled == 0 ? 1 : 0;
+}
+
+void JoinOperations::on_look(const JoinAttempt& attempt, const Result<void>& permission, bool lists_us) {
+    Join* join = find(attempt.join);
+    if (join == nullptr) return;
+    const bool is_rejoin = join->plan.kind == JoinKind::seed_rejoin;
+    if (!permission) {
+        was_rejoin_futile_ = is_rejoin;
+        return on_failure(attempt, permission.error());
+    }
+    if (is_rejoin && lists_us) return on_joined(attempt);
+    // Two seeds may have passed to two clusters, so only one is joined.
+    if (!std::exchange(join->has_passed_look, true)) return ask_again(attempt);
+    --join->running;
 }
 
 std::optional<JoinAttempt> JoinOperations::on_reply(const JoinAttempt& attempt, const JoinReply& reply,
@@ -198,7 +215,7 @@ void JoinOperations::note_proven(const Join& join, const SocketAddress& address)
     if (!on_proven_) return;
     for (const SeedState& seed : join.seeds) {
         const auto& all = seed.addresses;
-        if (std::find(all.begin(), all.end(), address) != all.end()) on_proven_(seed.text);
+        if (std::find(all.begin(), all.end(), address) != all.end()) on_proven_(seed.text, join.plan.kind);
     }
 }
 
@@ -208,6 +225,7 @@ void JoinOperations::ask_again(const JoinAttempt& attempt) {
     const bool was_unlisted = attempt.step != JoinStep::ping;
     if (join->plan.kind == JoinKind::seed_rejoin && was_unlisted) join->waiting.clear();
     join->waiting.push_front(attempt);
+    join->waiting.front().is_unasked = false;
     --join->running;  // not before: if memory runs out, the attempt has yet to fail
 }
 

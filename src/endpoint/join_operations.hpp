@@ -62,12 +62,14 @@ public:
 
     // For `seed_rejoin`: skips the addresses of live members, once all seeds are resolved. Takes
     // one pass over the members, however many addresses there are.
-    void skip_members(const core::MemberTable& members);
+    void skip_members(const core::MemberTable& members, core::MemberId self);
     // The next exchange to make, if a join may make another one now.
     std::optional<JoinAttempt> next_attempt();
     // The stream of this attempt is open.
     void on_connected(const JoinAttempt& attempt);
 
+    // We have looked instead of joining. If `permission` allows it, the attempt goes on.
+    void on_look(const JoinAttempt& attempt, const Result<void>& permission, bool lists_us);
     // Our side has merged the reply. nullopt: the attempt is over. Otherwise it goes on with the
     // attempt returned: pass that to ask_again() when the peer has merged, too.
     std::optional<JoinAttempt> on_reply(const JoinAttempt& attempt, const JoinReply& reply,
@@ -98,10 +100,11 @@ public:
     // nevertheless: a node that refuses us tells us of them first. A join that the application
     // requested does not count if we had company before it.
     bool is_refused() const { return is_refused_; }
-    // Whether the last join was a seed_rejoin that reached a node that listed us anyway.
+    // Whether the last join was a seed_rejoin that reached a node that listed us anyway, or
+    // a stranger.
     bool was_rejoin_futile() const { return was_rejoin_futile_; }
-    // Called when a seed has led to a node that lists us.
-    using OnProven = std::function<void(const std::string& seed)>;
+    // Called when a seed has led to a member, or to a node that lists us.
+    using OnProven = std::function<void(const std::string& seed, JoinKind kind)>;
     void set_on_proven(OnProven on_proven) { on_proven_ = std::move(on_proven); }
 
 private:
@@ -127,6 +130,7 @@ private:
         std::size_t unsettled = 0;  // seeds
         std::size_t running = 0;    // attempts, including those that wait for the peer to merge
         bool has_skipped_members = false;
+        bool has_passed_look = false;
         bool left_lookups = false;  // the join ends while names are still being looked up
         bool is_complete() const { return unsettled == 0 && waiting.empty() && running == 0; }
     };

@@ -13,10 +13,25 @@ void SeedJoining::start(TimePoint now) {
 
 bool SeedJoining::retries_for_application() const { return config_.swim.heal_interval > Duration::zero(); }
 
+bool SeedJoining::joins_only_once() const {
+    return config_.seed_rejoin_interval == Duration::zero() && !retries_for_application();
+}
+
+std::optional<TimePoint> SeedJoining::next_deadline() const {
+    if (!next_) return std::nullopt;
+    return std::min(*next_, guard_.second_look().value_or(*next_));
+}
+
 void SeedJoining::on_deadline(OperationContext& context) {
+    if (guard_.take_second_look(context.now)) {
+        is_second_look_due_ = true;
+        next_ = context.now;
+    }
     if (!next_ || context.now < *next_) return;
     const core::NodeContext& node = context.swim.state();
-    if (node.is_leaving || !context.joins.empty()) {
+    if (joins_only_once() && guard_.has_reached_a_seed()) {
+        next_.reset();
+    } else if (node.is_leaving || !context.joins.empty()) {
         next_ = context.now + first_pause;
     } else if (!node.has_company() || context.joins.is_refused()) {
         join_because_alone(context);
@@ -27,6 +42,7 @@ void SeedJoining::on_deadline(OperationContext& context) {
 
 void SeedJoining::join_because_alone(OperationContext& context) {
     if (std::exchange(seed_rejoin_due_, std::nullopt)) pause_ = first_pause;  // we had company
+    is_second_look_due_ = false;
     next_ = context.now + about(pause_);
     pause_ = std::min(2 * pause_, longest_pause);
     std::vector<std::string> seeds = config_.seeds;
@@ -42,17 +58,19 @@ void SeedJoining::join_because_alone(OperationContext& context) {
 // forgotten a node of our name takes us in only later.
 void SeedJoining::rejoin_seeds(OperationContext& context) {
     next_ = context.now + longest_pause;  // we may be alone by then
-    if (config_.seed_rejoin_interval == Duration::zero()) {
+    const Duration interval = joins_only_once() ? longest_pause : config_.seed_rejoin_interval;
+    const bool is_second_look = std::exchange(is_second_look_due_, false);
+    if (interval == Duration::zero()) {
         pause_ = first_pause;  // for when we are alone again
         return;
     }
-    if (context.now >= seed_rejoin_due_.value_or(context.now)) {
-        // Behind a load balancer, each check costs a seed a join, so the members take turns.
+    if (is_second_look || context.now >= seed_rejoin_due_.value_or(context.now)) {
+        // Each check costs a stranger, or a seed behind a load balancer, a push/pull. So the
+        // members take turns.
         const std::size_t members = context.swim.state().members.live_count();
-        const bool is_our_turn = pause_ < config_.seed_rejoin_interval ||
-                                 !context.joins.was_rejoin_futile() ||
+        const bool is_our_turn = is_second_look || pause_ < interval || !context.joins.was_rejoin_futile() ||
                                  rng_.below(members) < checks_per_interval;
-        pause_ = std::min(2 * pause_, config_.seed_rejoin_interval);
+        pause_ = std::min(2 * pause_, interval);
         seed_rejoin_due_ = context.now + about(pause_);
         if (is_our_turn) join_in_background(context, JoinKind::seed_rejoin, config_.seeds, rng_.next());
     }

@@ -7,6 +7,10 @@
 //   leads to a node that it does not list, and joins that one. Groups that started apart, because
 //   each found other addresses under the same name, thus become one cluster. The pauses between
 //   these checks double until they reach `seed_rejoin_interval`.
+// - Without that interval and without healing, all this ends for good once a seed is reached, as
+//   `retry_join` does in Serf and Consul.
+//
+// SeedGuard decides about addresses that may have passed to another cluster.
 //
 // Names are looked up anew each time. Nothing happens after a leave or while any join is under way.
 // Each pause varies by a quarter, so that nodes that started together do not dial together. Go has
@@ -17,6 +21,7 @@
 
 #include "base/rng.hpp"
 #include "endpoint/endpoint_config.hpp"
+#include "endpoint/seed_guard.hpp"
 
 namespace memberlist::endpoint {
 
@@ -31,11 +36,12 @@ public:
     // For one attempt with all seeds.
     static constexpr Duration timeout = std::chrono::seconds(30);
 
-    // `config` outlives this object.
-    SeedJoining(const EndpointConfig& config, Rng rng) : config_(config), rng_(rng) {}
+    // `config` and `guard` outlive this object.
+    SeedJoining(const EndpointConfig& config, SeedGuard& guard, Rng rng)
+        : config_(config), guard_(guard), rng_(rng) {}
 
     void start(TimePoint now);
-    std::optional<TimePoint> next_deadline() const { return next_; }
+    std::optional<TimePoint> next_deadline() const;
     // Begins a join if it is time for one.
     void on_deadline(OperationContext& context);
 
@@ -43,14 +49,17 @@ private:
     // Whether we also join the names that the application has joined.
     bool retries_for_application() const;
     void join_because_alone(OperationContext& context);
+    bool joins_only_once() const;
     void rejoin_seeds(OperationContext& context);
     Duration about(Duration pause);
 
     const EndpointConfig& config_;
+    SeedGuard& guard_;
     Rng rng_;
     std::optional<TimePoint> next_;
     Duration pause_ = first_pause;
     std::optional<TimePoint> seed_rejoin_due_;  // only while we have company
+    bool is_second_look_due_ = false;
 };
 
 }  // namespace memberlist::endpoint

@@ -30,6 +30,8 @@ Config dskit_config(std::shared_ptr<Tls> tls, const TransportLimits& limits) {
     config.limits.packet_bytes = dskit_packet_bytes;
     config.compression = CompressionMethod::none;
     config.decompressor = decompress_snappy;
+    // By default, dskit's members join once and forget failed members.
+    config.seed_rejoin_interval = config.heal_interval = Duration::zero();
     return config;
 }
 
@@ -38,6 +40,7 @@ Config alertmanager_config(std::shared_ptr<Tls> tls, const TransportLimits& limi
     Config config = guest_config(Framing::alertmanager, std::move(tls), limits);
     config.bind_port = alertmanager_port;
     config.push_pull_interval = std::chrono::seconds(60);
+    config.heal_retention = std::chrono::hours(6);  // its DefaultReconnectTimeout
     config.pings_per_probe = 1;
     return config;
 }

@@ -139,13 +139,21 @@ void FailureRules::end_suspicion(Member& member) {
     member.is_unreachable = false;
 }
 
-void FailureRules::remember(LostMembers& list, TimePoint now, const Member& member) {
-    list.add({.name = std::string(member.name()),
-              .address = member.address(),
-              .incarnation = member.incarnation,
-              .lost = now,
-              .has_answered = member.has_answered},
-             context_.rng);
+void FailureRules::remember(TimePoint now, const Member& member, bool has_left) {
+    LostMember gone{.name = std::string(member.name()),
+                    .address = member.address(),
+                    .incarnation = member.incarnation,
+                    .lost = now,
+                    .has_answered = member.has_answered,
+                    .has_left = has_left};
+    if (!has_left) context_.lost.add(gone, context_.rng);
+    // Forged messages must not erase that a member has answered us.
+    const LostMember* const earlier = context_.former.find(gone.name);
+    if (earlier != nullptr && earlier->has_answered && !gone.has_answered) {
+        if (earlier->address != gone.address) return;
+        gone.has_answered = true;
+    }
+    context_.former.add(std::move(gone), context_.rng);
 }
 
 void FailureRules::on_suspicion_timeout(TimePoint now, MemberId id, Effects& out) {
@@ -174,7 +182,7 @@ void FailureRules::mark_unreachable(TimePoint now, Member& member, Effects& out)
     // Partition healing must find it again: a member that has forgotten us answers our pings and
     // refutes our accusation, but gossips only to members that it knows. Only a push/pull brings
     // its refutation to us.
-    remember(context_.lost, now, member);
+    remember(now, member, false);
     Node silent = member.to_node();
     silent.is_unreachable = true;
     out.push(Announce{NodeUnreachable{std::move(silent)}});
@@ -243,8 +251,7 @@ void FailureRules::on_dead(TimePoint now, const wire::Dead& dead, Effects& out, 
     context_.counters.count<&Stats::dead_messages>();
     if (!is_graceful && !context_.is_self(dead.from)) note_accuser(dead.from);
     member.incarnation = dead.incarnation;
-    if (!is_graceful) remember(context_.lost, now, member);
-    if (member.has_answered) remember(context_.former, now, member);
+    remember(now, member, is_graceful);
     // Reported before the table changes, so that both agree if memory runs out.
     const NodeState state = is_graceful ? NodeState::left : NodeState::dead;
     Node gone = member.to_node();

@@ -58,7 +58,7 @@ private:
                          std::optional<std::string_view> accuser, Effects& out);
     void plan_look(TimePoint now, MemberId id);
     void note_accuser(std::string_view accuser);
-    void remember(LostMembers& list, TimePoint now, const Member& member);
+    void remember(TimePoint now, const Member& member, bool has_left);
     void stop_looking_for(TimePoint now, const wire::Dead& leave, bool is_gone);
     void mark_unreachable(TimePoint now, Member& member, Effects& out);
 

@@ -326,13 +326,13 @@ bool Membership::has_answered_at(const Claim& claim, const std::optional<MemberI
         const Member& member = context_.members[*known];
         if (member.has_answered && member.address() == claim.address) return true;
     }
-    const LostMember* lost = context_.lost.find(claim.message.node);
-    return lost != nullptr && lost->has_answered && lost->address == claim.address;
+    return context_.lost.has_answered_at(claim.message.node, claim.address);
 }
 
 // Even a member that has left since: the leave may have been forged.
 bool Membership::may_use_reserve(const Claim& claim, const std::optional<MemberId>& known) const {
-    return has_answered_at(claim, known) || context_.former.contains(claim.message.node, claim.address);
+    return has_answered_at(claim, known) ||
+           context_.former.has_answered_at(claim.message.node, claim.address);
 }
 
 void Membership::announce_self(TimePoint now, Effects& out, const std::optional<OpId>& waiter) {

@@ -4,12 +4,13 @@
 // The others may never have existed; they only help to recognize our own cluster (ClusterCheck).
 //
 // Bounded: when the list is full, a new member replaces a random one that has not answered us. If
-// all have, it replaces any of them, or is dropped if it has not answered us itself. Members that
-// left are never in the list. Not thread-safe.
+// all have, it replaces any of them, or is dropped if it has not answered us itself. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,7 @@ struct LostMember {
     TimePoint lost{};
     bool has_answered = false;  ///< It has answered us from `address`.
     TimePoint next_try = {};    ///< Not to be tried before then.
+    bool has_left = false;      ///< Only in NodeContext::former.
 };
 
 class LostMembers {
@@ -50,11 +52,16 @@ public:
         const LostMember* lost = find(name);
         return lost != nullptr && lost->address == address;
     }
+    bool has_answered_at(std::string_view name, const SocketAddress& address) const {
+        const LostMember* lost = find(name);
+        return lost != nullptr && lost->has_answered && lost->address == address;
+    }
     // Sets LostMember::next_try. Ignores a name that is not in the list.
     void postpone(std::string_view name, TimePoint until) {
         if (const LostMember* lost = find(name))
             members_[static_cast<std::size_t>(lost - members_.data())].next_try = until;
     }
+    std::span<const LostMember> all() const { return members_; }
     std::size_t size() const { return members_.size(); }
     // Members that have answered us.
     std::size_t answered() const { return answered_; }

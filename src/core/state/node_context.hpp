@@ -122,7 +122,7 @@ struct NodeContext {
     MemberTable members;
     bool needs_room = false;  // the table has refused a member, and forgotten none since
     LostMembers lost;
-    LostMembers former;             // those that had answered us before they failed or left
+    LostMembers former;             // those that failed or left, even if they are back
     MemberId self{};                // valid after start(); our own record is never removed
     std::uint32_t incarnation = 0;  // ours, as last announced
     bool is_leaving = false;

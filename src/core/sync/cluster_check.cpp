@@ -4,28 +4,64 @@
 
 namespace memberlist::core {
 
+Error staying_apart_from(const SocketAddress& address) {
+    return {Errc::refused_by_policy,
+            "the node there may belong to another cluster by now; if it belongs to ours, call join() or run "
+            "'memberlist-agent join " +
+                address.to_string() + "'"};
+}
+
+ClusterCheck::ClusterCheck(const NodeContext& context, std::string name, const SocketAddress& address)
+    : context_(context), name_(std::move(name)), address_(address), had_peers_(context.has_company()) {
+    if (had_peers_) return;
+    for (const LostMember& member : context.former.all()) {
+        if (!member.has_left) unlisted_failed_.insert(member.address);
+    }
+}
+
 std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
     const std::size_t end = std::min(reply.nodes.size(), next_ + context_.config.merge_entries_per_step);
     for (; next_ < end; ++next_) {
         const wire::PushNodeState& node = reply.nodes[next_];
-        const auto address = context_.address_in(node.address.bytes, node.port);
-        if (!address) continue;
-        if (node.name == name_ && *address == address_) {
-            lists_itself_ = true;
-        } else if (is_known(node.name, *address)) {
-            return LookVerdict::ours;
-        } else if (!context_.former.contains(node.name, *address)) {
-            lists_strangers_ = true;
-        }
+        if (const auto address = context_.address_in(node.address.bytes, node.port)) read(node, *address);
     }
     if (next_ < reply.nodes.size()) return std::nullopt;
-    return lists_itself_ && !lists_strangers_ ? LookVerdict::ours : LookVerdict::foreign;
+    if (lists_our_side_) return LookVerdict::ours;
+    if (!lists_known_) return LookVerdict::foreign;
+    return lists_strangers_ ? LookVerdict::ambiguous : LookVerdict::ours;
 }
 
-bool ClusterCheck::is_known(std::string_view name, const SocketAddress& address) const {
-    const auto id = context_.members.find(name);  // ourselves included
-    if (id && context_.members[*id].address() == address) return true;
-    return context_.lost.contains(name, address);
+void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& address) {
+    const auto is_listed_as = [&](NodeState state) { return node.state == static_cast<std::int64_t>(state); };
+    unlisted_failed_.erase(address);
+    const auto id = context_.members.find(node.name);
+    const bool is_in_table = id && context_.members[*id].address() == address;
+    if (is_in_table && *id == context_.self) {
+        lists_our_side_ = true;
+        lists_us_as_alive_ = is_listed_as(NodeState::alive);
+    } else if (is_in_table && context_.members[*id].state == NodeState::alive) {
+        // One that left them may have moved from their cluster to ours.
+        lists_our_side_ = lists_our_side_ || !is_listed_as(NodeState::left);
+    } else if (context_.former.contains(node.name, address)) {
+        lists_known_ = true;
+        lists_failed_ = lists_failed_ || !context_.former.find(node.name)->has_left;
+    } else if (is_in_table || context_.lost.contains(node.name, address) ||
+               (node.name == name_ && address == address_)) {
+        lists_known_ = true;
+    } else {
+        lists_strangers_ = true;
+    }
+}
+
+// A failed member whose address the node lists is in its cluster already, or has been replaced. Any
+// other one may be behind a partition. We give these up only for a cluster that has some of our
+// failed members, and only once we have stopped gossiping to them.
+bool ClusterCheck::would_make_us_a_bridge() const {
+    if (had_peers_ || context_.has_company()) return true;
+    if (unlisted_failed_.empty()) return false;
+    return !lists_failed_ || std::ranges::any_of(context_.members.all(), [&](MemberId id) {
+        return id != context_.self && unlisted_failed_.contains(context_.members[id].address());
+    });
 }
 
 }  // namespace memberlist::core

@@ -1,17 +1,15 @@
 // ClusterCheck: decides whether a node that we look at belongs to our cluster.
 //
-// A lost member's address may now belong to another node, even to one with the same name: two
-// clusters without labels may use the same names. So a name alone proves nothing. The node belongs
-// to our cluster if the table in its reply lists
-//   - us, at our address, or
-//   - another member that we know, or remember as lost, at the address that we know, or
-//   - the node itself, under the name that we expect, and at most former members: it has
-//     restarted, or has forgotten the rest. Members that left (NodeContext::former) prove nothing
-//     by themselves, as they may have moved to another cluster.
-// The states in which they are listed do not matter.
+// A departed member's address may now belong to another node, even to one with the same name, and
+// several hosts may have moved to another cluster together. The node belongs to our cluster if the
+// table in its reply lists
+//   - us, or another member that is alive on our side, at the address that we know, or
+//   - no stranger: only the member that we expect, and others that have failed or left here.
+// Beside strangers, departed members prove nothing. Go has no counterpart.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/state/node_context.hpp"
@@ -20,29 +18,44 @@ namespace memberlist::core {
 
 enum class LookVerdict : std::uint8_t {
     ours,       ///< The node belongs to our cluster.
-    foreign,    ///< It does not, as far as we can tell.
+    ambiguous,  ///< It lists strangers beside members that we knew.
+    foreign,    ///< It lists nobody that we knew.
     refused,    ///< It accepted the stream but not our push/pull: its key or label may differ.
     no_answer,  ///< Nobody answered.
 };
 
+// Why we do not join the node at `address`, and how an operator can.
+Error staying_apart_from(const SocketAddress& address);
+
 class ClusterCheck {
 public:
-    // `name` and `address`: the member that we expect. `context` outlives this object.
-    ClusterCheck(const NodeContext& context, std::string name, const SocketAddress& address)
-        : context_(context), name_(std::move(name)), address_(address) {}
+    // `name`: the member that we expect at `address`; empty if any will do. `context` outlives this
+    // object.
+    ClusterCheck(const NodeContext& context, std::string name, const SocketAddress& address);
 
     // Reads at most SwimConfig::merge_entries_per_step further entries of `reply`, which has to be
-    // the same message each time. Returns nullopt while it is undecided.
+    // the same message each time. Returns nullopt until it has read all.
     std::optional<LookVerdict> advance(const wire::PushPull& reply);
 
+    // --- once there is a verdict ---
+    bool lists_us_as_alive() const { return lists_us_as_alive_; }
+    bool is_peer_alone() const { return next_ == 1; }
+    // Whether other members of ours could follow us into the node's cluster if we joined it.
+    bool would_make_us_a_bridge() const;
+
 private:
-    bool is_known(std::string_view name, const SocketAddress& address) const;
+    void read(const wire::PushNodeState& node, const SocketAddress& address);
 
     const NodeContext& context_;
     const std::string name_;
     const SocketAddress address_;
-    std::size_t next_ = 0;  // the entry to read next
-    bool lists_itself_ = false;
+    const bool had_peers_;
+    std::size_t next_ = 0;                     // the entry to read next
+    std::set<SocketAddress> unlisted_failed_;  // only while we are alone
+    bool lists_us_as_alive_ = false;
+    bool lists_our_side_ = false;
+    bool lists_known_ = false;
+    bool lists_failed_ = false;
     bool lists_strangers_ = false;
 };
 

@@ -83,12 +83,33 @@ void PartitionHealing::on_look(const SocketAddress& address, std::string_view na
     if (context_.is_leaving || verdict == LookVerdict::no_answer) return;
     if (verdict != LookVerdict::ours) spare_stranger(name);
     if (verdict == LookVerdict::refused) return;
+    if (verdict == LookVerdict::ambiguous) return advise_join(address, name);
     if (verdict == LookVerdict::foreign) {
         return context_.log.info("The address of a lost member now belongs to a node of another cluster",
                                  {{"node", name}, {"address", address}});
     }
     context_.log.info("Found a lost member again", {{"node", name}, {"address", address}});
     out.push(StartPushPull{.to = address, .name = std::string(name), .is_join = true});
+}
+
+// One line stands for all members that were lost before it.
+void PartitionHealing::advise_join(const SocketAddress& address, std::string_view name) {
+    const LostMember* const lost = context_.lost.find(name);
+    if (lost == nullptr || lost->lost <= advised_) return;
+    advised_ = looked_;
+    context_.log.warn("not joining the lost member {node} at {address}: {error}",
+                      {{"node", name}, {"address", address}, {"error", staying_apart_from(address)}});
+}
+
+void PartitionHealing::on_joined_alone() {
+    const auto is_stranger = [&](MemberId id) {
+        const Member& member = context_.members[id];
+        return id != context_.self && !context_.former.contains(member.name(), member.address());
+    };
+    const bool was_seed_alone = context_.members.live_count() <= 2;
+    if (was_seed_alone || std::ranges::none_of(context_.members.live(), is_stranger)) return;
+    context_.lost.remove_lost_before(TimePoint::max());
+    context_.former.remove_lost_before(TimePoint::max());
 }
 
 }  // namespace memberlist::core

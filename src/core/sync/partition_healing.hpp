@@ -38,8 +38,12 @@ public:
     void on_tick(TimePoint now, Effects& out);
     // Our look at `address`, where we expected `name`, has ended.
     void on_look(const SocketAddress& address, std::string_view name, LookVerdict verdict, Effects& out);
+    // We were alone, and have joined a seed by ourselves. If its cluster may be another one, we
+    // forget the members that we had, or we would lead them into it.
+    void on_joined_alone();
 
 private:
+    void advise_join(const SocketAddress& address, std::string_view name);
     bool is_our_turn(TimePoint now);
     void try_one(TimePoint now, Effects& out);
     Duration pause_after(Duration lost_for) const;
@@ -49,6 +53,7 @@ private:
     NodeContext& context_;
     bool is_looking_ = false;
     TimePoint looked_{};  // when the last look began
+    TimePoint advised_ = TimePoint::min();
 };
 
 }  // namespace memberlist::core

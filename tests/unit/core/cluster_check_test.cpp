@@ -47,7 +47,7 @@ TEST_CASE("a node that lists us at our address, in any state, belongs to our clu
     const auto state = GENERATE(NodeState::alive, NodeState::suspect, NodeState::dead, NodeState::left);
     const Listed stranger{"web", at("10.9.9.9:7946")};
     CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.1:7946"), state}}) == LookVerdict::ours);
-    CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.7:7946"), state}}) == LookVerdict::foreign);
+    CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.7:7946"), state}}) == LookVerdict::ambiguous);
 }
 
 TEST_CASE("a node that lists only itself belongs to our cluster if it has the expected name") {
@@ -68,8 +68,12 @@ TEST_CASE("a node belongs to our cluster if it lists a member of ours by name an
     REQUIRE_FALSE(s.knows("n4"));
     CHECK(judge(s, {home("n2"), home("n3")}) == LookVerdict::ours);
     CHECK(judge(s, {home("n2"), home("n4")}) == LookVerdict::ours);  // we remember it as lost
+    const Listed stranger{"web", at("10.9.9.9:7946")};
+    CHECK(judge(s, {home("n2"), home("n4"), stranger}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n3", NodeState::dead), stranger}) == LookVerdict::ours);
+    CHECK(judge(s, {home("n2"), home("n3", NodeState::left), stranger}) == LookVerdict::ambiguous);
     CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}, {"n4", at("10.9.0.4:7946")}}) ==
-          LookVerdict::foreign);
+          LookVerdict::ambiguous);
     CHECK(judge(s, {{"new name", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::ours);
 }
 
@@ -82,9 +86,9 @@ TEST_CASE("a member that left us is no stranger in a node's table, and no proof 
     REQUIRE_FALSE(s.knows("n3"));
     REQUIRE(s.swim.state().former.find("n3") != nullptr);
     CHECK(judge(s, {home("n2"), home("n3")}) == LookVerdict::ours);
-    CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}}) == LookVerdict::foreign);
-    CHECK(judge(s, {home("n2"), home("n3"), {"web", at("10.9.9.9:7946")}}) == LookVerdict::foreign);
-    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::foreign);
+    CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n3"), {"web", at("10.9.9.9:7946")}}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::ambiguous);
 }
 
 TEST_CASE("the verdict does not depend on how many entries are read at a time") {
@@ -94,7 +98,7 @@ TEST_CASE("the verdict does not depend on how many entries are read at a time") 
     s.alive("n3");
     std::vector<Listed> table{home("n2")};
     for (int i = 0; i < 9; ++i) table.push_back({"n" + std::to_string(i), at("10.9.0.1:7946")});
-    CHECK(judge(s, table) == LookVerdict::foreign);
+    CHECK(judge(s, table) == LookVerdict::ambiguous);
     table.push_back(home("n3"));
     CHECK(judge(s, table) == LookVerdict::ours);
 }

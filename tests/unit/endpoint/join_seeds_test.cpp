@@ -226,7 +226,7 @@ TEST_CASE("the one seed that belongs to no member is dialed, however many seeds 
     const JoinId join =
         joins.start({.kind = endpoint::JoinKind::seed_rejoin, .deadline = {}}, {"seeds.test"});
     joins.on_resolved(join, 0, "", seeds);
-    joins.skip_members(members);
+    joins.skip_members(members, {});
     const auto attempt = joins.next_attempt();
     REQUIRE(attempt);
     CHECK(attempt->to == stranger);

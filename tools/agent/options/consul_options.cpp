@@ -112,6 +112,8 @@ Result<void> apply_consul(Options& options) {
     if (!preset) return refused(preset.error().detail);
     if (!options.is_given("dead_node_reclaim_time"))
         options.config.dead_node_reclaim_time = preset->node.dead_node_reclaim_time;
+    if (!options.is_given("seed_rejoin_interval"))
+        options.config.seed_rejoin_interval = preset->node.seed_rejoin_interval;
     if (!options.is_given("reconnect_timeout")) options.serf.reconnect_timeout = preset->reconnect_timeout;
     if (!options.is_given("serf-protocol")) options.serf.protocol = preset->protocol;
     for (const auto& [name, value] : preset->tags) {

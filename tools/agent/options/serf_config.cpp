@@ -109,8 +109,10 @@ bool SerfSetting::is_unset_by(std::string_view value) const {
 std::span<const SerfSetting> serf_settings() { return serf_setting_rows; }
 
 void use_serf_defaults(CLI::App& app) {
-    const std::pair<const char*, const char*> defaults[] = {
-        {"--serf", "true"}, {"--rpc", "127.0.0.1:7373"}, {"--leave-on-terminate", "false"}};
+    const std::pair<const char*, const char*> defaults[] = {{"--serf", "true"},
+                                                            {"--rpc", "127.0.0.1:7373"},
+                                                            {"--leave-on-terminate", "false"},
+                                                            {"--seed-rejoin-interval", "0"}};
     for (const auto& [name, value] : defaults) {
         if (CLI::Option* const option = app.get_option(name); option->empty()) option->add_result(value);
     }
