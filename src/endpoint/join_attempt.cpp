@@ -2,11 +2,25 @@
 
 namespace memberlist::endpoint {
 
+namespace {
+
+JoinVerdict judge_absence(const JoinAttempt& attempt, const JoinReply& reply) {
+    using Kind = JoinVerdict::Kind;
+    constexpr std::uint8_t inconclusive_checks_max = 4;  // 15 rounds of gossip: see JoinEchoes
+    if (!reply.may_be_balanced) return {Kind::refused};
+    if (attempt.inconclusive_checks < inconclusive_checks_max) return {Kind::unproven, JoinStep::echo};
+    const bool is_name_taken = reply.record && !reply.record->is_here;
+    return {reply.has_packets || is_name_taken ? Kind::refused : Kind::joined};
+}
+
+}  // namespace
+
 JoinVerdict judge_reply(const JoinAttempt& attempt, const JoinReply& reply, std::uint32_t incarnation) {
     using Kind = JoinVerdict::Kind;
     const auto& record = reply.record;
     const bool lists_us = record && record->is_here && record->is_live();
-    if (attempt.step == JoinStep::check) return {lists_us ? Kind::joined : Kind::refused};
+    if (attempt.step == JoinStep::check)
+        return lists_us ? JoinVerdict{Kind::joined} : judge_absence(attempt, reply);
 
     const bool is_up_to_date =
         lists_us && record->state == NodeState::alive && record->incarnation == incarnation;

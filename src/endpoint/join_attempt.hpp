@@ -4,6 +4,10 @@
 // merge delegate or version check turned away seems to have joined (Go: net.go handleConn,
 // mergeRemoteState). So the reply to a join can prove that the peer lists us, but not that it does
 // not. Once the peer has closed the stream, it has merged. Then we ask again.
+//
+// Behind a load balancer, that question may reach another node, which has yet to hear of us. Its
+// answer is a refusal only once gossip has had its time. Without such evidence, an answered join
+// counts, as in Go.
 #pragma once
 
 #include <optional>
@@ -38,6 +42,10 @@ struct JoinAttempt {
     std::uint32_t told_incarnation = 0;
     /// The first exchange of a background join, which may have to be a look (seed_guard.hpp).
     bool is_unasked = false;
+    /// Checks that did not list us, but may have reached another node than the push.
+    std::uint8_t inconclusive_checks = 0;
+    /// Stats::datagrams_received when we pushed.
+    std::uint64_t packets_before = 0;
 };
 
 struct JoinVerdict {
@@ -51,6 +59,10 @@ struct JoinReply {
     bool lists_others = false;
     /// Somebody has dialed us during the exchange: perhaps we did.
     bool may_be_ours = false;
+    /// The address is no member's own, and several members may be behind it.
+    bool may_be_balanced = false;
+    /// Packets have arrived since we pushed, so gossip can work.
+    bool has_packets = false;
 };
 
 // Judges the reply to `attempt`. `incarnation`: ours by now.

@@ -7,6 +7,10 @@ namespace memberlist::endpoint {
 
 void JoinEchoes::start(TimePoint now, const JoinAttempt& attempt, core::Effects& out) {
     const core::NodeContext& us = swim_.state();
+    if (attempt.inconclusive_checks > 0) {
+        const Duration pause = us.config.gossip_interval * (1 << (attempt.inconclusive_checks - 1));
+        return echoes_.push_back({.attempt = attempt, .seq_no = {}, .deadline = now + pause});
+    }
     const auto live = us.members.live();
     const auto seed = std::find_if(live.begin(), live.end(), [&](core::MemberId id) {
         return us.members[id].address() == attempt.to && us.members[id].has_answered;

@@ -20,7 +20,7 @@ public:
     JoinEchoes(core::Swim& swim, JoinOperations& joins) : swim_(swim), joins_(joins) {}
 
     // Pings the member at the attempt's address. If there is none, as behind a load balancer, asks
-    // for the check at once.
+    // for the check at once. After inconclusive checks, waits 1, 2, 4 and 8 rounds of gossip first.
     void start(TimePoint now, const JoinAttempt& attempt, core::Effects& out);
     void on_message(TimePoint now, const SocketAddress& from, const wire::PacketMessage& message);
     // Asks for the checks that are due. Call it after each packet, too.
@@ -31,7 +31,7 @@ public:
 private:
     struct Echo {
         JoinAttempt attempt;
-        std::uint32_t seq_no = 0;
+        std::optional<std::uint32_t> seq_no;
         TimePoint deadline;
     };
 

@@ -182,9 +182,14 @@ std::optional<JoinAttempt> JoinOperations::on_reply(const JoinAttempt& attempt, 
     const JoinVerdict verdict = judge_reply(attempt, reply, incarnation);
     switch (verdict.kind) {
         case JoinVerdict::Kind::unproven: {
-            if (Join* join = find(attempt.join)) join->targets[attempt.to].progress = JoinProgress::answered;
             JoinAttempt next = attempt;
             next.step = verdict.next;
+            if (attempt.step == JoinStep::check) ++next.inconclusive_checks;
+            if (Join* join = find(attempt.join)) {
+                Target& target = join->targets[attempt.to];
+                target.progress = JoinProgress::answered;
+                target.awaits_gossip = next.inconclusive_checks > 0;
+            }
             return next;
         }
         case JoinVerdict::Kind::refused: on_failure(attempt, refusal_of(reply.record)); break;
@@ -232,6 +237,7 @@ void JoinOperations::ask_again(const JoinAttempt& attempt) {
 void JoinOperations::on_failure(const JoinAttempt& attempt, const Error& error, Error shown) {
     Join* join = find(attempt.join);
     if (join == nullptr) return;
+    if (join->targets[attempt.to].is_joined) return;  // by expire(), which ends its stream
     if (attempt.step == JoinStep::check && error.code != Errc::join_refused) {
         shown.detail = "the peer answered, but could not be asked whether it lists us: " + shown.message();
     }
@@ -247,6 +253,10 @@ std::vector<JoinId> JoinOperations::expire(TimePoint now) {
     for (auto& [id, join] : joins_) {
         if (!join.plan.deadline || *join.plan.deadline > now) continue;
         for (auto& [address, target] : join.targets) {
+            if (target.is_open() && target.awaits_gossip) {
+                target.is_joined = true;
+                note_proven(join, address);
+            }
             if (target.is_open()) target.error = explain_join_deadline(target.progress);
         }
         fail_open(join, {Errc::timed_out,

@@ -81,8 +81,8 @@ public:
     void on_failure(const JoinAttempt& attempt, const Error& error, Error shown);
     void on_failure(const JoinAttempt& attempt, const Error& error) { on_failure(attempt, error, error); }
 
-    // Fails what is still open with `timed_out` in every join whose deadline has passed. These
-    // joins are then complete.
+    // Fails what is still open with `timed_out` in every join whose deadline has passed. An
+    // address that only awaits gossip counts as joined. These joins are then complete.
     std::vector<JoinId> expire(TimePoint now);
     std::optional<TimePoint> next_deadline() const;
 
@@ -111,7 +111,8 @@ private:
     struct Target {
         JoinProgress progress = JoinProgress::waiting;
         bool is_joined = false;
-        bool is_member = false;  // see skip_members()
+        bool is_member = false;      // see skip_members()
+        bool awaits_gossip = false;  // see JoinAttempt::inconclusive_checks
         std::optional<Error> error;
         bool is_open() const { return !is_joined && !error; }
         void note(JoinProgress now) { progress = std::max(progress, now); }

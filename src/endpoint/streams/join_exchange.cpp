@@ -13,6 +13,7 @@ Result<Next> JoinExchange::open(StreamHandle& stream) {
         swim_.counters().count<&Stats::join_checks>();
         stream.send_empty_state();
     } else {
+        attempt_.packets_before = swim_.state().counters.datagrams_received;
         swim_.on_join_sent(stream.now(), stream.peer());
         stream.send_local_state(true);
     }
@@ -29,11 +30,16 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
     const auto merged = swim_.merge(stream.now(), stream.peer(), remote, merge_, effects_);
     if (!merged) return merged.error();
     if (!*merged) return Next::more;
+    const core::NodeContext& us = swim_.state();
+    const bool may_be_balanced = attempt_.step == JoinStep::check && us.members.live_count() > 2 &&
+                                 us.members.find_live(attempt_.to) == nullptr;
     auto next = joins_.on_reply(attempt_,
                                 {.record = merge_.own_record(),
                                  .lists_others = merge_.lists_others(),
-                                 .may_be_ours = stream.has_accepted_since_dial()},
-                                swim_.state().incarnation);
+                                 .may_be_ours = stream.has_accepted_since_dial(),
+                                 .may_be_balanced = may_be_balanced,
+                                 .has_packets = us.counters.datagrams_received > attempt_.packets_before},
+                                us.incarnation);
     if (!next) return Next::finish;
     attempt_ = std::move(*next);
     return Next::await_end;
