@@ -56,7 +56,7 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
       leave_propagate_delay_(config.leave_propagate_delay),
       log_(config.node.log, config.node.log_level, config.node.name, config.node.clock),
       core_(core_config(config, Rng(random_seed(config.node))), Rng(random_seed(config.node)), matcher_,
-            snapshot.content.clocks),
+            snapshot.content.clocks, snapshot.content.doubted),
       replay_(has_seeds_, config.replays_events || resumes_events(snapshot.content, config.node.name)),
       metrics_(config.node.metrics.get(), config.node.metric_labels),
       snapshot_(

@@ -22,7 +22,8 @@ SnapshotClocks usable(SnapshotClocks clocks) {
 
 }  // namespace
 
-Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& last_run)
+Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& last_run,
+           DoubtedClocks doubted)
     : context_(std::move(config), rng),
       tags_(context_.config.tags),
       delivery_(context_),
@@ -31,9 +32,11 @@ Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& l
       internal_queries_(context_),
       own_queries_(context_),
       received_queries_(context_, matcher, internal_queries_),
-      exchange_(context_, membership_, events_),
+      exchange_(context_, membership_, events_, received_queries_),
       coordinates_(context_.rng),
       noted_clocks_(usable(last_run)) {
+    exchange_.resume_if_passed(doubted.event_clock ? std::exchange(noted_clocks_.event_clock, 0) : 0,
+                               doubted.query_clock ? std::exchange(noted_clocks_.query_clock, 0) : 0);
     context_.clock.restore(noted_clocks_.clock);
     context_.event_clock.restore(noted_clocks_.event_clock);
     context_.query_clock.restore(noted_clocks_.query_clock);

@@ -18,8 +18,9 @@ namespace memberlist::serf {
 
 class Core {
 public:
-    // `matcher` outlives this object. `last_run`: what its snapshot says.
-    Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& last_run = {});
+    // `matcher` outlives this object. `last_run` and `doubted`: what its snapshot says.
+    Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& last_run = {},
+         DoubtedClocks doubted = {});
     Core(const Core&) = delete;
     Core& operator=(const Core&) = delete;
 

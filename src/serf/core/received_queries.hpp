@@ -32,8 +32,8 @@ public:
 
     // Queries before `time` are from our last run.
     void ignore_before(LamportTime time) { first_time_ = std::max(first_time_, time); }
-    // Of the queries that were received.
-    LamportTime last_time() const { return last_time_; }
+    // Of the queries that were received or are ignored.
+    LamportTime last_time() const { return first_time_ > last_time_ ? first_time_ - 1 : last_time_; }
 
 private:
     // Where the answer goes.

@@ -80,9 +80,16 @@ bool read_record(std::string_view line, bool keeps_left, Snapshot& snapshot) {
         return true;
     }
     if (take(line, clock)) return read_time(line, snapshot.clocks.clock);
-    if (take(line, query_clock)) return read_time(line, snapshot.clocks.query_clock);
+    // A run that is leaving still writes clocks. The next run begins with its own member.
+    const bool is_next_run = !snapshot.nodes.empty();
+    if (take(line, query_clock)) {
+        if (!read_time(line, snapshot.clocks.query_clock)) return false;
+        if (is_next_run) snapshot.doubted.query_clock = false;
+        return true;
+    }
     if (take(line, event_clock)) {
         if (!read_time(line, snapshot.clocks.event_clock)) return false;
+        if (is_next_run) snapshot.doubted.event_clock = false;
         snapshot.has_event_clock = true;
         return true;
     }
@@ -91,6 +98,7 @@ bool read_record(std::string_view line, bool keeps_left, Snapshot& snapshot) {
         snapshot.nodes.clear();
         snapshot.failed.clear();
         snapshot.answered.clear();
+        snapshot.doubted = {.event_clock = true, .query_clock = true};
     }
     return true;
 }

@@ -14,7 +14,7 @@
 
 namespace memberlist::serf {
 
-// Voids the members before it. In Go it voids the clocks, too, so old events are reported again.
+// Voids the members before it. In Go it voids the clocks, too; see DoubtedClocks.
 inline constexpr std::string_view snapshot_leave = "leave";
 // Says that the node has missed no event, although it has seen none.
 inline constexpr std::string_view snapshot_no_events = "event-clock: 0\n";
@@ -47,11 +47,20 @@ struct SnapshotClocks {
 // The lines for all clocks that differ from `before`, each with a line break.
 std::string snapshot_lines(const SnapshotClocks& clocks, const SnapshotClocks& before = {});
 
+// The clocks that date from before a leave. The node may since have been sent to a cluster that
+// began anew, so they count only if the first peer's clocks have passed them. Go forgets them, and
+// reports old events again.
+struct DoubtedClocks {
+    bool event_clock = false;
+    bool query_clock = false;
+};
+
 struct Snapshot {
     std::map<std::string, std::string> nodes;   // the address of each member that was there
     std::map<std::string, std::string> failed;  // and of each that had failed
     std::set<std::string> answered;             // members that had answered us
     SnapshotClocks clocks;
+    DoubtedClocks doubted;
     bool has_event_clock = false;
 
     std::size_t known_lines = 0;    // without comments and empty lines

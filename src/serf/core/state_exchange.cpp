@@ -154,6 +154,10 @@ void StateExchange::take_over_clocks(const Merge& merge) {
     witness(context_.query_clock, merge.fields.query_time);
     if (witness(context_.event_clock, merge.fields.event_time) && merge.ignores_old_events)
         events_.ignore_before(merge.fields.event_time);
+    if (const LamportTime last = std::exchange(doubted_event_time_, 0); last < context_.event_clock.now())
+        events_.ignore_before(last + 1);
+    if (const LamportTime last = std::exchange(doubted_query_time_, 0); last < context_.query_clock.now())
+        queries_.ignore_before(last + 1);
 }
 
 void StateExchange::advance(TimePoint now) {

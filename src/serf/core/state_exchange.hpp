@@ -17,6 +17,7 @@
 
 #include "msgpack/reader.hpp"
 #include "serf/core/membership.hpp"
+#include "serf/core/received_queries.hpp"
 #include "serf/core/state_codec.hpp"
 #include "serf/core/user_events.hpp"
 
@@ -25,8 +26,14 @@ namespace memberlist::serf {
 class StateExchange {
 public:
     // All arguments outlive this object.
-    StateExchange(Context& context, Membership& membership, UserEvents& events)
-        : context_(context), membership_(membership), events_(events) {}
+    StateExchange(Context& context, Membership& membership, UserEvents& events, ReceivedQueries& queries)
+        : context_(context), membership_(membership), events_(events), queries_(queries) {}
+
+    // Ignores the events and queries up to these times if the first peer's clocks have passed them.
+    void resume_if_passed(LamportTime last_event, LamportTime last_query) {
+        doubted_event_time_ = last_event;
+        doubted_query_time_ = last_query;
+    }
 
     Bytes encode() const;
     // Takes over a peer's state; advance() merges it. `ignores_old_events`: those that were sent
@@ -78,6 +85,9 @@ private:
     Context& context_;
     Membership& membership_;
     UserEvents& events_;
+    ReceivedQueries& queries_;
+    LamportTime doubted_event_time_ = 0;
+    LamportTime doubted_query_time_ = 0;
     std::deque<Merge> merges_;
     std::size_t held_bytes_ = 0;
     std::uint64_t last_merge_ = 0;
