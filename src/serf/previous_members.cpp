@@ -29,11 +29,15 @@ void PreviousMembers::clear() {
 }
 
 PreviousMembers::Step PreviousMembers::next(TimePoint now, const MemberTable& known,
-                                            const RecentIntents& intents) {
-    constexpr std::size_t dialed_per_step = 8;
+                                            const RecentIntents& intents, bool has_seeds) {
     constexpr std::size_t checked_per_step = 1'000;
     if (waiting_.empty()) return end_round(now, known);
     Step step;
+    const bool is_alone = known.present() <= 1;
+    step.is_last_resort = round_ == 1 && is_alone && !has_seeds;
+    // The first member that answers tells us who has left.
+    const bool is_first_step = round_ == 0 && is_alone && tried_.empty();
+    const std::size_t dialed_per_step = step.is_last_resort || is_first_step ? 1 : 8;
     for (std::size_t i = 0; i < checked_per_step && !waiting_.empty(); ++i, waiting_.pop_front()) {
         if (step.to_dial.size() == dialed_per_step) break;
         const SnapshotMember& member = waiting_.front();
@@ -43,7 +47,7 @@ PreviousMembers::Step PreviousMembers::next(TimePoint now, const MemberTable& kn
             continue;
         }
         // The members of a cluster take turns, as in Membership::reconnect().
-        if (is_first_round_ || rng_.below(known.present()) == 0) step.to_dial.push_back(member);
+        if (round_ == 0 || rng_.below(known.present()) == 0) step.to_dial.push_back(member);
         tried_.push_back(member);
     }
     // It was probably restarted under another name. Go would log a warning for each of our pings.
@@ -72,7 +76,7 @@ PreviousMembers::Step PreviousMembers::end_round(TimePoint now, const MemberTabl
             step.snapshot_lines += snapshot_line_to_forget(tried_.back().name) + '\n';
     }
     waiting_.swap(tried_);
-    is_first_round_ = false;
+    ++round_;
     return step;
 }
 

@@ -390,16 +390,15 @@ void RunningSerf::join_previous_after(Duration pause) {
 
 // Returns to the cluster of our last run. The others remember us, so nothing is announced.
 //
-// As in Go, a node that has nothing else joins whoever is at the address of a living member. In all
-// other cases the member has to answer to its name first. Unlike joins, these pings do not hold up
-// the attempts to join the seeds.
+// A member has to answer to its name first. Unlike joins, these pings do not hold up the attempts
+// to join the seeds. If none has answered, a node without seeds joins whoever is at their
+// addresses, as in Go.
 void RunningSerf::join_previous() {
     if (snapshot_.previous().empty() || look([](const Core& core) { return core.is_leaving(); })) return;
     const auto step = look([this](const Core& core) {
-        return snapshot_.previous().next(now(), core.context().members, core.recent_intents());
+        return snapshot_.previous().next(now(), core.context().members, core.recent_intents(), has_seeds_);
     });
     if (!step.snapshot_lines.empty()) snapshot_.append(step.snapshot_lines);
-    const bool has_nothing_else = !has_seeds_ && node_->member_count() <= 1;
     const auto open = std::make_shared<std::size_t>(1);
     const auto done = [self = shared_from_this(), open, pause = step.pause] {
         if (--*open == 0) self->join_previous_after(pause);
@@ -407,7 +406,7 @@ void RunningSerf::join_previous() {
     std::vector<std::string> unchecked;
     for (const SnapshotMember& member : step.to_dial) {
         const auto address = SocketAddress::parse(member.address);
-        if (address && (member.has_failed || !has_nothing_else)) {
+        if (address && (member.has_failed || !step.is_last_resort)) {
             ++*open;
             reconnect({member.name, *address}, done);
         } else {
