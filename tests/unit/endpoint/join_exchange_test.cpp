@@ -281,6 +281,40 @@ TEST_CASE("a join that reaches another kind of server says so, with or without a
     CHECK(error.message() == "not a memberlist node (its answer began with byte 72); check the port");
 }
 
+TEST_CASE("a join through a load balancer is refused only once gossip has had its time") {
+    const Duration timeout = GENERATE(0s, 1s);
+    Joiner joiner({"10.9.9.9:7946"}, timeout, [](auto& config) { config.swim.gossip_interval = 200ms; });
+    wire::PushPull without_us = state_of_peer();
+    without_us.nodes.push_back(without_us.nodes.front());
+    without_us.nodes.back().name = "n2";
+    std::size_t answered = 0;
+    const auto answer_for = [&](Duration time, const wire::PushPull& state) {
+        for (; time > 0s; time -= 10ms, joiner.wait(10ms)) {
+            if (answered == joiner.dialed.size()) continue;
+            ++answered;
+            joiner.peer_takes_the_call();
+            joiner.peer_answers(state);
+            joiner.peer_ends();
+        }
+    };
+    answer_for(500ms, without_us);
+    REQUIRE_FALSE(joiner.finished);
+    const Record own;
+    bool is_refused = false;
+    SECTION("a later check lists us") { answer_for(200ms, state_of_peer(&own)); }
+    SECTION("none does, but no packets arrive") { answer_for(3s, without_us); }
+    SECTION("none does, although packets arrive") {
+        joiner.pinged = 1;
+        joiner.peer_acks();
+        answer_for(3s, without_us);
+        is_refused = timeout == 0s;
+    }
+    REQUIRE(joiner.finished);
+    CHECK(joiner.finished->join.joined == (is_refused ? 0 : 1));
+    CHECK(joiner.finished->join.failures().size() == (is_refused ? 1 : 0));
+    CHECK(answered <= 6);
+}
+
 TEST_CASE("the members of a large cluster take turns to check a seed behind a load balancer") {
     Joiner joiner({"10.0.0.2:7946"}, 0s, [](endpoint::EndpointConfig& config) {
         config.seeds = {"10.9.9.9:7946"};

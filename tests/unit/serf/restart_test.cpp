@@ -120,6 +120,42 @@ TEST_CASE("a node that left keeps its clocks, and reports no event twice") {
     CHECK(r.start(config).notes->events == Texts{"missed x"});
 }
 
+TEST_CASE("clocks from before a leave hide nothing in a cluster that began anew") {
+    Restarts r;
+    const std::string clocks = "event-clock: 5000\nquery-clock: 5000\n";
+    const std::string self = "alive: a " + Restarts::address("a") + '\n';
+    SECTION("written before the leave") { r.folder.write(self + clocks + "leave\n", "a"); }
+    SECTION("written during the leave") { r.folder.write(self + "leave\n" + clocks, "a"); }
+    SECTION("followed by a run without events") { r.folder.write(clocks + "leave\n" + self, "a"); }
+    const Texts seeds{Restarts::address("s")};
+    const TestNode seed = r.start(Restarts::without_snapshot("s"));
+    TestNode sender = r.start(Restarts::without_snapshot("b", seeds));
+    TestNode a = create(r.network, r.with_snapshot("a", seeds));
+    REQUIRE(r.finds(sender, "a", 10s));
+    REQUIRE(sender.serf.query("question", {}));
+    r.send(sender, "new");
+    CHECK(seed.notes->events == Texts{"new x"});
+    CHECK(a.notes->events == Texts{"new x"});
+    CHECK(a.notes->queries.size() == 1);
+    a.serf.shutdown();
+    r.send(sender, "missed");
+    CHECK(r.start(r.with_snapshot("a", seeds)).notes->events == Texts{"missed x"});
+}
+
+TEST_CASE("a node that has only its snapshot does not merge the clusters at its members' addresses") {
+    Restarts r;
+    const std::string first = GENERATE("b", "renamed");
+    r.folder.write(
+        "alive: " + first + ' ' + Restarts::address("b") + "\nalive: c " + Restarts::address("x") + '\n',
+        "a");
+    const TestNode b = r.start(Restarts::without_snapshot("b"));
+    const TestNode stranger = r.start(Restarts::without_snapshot("x"));
+    const TestNode a = r.start(r.with_snapshot("a"));
+    CHECK_FALSE(r.finds(b, "x", 5min));
+    CHECK(a.serf.members().size() == 2);
+    if (first == "b") CHECK(status_of(a, "b") == MemberStatus::alive);
+}
+
 TEST_CASE("the last survivor of an outage finds each failed member, but none that left") {
     Restarts r;
     TestNode a = r.start(r.with_snapshot("a"));

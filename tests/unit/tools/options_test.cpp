@@ -55,6 +55,19 @@ private:
 
 }  // namespace
 
+TEST_CASE("a guest rejoins no more than its host's members, unless it is told to", "[tools][options]") {
+    using Words = std::vector<const char*>;
+    Words words =
+        GENERATE(Words{"--serf-defaults"}, Words{"--transport", "dskit"},
+                 Words{"--consul", "--build", "1.20.1", "--node-id", "8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11"});
+    words.insert(words.end(), {"--profile", "wan"});
+    const Options guest = parsed(words);
+    CHECK(guest.config.seed_rejoin_interval == Duration::zero());
+    CHECK((guest.serf.is_on || guest.config.heal_interval == Duration::zero()));
+    words.insert(words.end(), {"--seed-rejoin-interval", "5m"});
+    CHECK(parsed(words).config.seed_rejoin_interval == std::chrono::minutes(5));
+}
+
 TEST_CASE("the option --push-pull-interval overrides the profile", "[tools][options]") {
     CHECK(parsed({"--push-pull-interval", "60s", "--profile", "local"}).config.push_pull_interval ==
           std::chrono::seconds(60));
