@@ -354,8 +354,7 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
                               std::make_unique<SuspectLook>(swim_, effects_), out);
             },
             [&](core::Announce& announce) {
-                if (const auto* const gone = std::get_if<NodeLeft>(&announce.event))
-                    seed_guard_.on_member_gone(gone->node.address);
+                seed_guard_.on_event(announce.event);
                 out.push(Announce{std::move(announce.event)});
             },
             [&](core::Finish& finish) {

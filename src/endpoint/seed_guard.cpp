@@ -30,6 +30,11 @@ void SeedGuard::on_reached(const std::string& seed) {
     if (const auto address = literal_of(seed, config_)) seeds_[*address].is_reached = true;
 }
 
+void SeedGuard::on_event(const Event& event) {
+    if (const auto* const left = std::get_if<NodeLeft>(&event)) on_member_gone(left->node.address);
+    if (const auto* const lost = std::get_if<NodeUnreachable>(&event)) on_member_gone(lost->node.address);
+}
+
 // A seed may advertise another address than the one that we dial, so any member may have been the
 // one that we reached.
 void SeedGuard::on_member_gone(const SocketAddress& address) {

@@ -28,7 +28,7 @@ public:
 
     // `seed`, which need not be a configured one, has led to a member.
     void on_reached(const std::string& seed);
-    void on_member_gone(const SocketAddress& address);
+    void on_event(const Event& event);
     bool has_reached_a_seed() const { return has_reached_a_seed_; }
 
     bool needs_look(const SocketAddress& address) const;
@@ -49,6 +49,8 @@ private:
         bool is_logged = false;
         std::optional<TimePoint> settled;
     };
+
+    void on_member_gone(const SocketAddress& address);
 
     const EndpointConfig& config_;
     const core::NodeContext& node_;
