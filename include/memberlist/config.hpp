@@ -113,13 +113,17 @@ struct MEMBERLIST_API Config {
     /// While the node is alone, it keeps retrying all of them, at intervals that grow from one
     /// second to half a minute. Host names are resolved again each time. SeedsTried reports the
     /// results. Without seeds, the application calls Memberlist::join(). Go has no counterpart.
+    ///
+    /// Once the member at a seed's IP address has gone, the node makes sure that joining there
+    /// merges no other cluster with its own; docs/guide/rejoining.md has the rules.
     std::vector<std::string> seeds;
     /// Time between lookups of `seeds` by a node that already has other members; up to a year. If
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
     /// Groups that started separately thus become one cluster. At first, the node checks more
     /// often: the interval starts short and doubles until it reaches this value. From then on,
     /// if a seed lists us anyway, as behind a load balancer, the members take turns: at most about
-    /// eight check in each interval. Zero: never.
+    /// eight check in each interval. Zero: never. If `heal_interval` is zero too, as in Serf, the
+    /// node tries its seeds only until it has reached one, whether it is alone or not.
     Duration seed_rejoin_interval = std::chrono::minutes(5);
 
     // --- other nodes ---

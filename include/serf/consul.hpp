@@ -27,7 +27,7 @@ struct ConsulClient {
 };
 
 // Returns Config::lan() with Consul's LAN port, protocol and tags, and Config::is_consul_client.
-// You may add tags of your own. Errors:
+// As in Consul, seeds are tried only until one is reached. You may add tags of your own. Errors:
 // - `invalid_argument`: the detail names the field and says what is allowed.
 MEMBERLIST_API Result<Config> consul_config(const ConsulClient& client);
 

@@ -256,7 +256,7 @@ void add_config_file(CLI::App& app) {
     app.add_flag_callback(
            serf_defaults_option, [&app, kept] { read_sources(app, *kept); },
            "Run with the defaults of 'serf agent', as 'memberlist-agent agent' does. This implies --serf, "
-           "--rpc "
+           "--seed-rejoin-interval 0, --rpc "
            "127.0.0.1:7373 and --leave-on-terminate false; the tags, seeds and handlers of all files and the "
            "command line add up")
         ->group("Serf");
