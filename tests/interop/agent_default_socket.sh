@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # agent_default_socket.sh BIN
 #
-# Where the control socket is without RUNTIME_DIRECTORY and XDG_RUNTIME_DIR. Runs with a /run and a
-# /tmp of its own, which needs root.
+# Where the control socket is without --control, and whose sockets commands use. Runs with a /run
+# and a /tmp of its own, which needs root.
 source "$(dirname "$0")/shell_tests.sh"
 
 need_program "$1/memberlist-agent"
@@ -68,6 +68,29 @@ expect "and is found there" 0 "^root " "$program" members
 stop root TERM
 mount -o remount,rw /run
 
+# ---- root with the variables of another user, as after su ----
+
+install -d -o 1234 -m 700 /run/session
+ln -s session /run/link
+for variable in {XDG_RUNTIME_DIR,RUNTIME_DIRECTORY}=/run/{session,link/} RUNTIME_DIRECTORY=/run/session/new; do
+    start_node root env "$variable"
+    sockets_are "root does not use another user's $variable" /run/memberlist/agent-7946.sock
+    report "and creates nothing there" "$(ls /run/session)"
+    expect "its commands find it" 0 "^root " env "$variable" "$program" members
+    stop root TERM
+    rm -rf /run/session/*
+    start_node user env "$variable" "${as_user[@]}"
+    expect "they do not ask that user's agent" 1 "no running agent" env "$variable" "$program" members
+    expect "unless --control names it" 0 "^user " "$program" members --control "$(find /run/session -type s)"
+    expect "that user's commands do" 0 "^user " env "$variable" "${as_user[@]}" "$program" members
+    stop user TERM
+    rm -rf /run/session/*
+done
+start_node user env XDG_RUNTIME_DIR=/tmp "${as_user[@]}"
+sockets_are "a runtime folder may be shared" /tmp/memberlist/agent-7946.sock
+expect "but root asks no other user's agent there" 1 "no running agent" env XDG_RUNTIME_DIR=/tmp "$program" members
+stop user TERM
+
 # ---- the user of the systemd unit ----
 
 chown 1234 /run/memberlist
@@ -102,7 +125,7 @@ is_avoided() {
     sockets_are "$1 gets no socket"
     await user "no control socket.*--control PATH" log
     stop user TERM
-    start_node planted env RUNTIME_DIRECTORY="$own" "${@:2}"
+    start planted "${@:2}" "$program" --bind 127.0.0.1:7946 --events json --control "$own/agent-7946.sock"
     chmod 666 "$own/agent-7946.sock"
     expect "and commands ignore it" 1 "no running agent" "${as_user[@]}" "$program" members
     stop planted TERM

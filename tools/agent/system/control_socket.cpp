@@ -25,14 +25,6 @@ fs::path folder_from(const char* variable) {
     return fs::path(folders.substr(0, folders.find(':')));  // systemd may set several
 }
 
-// The folders that the service manager or the session has made for this user.
-std::vector<fs::path> runtime_folders() {
-    std::vector<fs::path> all;
-    if (auto own = folder_from("RUNTIME_DIRECTORY"); !own.empty()) all.push_back(std::move(own));
-    if (const auto user = folder_from("XDG_RUNTIME_DIR"); !user.empty()) all.push_back(user / "memberlist");
-    return all;
-}
-
 constexpr const char* system_folder = "/run/memberlist";
 constexpr const char* folder_variable = "MEMBERLIST_SOCKET_DIR";
 
@@ -40,6 +32,28 @@ constexpr const char* folder_variable = "MEMBERLIST_SOCKET_DIR";
 uid_t owner_of(const fs::path& path) {
     struct stat file {};
     return ::lstat(path.c_str(), &file) == 0 ? file.st_uid : static_cast<uid_t>(-1);
+}
+
+bool is_trusted_user(uid_t user) { return user == ::geteuid() || user == 0; }
+
+// Checks a link as well as its target. A missing file is nobody's.
+bool is_of_other_user(const fs::path& path) {
+    struct stat file {};
+    return (::lstat(path.c_str(), &file) == 0 && !is_trusted_user(file.st_uid)) ||
+           (::stat(path.c_str(), &file) == 0 && !is_trusted_user(file.st_uid));
+}
+
+// The folders that the service manager or the session has made for this user. After `su` or
+// `sudo -E`, the variables still name those of the previous user.
+std::vector<fs::path> runtime_folders() {
+    std::vector<fs::path> all;
+    if (const auto own = folder_from("RUNTIME_DIRECTORY"); !own.empty())
+        all.push_back((own / "").parent_path());  // without a final slash
+    if (const auto user = folder_from("XDG_RUNTIME_DIR"); !user.empty()) all.push_back(user / "memberlist");
+    std::erase_if(all, [](const fs::path& folder) {
+        return is_of_other_user(folder) || is_of_other_user(folder.parent_path());
+    });
+    return all;
 }
 
 // Whether it is a folder, not a link to one, in which only `user` and root can put files.
@@ -63,10 +77,9 @@ std::vector<fs::path> fallback_folders() {
 
 // Creates the folder for this agent's socket. Empty if there is no usable one.
 fs::path make_control_folder() {
-    if (const auto given = runtime_folders(); !given.empty()) {
-        ::mkdir(given.front().c_str(), S_IRWXU);
-        // After su, or in a container, the variable may name a folder that is not ours.
-        if (::access(given.front().c_str(), W_OK) == 0) return given.front();
+    for (const fs::path& folder : runtime_folders()) {
+        ::mkdir(folder.c_str(), S_IRWXU);  // another user may have been faster
+        if (!is_of_other_user(folder) && ::access(folder.c_str(), W_OK) == 0) return folder;
     }
     for (const fs::path& folder : fallback_folders()) {
         // Others may look into root's, so that their commands can say that they need root.
@@ -107,7 +120,8 @@ Sockets sockets_in(const std::vector<fs::path>& folders) {
             const std::string name = entry->path().filename();
             if (!name.starts_with("agent-") || !name.ends_with(".sock")) continue;
             const uid_t owner = owner_of(entry->path());
-            if (owner != ::geteuid() && owner != 0 && owner != owner_of(folder / ".")) {
+            const bool is_of_unit = folder == system_folder && owner == owner_of(folder / ".");
+            if (!is_trusted_user(owner) && !is_of_unit) {
                 found.foreign.insert(entry->path());
                 continue;
             }

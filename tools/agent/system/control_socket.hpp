@@ -16,7 +16,8 @@ namespace memberlist::agent {
 
 // The usual path for an agent at this address: agent-PORT.sock in the first of these folders, which
 // is created. Empty if there is none.
-// - $RUNTIME_DIRECTORY, which systemd sets, or $XDG_RUNTIME_DIR/memberlist.
+// - $RUNTIME_DIRECTORY, which systemd sets, or $XDG_RUNTIME_DIR/memberlist. They count only if they
+//   and their parents belong to this user or to root.
 // - For root, /run/memberlist; then /tmp/memberlist-UID. They count only if they are no links, and
 //   if this user owns them and is the only one who can write there. $MEMBERLIST_SOCKET_DIR replaces
 //   both; if it is empty, there is no such folder.
@@ -30,7 +31,7 @@ std::string usual_control_path(const SocketAddress& bound);
 std::vector<std::filesystem::path> control_folders();
 
 // Returns the socket of the only agent that listens in one of these folders and that this user may
-// control. It must belong to this user, to root or to the folder's owner.
+// control. It must belong to this user, to root or, in /run/memberlist, to the folder's owner.
 // Error: `invalid_argument`, if there is none, or more than one.
 Result<std::string> find_agent(const std::vector<std::filesystem::path>& folders);
 
