@@ -36,6 +36,32 @@ void try_route(asio::io_context& io, const std::vector<SocketAddress>& addresses
     std::make_shared<StreamExchange>(io, config, std::move(handlers), route)->start(addresses, timeout);
 }
 
+// Alertmanager would read dskit's first bytes as a length of gigabytes, and allocate that much. It
+// waits after the opening of one of its own streams, whereas dskit hangs up.
+asio::awaitable<void> unless_alertmanager(asio::io_context* io, SocketAddress address, Route route,
+                                          Duration timeout, std::function<void()> proceed) {
+    const auto link = std::make_shared<transports::Link>(io->get_executor());
+    link->expire_after(timeout);
+    route.framing = Framing::alertmanager;
+    const std::error_code error = co_await link->dial_stream(address, route);
+    if (error) co_return;
+    co_await link->drain();
+    if (!link->is_closed()) proceed();
+}
+
+void try_route_safely(asio::io_context& io, const std::vector<SocketAddress>& addresses,
+                      const frame::FrameConfig& config, const Route& route, Duration timeout,
+                      Trial& outcome) {
+    if (!route.tls || route.framing != Framing::dskit)
+        return try_route(io, addresses, config, route, timeout, outcome);
+    for (const SocketAddress& address : addresses) {
+        const auto proceed = [&, address, timeout] {
+            try_route(io, {address}, config, route, timeout, outcome);
+        };
+        asio::co_spawn(io, unless_alertmanager(&io, address, route, timeout, proceed), asio::detached);
+    }
+}
+
 // A server of HTTP/2 answers the client's preface with a frame of settings (RFC 9113, section 3.4).
 asio::awaitable<void> try_http2(asio::io_context* io, SocketAddress address, Duration timeout,
                                 Trial* outcome) {
@@ -85,10 +111,10 @@ std::string other_transport(const std::vector<SocketAddress>& addresses, const f
     asio::io_context io;
     for (Candidate& candidate : candidates) {
         if (candidate.route.framing != tried.framing || candidate.route.tls != tried.tls)
-            try_route(io, addresses, config, candidate.route, timeout, candidate.outcome);
+            try_route_safely(io, addresses, config, candidate.route, timeout, candidate.outcome);
     }
     asio::co_spawn(io, try_http2(&io, addresses.front(), timeout, &http2), asio::detached);
-    io.run();
+    io.run_for(timeout);
     for (const Candidate& candidate : candidates) {
         if (candidate.outcome == Trial::answered) return candidate.advice;
         if (candidate.outcome == Trial::wants_certificate && !tried.tls)

@@ -6,6 +6,20 @@
 
 namespace memberlist::tools {
 
+namespace {
+
+// An Alertmanager that is mistaken for dskit reads our first four bytes as a little-endian length,
+// and allocates that much (tls_connection.go read). Unless a label comes first, msgpack's longer
+// form of a map makes the fourth byte zero, which turns 2.8 GB into 15 MB.
+void widen_map_head(Bytes& message) {
+    if (message.size() < 2 || (message[1] & 0xf0) != 0x80) return;
+    Bytes widened{message[0], 0xde, 0, static_cast<std::uint8_t>(message[1] & 0x0f)};
+    append(widened, BytesView(message).subspan(2));
+    message = std::move(widened);
+}
+
+}  // namespace
+
 StreamExchange::StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers,
                                transports::Route route)
     : io_(io),
@@ -48,7 +62,8 @@ asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddre
 }
 
 asio::awaitable<Error> StreamExchange::converse() {
-    const Bytes message = handlers_.request(link_->own_address());
+    Bytes message = handlers_.request(link_->own_address());
+    if (route_.tls && route_.framing == transports::Framing::dskit) widen_map_head(message);
     Bytes bytes;
     if (const auto written = writer_.write(message, frame::StreamRole::dialed, bytes); !written)
         co_return written.error();
