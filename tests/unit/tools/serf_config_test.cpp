@@ -110,7 +110,7 @@ TEST_CASE("a template that lists every key with its zero value gives Serf's defa
         "encrypt_key": "", "rpc_addr": null, "protocol": 0, "start_join": [], "retry_join": [null, ""],
         "discover": "", "mdns": {}, "enable_syslog": false, "retry_max_attempts": 0, "retry_interval": "0s",
         "reconnect_timeout": "", "leave_on_terminate": false, "enable_compression": false})";
-    for (const Words& words : {Words{"--config", folder.write(zeros)}, Words{"agent"},
+    for (const Words& words : {Words{"--config", folder.write(zeros, "zeros.json")}, Words{"agent"},
                                Words{"agent", "-config-dir=" + folder.path("")}}) {
         const Options options = started(words);
         CHECK(options.serf.is_on);
@@ -159,6 +159,50 @@ TEST_CASE("a folder and the command line are merged as Serf does", "[tools][loop
     CHECK(started({"-config-dir", folder.path(""), "--config", last}).config.name == "toml");
     CHECK(started({"-config-dir", folder.path(""), "--config", last}).payload_bytes == 999);
     CHECK_THAT(refusal({"--config", folder.path("")}), Contains("must be a regular file"));
+}
+
+TEST_CASE("Consul's files are refused, with the options to use instead", "[tools][loopback]") {
+    const ScratchFolder folder;
+    const std::string key = std::string("\"") + gossip_key + '"';
+    const std::string file =
+        GENERATE(true, false)
+            ? folder.write("data_dir = \"data\"\nencrypt = " + key, "consul.hcl")
+            : folder.write(R"({"data_dir": "data", "encrypt": )" + key + "}", "consul.json");
+    folder.write(R"({"node_name": "a"})", "a.json");
+    const std::string consul =
+        GENERATE(true, false) ? "--consul" : "--config=" + folder.write("consul = true", "own.toml");
+    for (const std::string& source : {"--config-dir=" + folder.path(""), "--config-file=" + folder.path(""),
+                                      "--config-file=" + file, "--config=" + file}) {
+        CAPTURE(consul, source);
+        CHECK_THAT(refusal({consul, "--build=1.20.0", "--node-id-file", folder.path("id"), source}),
+                   Contains(file) && Contains("does not read Consul's") && Contains("--join") &&
+                       Contains("--encrypt") && !Contains(gossip_key));
+    }
+}
+
+TEST_CASE("a Consul client can be configured with Serf's JSON", "[tools][loopback]") {
+    const ScratchFolder folder;
+    folder.write(R"({"node_name": "a"})", "a.json");
+    CHECK(started({"--consul", "--build=1.20.0", "--node-id-file", folder.path("id"), "--config-dir",
+                   folder.path("")})
+              .config.name == "a");
+}
+
+TEST_CASE("every skipped entry of a folder gets a warning, also when it is read again", "[tools][loopback]") {
+    const ScratchFolder folder;
+    for (const char* const name : {"read.json", "a.hcl", "b.JSON"}) folder.write("{}", name);
+    for (const char* const name : {"c.json", "..data"}) std::filesystem::create_directory(folder.path(name));
+    const ConfigSources sources = started({"--config-dir", folder.path("")}).sources;
+    REQUIRE(sources.warnings.size() == 3);
+    CHECK_THAT(sources.warnings[0], Contains("a.hcl is skipped"));
+    CHECK_THAT(sources.warnings[1], Contains("b.JSON is skipped"));
+    CHECK_THAT(sources.warnings[2], Contains("c.json is skipped"));
+
+    folder.write("", "later.toml");
+    const memberlist::test::Captured errors(STDERR_FILENO);
+    CHECK(reread_config(sources));
+    finish_errors(memberlist::test::patience);
+    CHECK_THAT(errors.text(), Contains("later.toml is skipped"));
 }
 
 TEST_CASE("Serf's JSON means the same however it was saved", "[tools][loopback]") {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <span>
 #include <string_view>
 
 #include "agent/options/serf_config.hpp"
+#include "agent/system/error_output.hpp"
 #include "common/arguments.hpp"
 #include "common/saved_text.hpp"
 #include "common/small_file.hpp"
@@ -42,8 +44,21 @@ bool is_serf_json(const std::string& path, std::string_view text) {
     return path.ends_with(".json") && !start.empty() && start.find('{') <= start.find('=');
 }
 
-// Go: config.go ReadConfigPaths.
-Result<std::vector<std::string>> files_at(const ConfigSources::Path& path) {
+constexpr const char* consul_files_advice =
+    "this agent does not read Consul's configuration, in HCL or JSON; with --consul, use --join, "
+    "--datacenter, --name, and --encrypt or --keyring-file";
+
+bool runs_in_consul(const CLI::App& app, const ConfigEntries& entries) {
+    const auto is_consul = [](const ConfigEntry& entry) { return entry.option == "--consul"; };
+    return app.count("--consul") > 0 || std::any_of(entries.begin(), entries.end(), is_consul);
+}
+
+std::string skipped_file_warning(const std::string& file) {
+    return file + " is skipped: only the *.json files of a folder are read";
+}
+
+// Adds the other entries of a folder to `skipped`. Go: config.go ReadConfigPaths.
+Result<std::vector<std::string>> files_at(const ConfigSources::Path& path, std::set<std::string>& skipped) {
     namespace fs = std::filesystem;
     constexpr std::size_t files_max = 1'024;
     std::error_code error;
@@ -52,8 +67,11 @@ Result<std::vector<std::string>> files_at(const ConfigSources::Path& path) {
     for (fs::directory_iterator entry(path.text, error), end; !error && entry != end;
          entry.increment(error)) {
         std::error_code unknown;  // reading says what is wrong
-        if (entry->path().string().ends_with(".json") && !entry->is_directory(unknown))
+        if (entry->path().string().ends_with(".json") && !entry->is_directory(unknown)) {
             files.push_back(entry->path().string());
+        } else if (!entry->path().filename().string().starts_with("..")) {  // Kubernetes adds those
+            skipped.insert(entry->path().string());
+        }
         if (files.size() > files_max)
             return Error{Errc::invalid_argument,
                          path.text + ": there are more than " + std::to_string(files_max) + " JSON files"};
@@ -79,25 +97,28 @@ Result<ConfigEntries> read_config_file(const CLI::App& app, const std::string& f
     return entries;
 }
 
-// The path of a missing file is not repeated, so the option has to be named.
-const char* serfs_prefix(const std::string& file, const Error& error) {
-    return error.message().find(file) == std::string::npos ? "--config-dir or --config-file: " : "";
+Error config_file_refused(const std::string& file, bool is_serfs, bool is_in_consul, std::string why) {
+    if (file.ends_with(".hcl") || (is_in_consul && !file.ends_with(".toml")))
+        why += std::string(" (") + consul_files_advice + ")";
+    if (!is_serfs) return {Errc::invalid_argument, "--config: " + why};
+    // The path of a missing file is not repeated, so the option has to be named.
+    return {Errc::invalid_argument,
+            (why.find(file) == why.npos ? "--config-dir or --config-file: " : "") + why};
 }
 
-Result<ConfigEntries> read_config_paths(const CLI::App& app, const ConfigSources& sources,
-                                        tools::Pipes pipes) {
+Result<ConfigEntries> read_config_paths(const CLI::App& app, const ConfigSources& sources, tools::Pipes pipes,
+                                        std::set<std::string>& skipped) {
     ConfigEntries all;
     for (const ConfigSources::Path& path : sources.paths) {
-        const auto files = files_at(path);
+        const auto files = files_at(path, skipped);
         if (!files) return files.error();
         if (path.is_serfs)
             all.push_back({serf_defaults_option, {"true"}, "Serf's configuration in " + path.text});
         for (const std::string& file : *files) {
             const auto entries = read_config_file(app, file, path.is_serfs, pipes);
             if (!entries)
-                return Error{Errc::invalid_argument,
-                             (path.is_serfs ? serfs_prefix(file, entries.error()) : "--config: ") +
-                                 entries.error().message()};
+                return config_file_refused(file, path.is_serfs, runs_in_consul(app, all),
+                                           entries.error().message());
             all.insert(all.end(), entries->begin(), entries->end());
         }
     }
@@ -162,8 +183,15 @@ void read_sources(CLI::App& app, ParserSources& kept) {
     for (const char* const name : reloaded_options) {
         if (app.count(name) > 0) sources.typed.push_back({name, app.get_option(name)->results(), name});
     }
-    auto entries = read_config_paths(app, sources, tools::Pipes::read);
+    std::set<std::string> skipped;
+    auto entries = read_config_paths(app, sources, tools::Pipes::read, skipped);
     if (!entries) throw CLI::ConfigError(entries.error().message());
+    for (const std::string& file : skipped) {
+        // Without the key and the seeds in that file, the node would run alone and unencrypted.
+        if (file.ends_with(".hcl") && runs_in_consul(app, *entries))
+            throw CLI::ConfigError(file + ": " + consul_files_advice);
+        sources.warnings.push_back(skipped_file_warning(file));
+    }
     const auto is_for = [](const char* option) {
         return [option](const ConfigEntry& entry) { return entry.option == option; };
     };
@@ -281,8 +309,10 @@ Result<void> complete_sources(const CLI::App& app, Options& options) {
 Result<Options> reread_config(const ConfigSources& sources) {
     CLI::App app;
     const auto complete = add_agent_options(app);
-    auto entries = read_config_paths(app, sources, tools::Pipes::refuse);
+    std::set<std::string> skipped;
+    auto entries = read_config_paths(app, sources, tools::Pipes::refuse, skipped);
     if (!entries) return entries.error();
+    for (const std::string& file : skipped) complain(skipped_file_warning(file));
     std::erase_if(*entries, [](const ConfigEntry& entry) {
         return std::find(std::begin(reloaded_options), std::end(reloaded_options), entry.option) ==
                std::end(reloaded_options);
