@@ -19,7 +19,7 @@ foreach(tag defaults ebb2364 metrics numbers snapshot)
 endforeach()
 released_test(loopback "references into Members, from several threads" released_tests ${fail_without_match} [threads])
 
-foreach(part flags agent serf tools stored)
+foreach(part flags agent serf tools stored notes)
     released_test(loopback "programs, ${part}" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})
 endforeach()
 

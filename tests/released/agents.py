@@ -33,6 +33,7 @@ class Agent:
     """An agent that has `folder` as its working directory, and a free port."""
 
     def __init__(self, program: pathlib.Path, folder: pathlib.Path, name: str, options: list[str]) -> None:
+        self.program = program
         self.output = folder / f"{name}.events"
         self.control = folder / f"{name}.sock"
         self.address = ""
@@ -79,6 +80,10 @@ class Agent:
         with self.response(method, path, body) as response:
             kind = response.headers.get_content_type()
             return response.status, kind, "" if kind == "text/event-stream" else response.read().decode()
+
+    def command(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([self.program, *words, "--control", self.control], env=ENVIRONMENT, capture_output=True,
+                              text=True, check=False, timeout=PATIENCE_SECONDS)
 
     def get(self, path: str) -> Any:
         return json.loads(self.request("GET", path)[2])

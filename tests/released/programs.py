@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""programs.py BIN flags|agent|serf|tools|stored [--extend]
+"""programs.py BIN flags|agent|serf|tools|stored|notes [--extend]
 
 Checks the programs in BIN against the lists of what has been released, in lists/. A program may offer more.
 
@@ -8,6 +8,7 @@ Checks the programs in BIN against the lists of what has been released, in lists
   serf     the same for an agent with --serf
   tools    JSON fields that the debug tools and commands print
   stored   the files in stored/ open whole
+  notes    a pipe gets only a command's answer
 
 --extend adds what the programs offer now to the lists. Before you commit them, delete the lines that depend on timing.
 """
@@ -274,9 +275,26 @@ def check_stored(cluster: Cluster) -> None:
         connection.close()
 
 
+def check_notes(cluster: Cluster) -> None:
+    plain = cluster.start("plain", "--profile", "local")
+    victim = cluster.start("victim", "--join", plain.address)
+    plain.wait_for("join", node="victim")
+    victim.process.kill()
+    wait_until(lambda: set() if plain.get("/v1/members?state=failed")["members"] else {"the failed member"})
+    serf = cluster.start("serf", "--serf")
+    for agent, command, lines, note in [(plain, "members", 2, "1 member has failed: victim"),
+                                        (plain, "members --glob x", 0, "no member matches"),
+                                        (plain, "keys", 0, "does not encrypt"),
+                                        (serf, "tags", 0, "no tags"),
+                                        (serf, "tags delete role", 0, "no tags"),
+                                        (serf, "query load --acks=false --timeout 10ms", 0, "no member has answered")]:
+        done = agent.command(*command.split())
+        expect(command, (done.returncode, len(done.stdout.splitlines()), note in done.stderr), (0, lines, True))
+
+
 def main() -> None:
     checks = {"flags": check_flags, "agent": check_agent, "serf": check_serf, "tools": check_tools,
-              "stored": check_stored}
+              "stored": check_stored, "notes": check_notes}
     if len(sys.argv) != 3 + EXTENDS or sys.argv[2] not in checks:
         raise SystemExit(__doc__)
     programs = pathlib.Path(sys.argv[1]).resolve()

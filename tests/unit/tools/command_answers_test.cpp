@@ -94,7 +94,7 @@ TEST_CASE("without Serf, members that have gone are listed only if their state i
     }
 }
 
-TEST_CASE("the table of members ends with a line if some that the filters select have failed", "[tools]") {
+TEST_CASE("the table of members gets a note if some that the filters select have failed", "[tools]") {
     BereftNode agent;
     CHECK_THAT(agent.last_line(Json::object()), Catch::StartsWith("1 member has failed: crashed, at "));
     CHECK(agent.last_line({{"glob", "a*"}}).empty());
@@ -113,11 +113,18 @@ TEST_CASE("a table has no JSON in its cells", "[tools]") {
     CHECK(printed_by("tags", R"({"tags": {"a\u001b": "x y"}})") == PrintedLines{R"(tags.a\x1b: x y)"});
 }
 
-TEST_CASE("an answer that is empty is put into words", "[tools]") {
-    CHECK(printed_by("members", R"({"members": []})") == PrintedLines{"no member matches"});
-    CHECK(printed_by("tags", R"({"tags": {}})") == PrintedLines{"this node has no tags"});
-    CHECK(printed_by("keys", R"({"keys": []})") == PrintedLines{"this node does not encrypt"});
-    CHECK(printed_by("query", R"({"acks": [], "answers": []})") == PrintedLines{"no member has answered"});
+TEST_CASE("an answer that is empty is put into words, as a note", "[tools]") {
+    const auto notes = [](std::string_view command, const char* answer) {
+        CHECK(printed_by(command, answer).empty());
+        return find_command(command)->notes(Json::parse(answer));
+    };
+    CHECK(notes("members", R"({"members": []})") == PrintedLines{"no member matches"});
+    CHECK(notes("tags", R"({"tags": {}})") == PrintedLines{"this node has no tags"});
+    CHECK(notes("keys", R"({"keys": []})") == PrintedLines{"this node does not encrypt"});
+    CHECK(notes("query", R"({"acks": [], "answers": []})") == PrintedLines{"no member has answered"});
+}
+
+TEST_CASE("a comparison says which side lists a member", "[tools]") {
     CHECK(printed_by("compare", R"({"members": 2, "missing": [], "unknown_here": []})") ==
           PrintedLines{"no differences"});
     CHECK(printed_by("compare", R"({"members": 2, "missing": ["b"], "unknown_here": ["c"]})") ==

@@ -34,11 +34,12 @@ TEST_CASE("the members say whom they reach, over UDP and over TCP", "[tools]") {
     Controlled node{a.memberlist(), nullptr, a};
     auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
-    CHECK(reachability_lines(answer->at("reachability")) ==
+    CHECK(reachability_text(answer->at("reachability")).lines ==
           std::vector<std::string>{"from \\ to  a   b   go", "a          -   ok  ok", "b          ok  -   ok",
-                                   "go *       ok  ok  -",
-                                   "* did not answer (Go agents never do); pinged through it, over UDP only",
-                                   "All members can reach each other."});
+                                   "go *       ok  ok  -", "All members can reach each other."});
+    CHECK(
+        reachability_text(answer->at("reachability")).notes ==
+        std::vector<std::string>{"* did not answer (Go agents never do); pinged through it, over UDP only"});
 
     CHECK(find_reachability(node, {{"node", {"a"}}}).error().code == Errc::invalid_argument);
 }
@@ -58,7 +59,7 @@ TEST_CASE("the output of a Go agent's handler is not taken for a result", "[tool
     Controlled node{a.memberlist(), nullptr, a};
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
-    CHECK(reachability_lines(answer->at("reachability")).back() == "All members can reach each other.");
+    CHECK(reachability_text(answer->at("reachability")).lines.back() == "All members can reach each other.");
 }
 
 TEST_CASE("the table shows which direction between two members is blocked", "[tools]") {
@@ -75,21 +76,23 @@ TEST_CASE("the table shows which direction between two members is blocked", "[to
         Controlled node{asked.memberlist(), nullptr, asked};
         const auto answer = find_reachability(node, Json::object());
         REQUIRE(answer);
-        CHECK(reachability_lines(answer->at("reachability")) ==
+        CHECK(reachability_text(answer->at("reachability")).lines ==
               std::vector<std::string>{
                   "from \\ to  a            b         c", "a          -            ! no UDP  ok",
-                  "b          ! no answer  -         ok", "c          ok           ok        -",
-                  "no answer: UDP packets arrive, but the answers do not. Only the "
-                  "other direction is blocked."});
+                  "b          ! no answer  -         ok", "c          ok           ok        -"});
+        CHECK(reachability_text(answer->at("reachability")).notes ==
+              std::vector<std::string>{"no answer: UDP packets arrive, but the answers do not. Only the "
+                                       "other direction is blocked."});
     }
     network.set_quality("b", "a", {.loss = 1});
     Controlled node{nodes[2].memberlist(), nullptr, nodes[2]};
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
-    const auto lines = reachability_lines(answer->at("reachability"));
+    const auto lines = reachability_text(answer->at("reachability")).lines;
     CHECK(lines[1] == "a          -         ! no UDP  ok");
     CHECK(lines[2] == "b          ! no UDP  -         ok");
-    CHECK(lines.back() == "Where both directions fail in the same way, one or both may be blocked.");
+    CHECK(reachability_text(answer->at("reachability")).notes.back() ==
+          "Where both directions fail in the same way, one or both may be blocked.");
 }
 
 TEST_CASE("members with the timing for several data centers also answer in time", "[tools]") {
@@ -104,7 +107,7 @@ TEST_CASE("members with the timing for several data centers also answer in time"
     Controlled node{nodes[2].memberlist(), nullptr, nodes[2]};
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
-    const auto lines = reachability_lines(answer->at("reachability"));
+    const auto lines = reachability_text(answer->at("reachability")).lines;
     CHECK(lines[1] == "a          -            ! no UDP  ok");
     CHECK(lines[2] == "b          ! no answer  -         ok");
 }

@@ -114,7 +114,7 @@ TEST_CASE("a follower hears of dropped messages even if no event follows them", 
 TEST_CASE("the table of `reachability` explains pairs that were not checked", "[tools]") {
     const Json records = Json::parse(
         R"([{"from": "a", "to": "b", "udp": null, "tcp": null, "heard": false, "asked": false}])");
-    CHECK_THAT(reachability_lines(records).back(), Catch::Contains("the limit of 30 seconds"));
+    CHECK_THAT(reachability_text(records).notes.back(), Catch::Contains("the limit of 30 seconds"));
 }
 
 }  // namespace memberlist::agent

@@ -180,10 +180,9 @@ Result<void> run_from_client(const Command& command, const Json& arguments, Agen
     if (command.follow != nullptr) return print_stream(agent, command, arguments);
     const auto answer = answer_of(agent, command, arguments);
     if (!answer) return answer.error();
-    print_answer(*answer, command.print, as_json);
+    print_answer(*answer, command.print, command.notes, as_json);
     if (command.postscript != nullptr && !as_json) {
-        if (const std::string line = command.postscript(call, arguments); !line.empty())
-            tools::print_line(line);
+        if (const std::string line = command.postscript(call, arguments); !line.empty()) print_note(line);
     }
     // So that a script may start the next agent on the same port.
     if (command.ends_agent && !wait_for_agent_to_end(agent))

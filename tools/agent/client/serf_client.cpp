@@ -52,7 +52,7 @@ Result<void> run_over_rpc(const Command& command, const Json& arguments, const R
     if (answer) {
         const std::string failure = answer->value("error", "");
         answer->erase("error");
-        print_answer(*answer, command.print, as_json);
+        print_answer(*answer, command.print, command.notes, as_json);
         return failure.empty() ? Result<void>() : Error{Errc::remote_error, failure};
     }
     if (answer.error().code != Errc::stream_closed)

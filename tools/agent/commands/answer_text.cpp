@@ -1,8 +1,11 @@
 #include "agent/commands/answer_text.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include <tuple>
 
 #include "common/standard_streams.hpp"
 #include "common/text_table.hpp"
@@ -118,9 +121,13 @@ std::vector<std::string> answer_lines(const Json& answer) {
     return lines;
 }
 
-void print_answer(const Json& answer, PrintAnswer lines, bool as_json) {
+void print_note(const std::string& line) { std::ignore = tools::write_all(STDERR_FILENO, line + '\n'); }
+
+void print_answer(const Json& answer, PrintAnswer lines, PrintAnswer notes, bool as_json) {
     if (as_json) return tools::print_line(json_text(answer));
     for (const std::string& line : lines(answer)) tools::print_line(line);
+    if (notes == nullptr) return;
+    for (const std::string& line : notes(answer)) print_note(line);
 }
 
 }  // namespace memberlist::agent

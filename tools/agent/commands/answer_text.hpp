@@ -23,7 +23,11 @@ std::string json_text(const Json& value);
 // object with few levels; many could exhaust the stack.
 Result<Json> parse_answer(std::string_view text);
 
-// Prints the answer's lines, or the answer itself as one line of JSON.
-void print_answer(const Json& answer, PrintAnswer lines, bool as_json);
+// Prints a line for people on standard error, so that no script takes it for part of the answer.
+void print_note(const std::string& line);
+
+// Prints the answer's lines, or the answer itself as one line of JSON. `notes` may be null; JSON
+// gets none.
+void print_answer(const Json& answer, PrintAnswer lines, PrintAnswer notes, bool as_json);
 
 }  // namespace memberlist::agent

@@ -103,7 +103,8 @@ struct Command {
     /// Instead of `run`, for a command that the agent does not have. Prints its own lines.
     Result<void> (*run_in_client)(const CallAgent& call, const Json& arguments) = nullptr;
     PrintAnswer print = answer_lines;
-    /// Returns a last line that the answer does not contain, or nothing. Not with --json.
+    PrintAnswer notes = nullptr;  ///< Remarks about the answer, for standard error.
+    /// Returns a last note that needs another request, or nothing. Not with --json.
     std::string (*postscript)(const CallAgent& call, const Json& arguments) = nullptr;
     bool ends_agent = false;  ///< The client waits until the agent has stopped.
     SerfClientCommand serf_client = {};

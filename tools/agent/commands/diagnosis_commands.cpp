@@ -99,7 +99,11 @@ Result<Json> ask_reachability(serf::RpcClient& agent, const Json& arguments) {
 
 std::vector<std::string> print_reachability(const Json& answer) {
     const auto records = answer.find("reachability");
-    return records == answer.end() ? answer_lines(answer) : reachability_lines(*records);
+    return records == answer.end() ? answer_lines(answer) : reachability_text(*records).lines;
+}
+
+std::vector<std::string> notes_on_reachability(const Json& answer) {
+    return reachability_text(answer.value("reachability", Json::array())).notes;
 }
 
 }  // namespace
@@ -132,6 +136,7 @@ std::vector<Command> diagnosis_commands() {
          .changes = true,
          .run = find_reachability,
          .print = print_reachability,
+         .notes = notes_on_reachability,
          .serf_client = {ask_reachability, {{matrix, nodes}}, "Check which members can be reached"}},
     };
 }

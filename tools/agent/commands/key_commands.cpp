@@ -177,7 +177,7 @@ Result<Json> install_key(Controlled& node, const Json& arguments) {
 
 // A node's own keys have the primary one first.
 std::vector<std::string> print_own_keys(const Json& keys) {
-    if (keys.empty()) return {"this node does not encrypt"};
+    if (keys.empty()) return {};
     std::vector<std::string> lines = answer_lines({{"keys of this node", keys}});
     lines.at(1) += "  primary";
     return lines;
@@ -193,9 +193,15 @@ std::vector<std::string> print_keys(const Json& answer) {
         key["primary"] =
             users == answer.at("answers") ? "yes" : users.dump() + '/' + answer.at("answers").dump();
     }
-    std::vector<std::string> lines = answer_lines(rest);
-    if (answer.contains("of")) lines.emplace_back("these are the keys of this datacenter's LAN pool only");
-    return lines;
+    return answer_lines(rest);
+}
+
+std::vector<std::string> notes_on_keys(const Json& answer) {
+    const bool is_of_cluster = answer.contains("members");
+    if (!is_of_cluster && answer.at("keys").empty()) return {"this node does not encrypt"};
+    if (is_of_cluster && answer.contains("of"))
+        return {"these are the keys of this datacenter's LAN pool only"};
+    return {};
 }
 
 Result<void> print_new_key(const CallAgent&, const Json&) {
@@ -320,6 +326,7 @@ std::vector<Command> key_commands() {
          .run = list_keys,
          .rpc = {{"list-keys", "", serve_keys}},
          .print = print_keys,
+         .notes = notes_on_keys,
          .serf_client = {ask_keys, {}, "List the fingerprints of the cluster's keys"}},
         {.name = "keys install",
          .help = "Add KEY as a decryption key on this node (with --serf: on all members)",

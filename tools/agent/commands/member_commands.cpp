@@ -87,9 +87,9 @@ Result<Json> list_members(Controlled& node, const Json& arguments) {
                            {Errc::unknown_node, none + " is called '" + selection->name() + "'"});
 }
 
-std::vector<std::string> print_members(const Json& answer) {
-    return answer.at("members").empty() ? std::vector<std::string>{"no member matches"}
-                                        : answer_lines(answer);
+std::vector<std::string> notes_on_members(const Json& answer) {
+    if (answer.at("members").empty()) return {"no member matches"};
+    return {};
 }
 
 // Names the failed members that the other filters select.
@@ -223,7 +223,7 @@ std::vector<Command> member_commands() {
          .other_path = "/v1/members/{name}",
          .run = list_members,
          .rpc = {{"members", "", serve_members}, {"members-filtered", "Tags Status Name", serve_members}},
-         .print = print_members,
+         .notes = notes_on_members,
          .postscript = tell_of_failed,
          .serf_client = {ask_members,
                          {{{"name", Arg::option, by_name}, by_status, by_tag}},

@@ -77,10 +77,9 @@ Result<Json> ask_query(serf::RpcClient& agent, const Json& arguments) {
     return replies;
 }
 
-std::vector<std::string> print_replies(const Json& replies) {
-    std::vector<std::string> lines = answer_lines(replies);
-    if (replies.at("answers").empty()) lines.emplace_back("no member has answered");
-    return lines;
+std::vector<std::string> notes_on_replies(const Json& answer) {
+    if (answer.at("answers").empty()) return {"no member has answered"};
+    return {};
 }
 
 Result<Json> answer_query(Controlled& node, const Json& arguments) {
@@ -132,7 +131,7 @@ std::vector<Command> query_commands() {
          .changes = true,
          .other_path = "/v1/queries",
          .run = send_query,
-         .print = print_replies,
+         .notes = notes_on_replies,
          .serf_client = {ask_query, query_arguments(any_relays, any_timeout)}},
         {.name = "respond",
          .help = "Answer a query",

@@ -181,8 +181,9 @@ std::string cell_of(const Json& record, bool arrives) {
     return fails("tcp") ? "! nothing" : "! no UDP";
 }
 
-// The table's legend, which explains the marks.
-std::vector<std::string> legend(const std::map<std::string, std::map<std::string, std::string>>& cells) {
+// Adds the verdict, and the notes that explain the marks.
+void add_legend(const std::map<std::string, std::map<std::string, std::string>>& cells,
+                ReachabilityText& text) {
     bool is_sound = true;
     bool is_one_way = false;
     bool is_unclear = false;
@@ -201,23 +202,21 @@ std::vector<std::string> legend(const std::map<std::string, std::map<std::string
             is_unclear = is_unclear || (cell.starts_with('!') && !is_explained);
         }
     }
-    std::vector<std::string> lines;
-    if (is_sound) lines.emplace_back("All members can reach each other.");
+    if (is_sound) text.lines.emplace_back("All members can reach each other.");
     if (has_gaps)
-        lines.emplace_back(
+        text.notes.emplace_back(
             "?: not checked. The member does not answer or does not know the other, or the limit of 30 "
             "seconds was reached.");
     if (is_one_way)
-        lines.emplace_back(
+        text.notes.emplace_back(
             "no answer: UDP packets arrive, but the answers do not. Only the other direction is blocked.");
     if (is_unclear)
-        lines.emplace_back("Where both directions fail in the same way, one or both may be blocked.");
-    return lines;
+        text.notes.emplace_back("Where both directions fail in the same way, one or both may be blocked.");
 }
 
 }  // namespace
 
-std::vector<std::string> reachability_lines(const Json& records) {
+ReachabilityText reachability_text(const Json& records) {
     std::set<std::pair<std::string, std::string>> arriving;  // from, to
     for (const Json& record : records) {
         if (record.at("heard") == true)
@@ -240,11 +239,11 @@ std::vector<std::string> reachability_lines(const Json& records) {
             line.push_back(from == to ? "-" : cell == row.end() ? "?" : cell->second);
         }
     }
-    std::vector<std::string> lines = tools::text_table(table);
+    ReachabilityText text{.lines = tools::text_table(table), .notes = {}};
     if (!unasked.empty())
-        lines.emplace_back("* did not answer (Go agents never do); pinged through it, over UDP only");
-    for (std::string& line : legend(cells)) lines.push_back(std::move(line));
-    return lines;
+        text.notes.emplace_back("* did not answer (Go agents never do); pinged through it, over UDP only");
+    add_legend(cells, text);
+    return text;
 }
 
 }  // namespace memberlist::agent

@@ -19,8 +19,13 @@ namespace memberlist::agent {
 // - `asked`: false if `from` did not answer the query and we pinged through it.
 Result<Json> find_reachability(Controlled& node, const Json& arguments);
 
-// The records as a table: a row for each member that pings, a column for each that is pinged, and
-// an explanation. Exceptions are marked.
-std::vector<std::string> reachability_lines(const Json& records);
+struct ReachabilityText {
+    std::vector<std::string> lines;
+    std::vector<std::string> notes;  ///< They explain the marks.
+};
+
+// The records as a table: a row for each member that pings, and a column for each that is pinged.
+// Exceptions are marked; if there are none, a last line says so.
+ReachabilityText reachability_text(const Json& records);
 
 }  // namespace memberlist::agent

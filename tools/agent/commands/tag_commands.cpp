@@ -18,10 +18,9 @@ Result<Json> edit_tags(Controlled& node, const Json& arguments) {
     return change_tags(node, texts_in(arguments, "name"), *changed);
 }
 
-std::vector<std::string> print_tags(const Json& answer) {
-    std::vector<std::string> lines = answer_lines(answer);
-    if (lines.empty()) return {"this node has no tags"};
-    return lines;
+std::vector<std::string> notes_on_tags(const Json& answer) {
+    if (answer.contains("tags") && answer.at("tags").empty()) return {"this node has no tags"};
+    return {};
 }
 
 Result<Json> ask_tags(serf::RpcClient& agent, const Json& arguments) {
@@ -69,7 +68,7 @@ std::vector<Command> tag_commands() {
          .needs = Needs::serf,
          .run = list_tags,
          .rpc = {{"tags", "Tags DeleteTags", serve_tags}},
-         .print = print_tags,
+         .notes = notes_on_tags,
          .serf_client = {ask_tags, changes, "Change the agent's tags"}},
         {.name = "tags set",
          .help = "Add tags to this node, or change them",
@@ -83,7 +82,7 @@ std::vector<Command> tag_commands() {
          .needs = Needs::serf,
          .changes = true,
          .run = edit_tags,
-         .print = print_tags},
+         .notes = notes_on_tags},
     };
 }
 
