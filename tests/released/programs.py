@@ -119,6 +119,11 @@ def check_events(released: Released, *agents: Agent) -> None:
         f"{line['event']} {field}" for agent in agents for line in agent.events() for field in fields_of(line)})
 
 
+def own_address(port: int) -> str:
+    """No other test uses it."""
+    return f"127.141.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}:{port}"
+
+
 def check_tools(cluster: Cluster) -> None:
     released = Released("tools")
 
@@ -133,6 +138,8 @@ def check_tools(cluster: Cluster) -> None:
     check("memberlist-debug-recv", "--bind", "127.0.0.1:0", "--for", "1ms")
     check("memberlist-agent members", "members", "--control", str(agent.control))
     check("memberlist-agent doctor", "doctor", agent.address, "--watch", "1s")
+    cluster.start("serf", "--serf", "--rpc", own_address(7373), "--event-handler", "member-join=true", "--event-handler", "true")
+    check("memberlist-agent serf info", "serf", "--rpc", own_address(7373), "info")
     for message in ["ping --seq-no 1 --crc", "alive --node a --addr 10.0.0.1 --port 1 --compress",
                     "push-pull --join --member Name=a,Addr=10.0.0.1,Port=1", "ack", "suspect", "indirect-ping"]:
         text = output_of(cluster.programs / "memberlist-debug-codec", "encode", *message.split()).strip()
@@ -202,7 +209,7 @@ def check_serf(cluster: Cluster) -> None:
     released = Released("serf")
     check_key_routes(released, cluster.start("alone", "--serf", "--encrypt", KEYS[0]))
     member = ["--serf", "--encrypt", KEYS[0]]
-    a = cluster.start("a", *member, "--tag", "role=web", "--snapshot", "snapshot")
+    a = cluster.start("a", *member, "--tag", "role=web", "--snapshot", "snapshot", "--event-handler", "member-join,user=true")
     b = cluster.start("b", *member, "--tag", "role=db", "--event-handler", "query:ask=echo answer")
     check_route(released, a, "POST /v1/join", seed=[b.address], replay=True)
     check_route(released, b, "POST /v1/tags/set", tag=["rack=1"])
@@ -264,8 +271,7 @@ def check_stored(cluster: Cluster) -> None:
     listed = cluster.start("listed", "--config", "serf.toml")
     expect("the configuration: a list", listed.get("/v1/tags")["tags"], {"rack": "1", "role": "db"})
 
-    # No other test uses this address.
-    address = f"127.141.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}:8946"
+    address = own_address(8946)
     cluster.start("guarded", "--http", address, "--http-token-file", "token")
     token = (HERE / "stored" / "token").read_text().strip()
     for sent, status in ((token, 200), (token[:-1], 401)):

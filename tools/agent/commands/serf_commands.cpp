@@ -135,10 +135,21 @@ std::map<std::string, Section> agent_info(const Controlled& node) {
             {"event_handlers", handlers_of(node.handlers())}};
 }
 
-Result<Json> show_info(Controlled& node, const Json&) { return Json(agent_info(node)); }
+// Our commands have released the key "member-join" as well as Go's "member-join:".
+Json with_both_spellings(const std::map<std::string, Section>& sections) {
+    Json info(sections);
+    if (!sections.contains("event_handlers")) return info;
+    for (const auto& [key, command] : sections.at("event_handlers")) {
+        const std::string event = key.substr(0, key.find(':'));
+        if (key == event + ':' && event != "*") info["event_handlers"][event] = command;
+    }
+    return info;
+}
+
+Result<Json> show_info(Controlled& node, const Json&) { return with_both_spellings(agent_info(node)); }
 
 Result<Json> ask_info(serf::RpcClient& agent, const Json&) {
-    return agent.info().transform([](const auto& sections) { return Json(sections); });
+    return agent.info().transform(with_both_spellings);
 }
 
 RpcAnswer serve_info(const RpcRequest& request) { return {{}, agent_info(request.node)}; }
