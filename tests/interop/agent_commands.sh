@@ -47,6 +47,22 @@ refuses "a wait that is no number" "--wait" "0 to 86400" keys rotate --wait soon
 expect "a refused rotation prints only why" 1 "only agents that run with --serf" "$program" keys rotate --control "$dir/a.sock"
 report "and nothing else" "$(<"$dir/out")"
 
+# ---- keys in Consul ----
+
+start consul "$program" --consul --build 1.20.0 --node-id-file "$dir/id" --bind 127.0.0.1:0 --events json \
+    --control "$dir/consul.sock" --rpc "$own_net.1:7373" --encrypt "$("$program" keygen)"
+# installs_key WHAT WORDS...: WORDS choose the agent.
+installs_key() {
+    expect_in_time "$1" 0 "^warning: .*LAN pool" "$program" "${@:2}" keys install "$("$program" keygen)"
+    report "which is not on standard output" "$(grep pool "$dir/out")"
+}
+installs_key "with --consul, a key is installed with a warning" --control "$dir/consul.sock"
+installs_key "the RPC installs one with the same warning" serf --rpc "$own_net.1:7373"
+await consul "WARN.*LAN pool" log
+expect_in_time "the list of keys has a note" 0 "LAN pool only" "$program" keys --control "$dir/consul.sock"
+report "which is not on standard output" "$(grep pool "$dir/out")"
+stop consul KILL
+
 # ---- --http ----
 
 expect "a command that only looks needs no token" 0 "^a " "$program" members --http "$http"

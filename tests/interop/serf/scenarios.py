@@ -401,7 +401,7 @@ def datacenter(cluster):
     if server.has_seen("member-join", "wrong"):
         raise Failed("the server lists a node of another datacenter")
     for command, reason in ((("tags", "set", "role=consul"), "cannot change"), (("join", "127.0.0.1:8302"), "only for servers"),
-                            (("keys", "use", "0" * 16), "consul keyring")):
+                            (("keys", "rotate"), "consul keyring")):
         code, text = right.ask(*command)
         if code == 0 or reason not in text:
             raise Failed(f"{' '.join(command)} was not refused: {text}")

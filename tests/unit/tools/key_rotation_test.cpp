@@ -225,18 +225,21 @@ TEST_CASE("an agent without Serf refuses to rotate", "[tools]") {
     CHECK(rotation.advance().error().code == Errc::invalid_argument);
 }
 
-TEST_CASE("in a Consul datacenter, keys are listed but not changed", "[tools]") {
+TEST_CASE("in a Consul datacenter, keys are changed with a warning, but not rotated", "[tools]") {
     Cluster cluster(2);
     cluster.is_in_consul = true;
     const auto rotated = cluster.rotation(to_base64(new_key)).advance();
     REQUIRE_FALSE(rotated);
     CHECK_THAT(rotated.error().message(), Catch::Contains("consul keyring"));
-    for (const char* const command : {"keys install", "keys use", "keys remove"}) {
-        const auto changed = cluster.call(command, {{"key", to_base64(new_key)}});
-        REQUIRE_FALSE(changed);
-        CHECK_THAT(changed.error().message(), Catch::Contains("consul keyring"));
-    }
     CHECK(cluster.keyrings[1]->keys() == std::vector<Bytes>{old_key});
+    for (const auto& [command, key] :
+         {std::pair{"keys install", new_key}, {"keys use", new_key}, {"keys remove", old_key}}) {
+        const auto changed = cluster.call(command, {{"key", to_base64(key)}});
+        REQUIRE(changed);
+        CHECK_THAT(changed->value("warning", ""),
+                   Catch::Contains("LAN pool") && Catch::Contains("consul keyring"));
+    }
+    CHECK(cluster.keyrings[1]->keys() == std::vector<Bytes>{new_key});
     CHECK(cluster.call("keys", Json::object()).value().at("answers") == 2);
 }
 

@@ -123,7 +123,10 @@ std::vector<std::string> answer_lines(const Json& answer) {
 
 void print_note(const std::string& line) { std::ignore = tools::write_all(STDERR_FILENO, line + '\n'); }
 
+void print_warning(const std::string& text) { print_note(line_of("warning", text)); }
+
 void print_answer(const Json& answer, PrintAnswer lines, PrintAnswer notes, bool as_json) {
+    if (answer.contains("warning")) print_warning(answer.value("warning", ""));
     if (as_json) return tools::print_line(json_text(answer));
     for (const std::string& line : lines(answer)) tools::print_line(line);
     if (notes == nullptr) return;

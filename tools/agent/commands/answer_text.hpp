@@ -25,9 +25,10 @@ Result<Json> parse_answer(std::string_view text);
 
 // Prints a line for people on standard error, so that no script takes it for part of the answer.
 void print_note(const std::string& line);
+void print_warning(const std::string& text);
 
 // Prints the answer's lines, or the answer itself as one line of JSON. `notes` may be null; JSON
-// gets none.
+// gets none. The field `warning` goes to standard error in either form.
 void print_answer(const Json& answer, PrintAnswer lines, PrintAnswer notes, bool as_json);
 
 }  // namespace memberlist::agent

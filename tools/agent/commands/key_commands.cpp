@@ -5,6 +5,7 @@
 #include "agent/commands/key_rotation.hpp"
 #include "agent/commands/serf_commands.hpp"
 #include "agent/options/consul_options.hpp"
+#include "agent/system/error_output.hpp"
 #include "agent/system/wiped.hpp"
 #include "common/standard_streams.hpp"
 #include "common/text_codec.hpp"
@@ -22,7 +23,6 @@ using Keys = Wiped<std::vector<Bytes>>;
 using ChangeEverywhere = Result<serf::KeyReport> (serf::Serf::*)(BytesView);
 
 Result<void> check_may_change_keys(const Controlled& node) {
-    if (node.is_in_consul) return key_change_refused();
     if (node.keyring != nullptr) return check_fingerprints();
     return not_encrypting();
 }
@@ -92,11 +92,13 @@ void add_messages(const serf::KeyReport& report, Json& list) {
 
 // Returns the answer to a change of keys. Fails if the change has not reached all members, unless
 // the client accepts a partial result.
-Result<Json> reported(const serf::Serf& serf, const Result<serf::KeyReport>& report, const Json& arguments) {
+Result<Json> reported(const Controlled& node, const Result<serf::KeyReport>& report, const Json& arguments) {
     if (!report) return report.error();
     const bool is_partial = arguments.value("partial", false);
-    if (!report->is_complete() && !is_partial) return incomplete(serf, *report);
-    Json list = complete_list(serf, *report);
+    if (node.is_in_consul) complain(one_pool_warning);
+    if (!report->is_complete() && !is_partial) return incomplete(serf_in(node), *report);
+    Json list = complete_list(serf_in(node), *report);
+    if (node.is_in_consul) list["warning"] = one_pool_warning;
     if (!is_partial) return list;
     Json& confirmed = list["confirmed"] = Json::array();
     for (const std::string& member : report->answered) {
@@ -141,7 +143,7 @@ Result<Json> change_key(Controlled& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto key = find_key(node, arguments.at("key").get_ref<const std::string&>());
     if (!key) return Error{Errc::unknown_key, "no key has this fingerprint; 'keys' lists them"};
-    if (node.serf) return reported(*node.serf, (*node.serf.*change_everywhere)(**key), arguments);
+    if (node.serf) return reported(node, (*node.serf.*change_everywhere)(**key), arguments);
     if (auto changed = (*node.keyring.*change)(**key); !changed) return changed.error();
     return listed(*node.keyring);
 }
@@ -166,11 +168,11 @@ Result<Json> install_key(Controlled& node, const Json& arguments) {
     auto parsed = parse_key(text);
     if (!parsed && node.serf) {  // the fingerprint of a key that some members lack
         if (const auto known = find_key(node, text))
-            return reported(*node.serf, node.serf->install_key(**known), arguments);
+            return reported(node, node.serf->install_key(**known), arguments);
     }
     if (!parsed) return parsed.error();
     const Wiped key(std::move(*parsed));
-    if (node.serf) return reported(*node.serf, node.serf->install_key(*key), arguments);
+    if (node.serf) return reported(node, node.serf->install_key(*key), arguments);
     if (auto added = node.keyring->add(*key); !added) return added.error();
     return listed(*node.keyring);
 }
@@ -187,6 +189,7 @@ std::vector<std::string> print_keys(const Json& answer) {
     if (!answer.contains("members")) return print_own_keys(answer.at("keys"));
     Json rest = answer;
     rest.erase("of");
+    rest.erase("warning");
     for (Json& key : rest.at("keys")) {
         if (!key.contains("primary")) continue;
         const Json users = key.at("primary");
@@ -230,6 +233,9 @@ Result<Json> ask_keys(serf::RpcClient& agent, const Json&) { return shown_report
 template <Result<serf::KeyReport> (serf::RpcClient::*change)(BytesView)>
 Result<Json> ask_key_change(serf::RpcClient& agent, const Json& arguments) {
     const auto& text = arguments.at("key").get_ref<const std::string&>();
+    const auto info = agent.info();
+    if (info && info->contains("agent") && info->at("agent").contains("consul"))
+        print_warning(one_pool_warning);
     if (const auto key = parse_key(text)) return shown_report((agent.*change)(*key));
     if (const auto checked = check_fingerprints(); !checked) return checked.error();
     const auto report = agent.list_keys();
@@ -270,7 +276,7 @@ std::size_t first_wrong_byte(std::string_view text) {
 
 template <ChangeEverywhere change>
 RpcAnswer serve_key_change(const RpcRequest& request) {
-    if (request.node.is_in_consul) return key_answer(key_change_refused());
+    if (request.node.is_in_consul) complain(one_pool_warning);  // the answer has no field for it
     const std::string text = rpc::text_of(request.body, "Key");
     if (const auto key = parse_base64(text)) return key_answer((serf_in(request.node).*change)(*key));
     return {"illegal base64 data at input byte " + std::to_string(first_wrong_byte(text)),

@@ -31,7 +31,7 @@ Result<void> check_may_rotate(const CallAgent& call) {
                      "only agents that run with --serf can rotate keys; without it, change the keys on each "
                      "agent"};
     if (!info) return info.error();
-    if (info->contains(Json::json_pointer("/agent/consul"))) return key_change_refused();
+    if (info->contains(Json::json_pointer("/agent/consul"))) return key_rotation_refused();
     if (info->value(Json::json_pointer("/serf/encrypted"), "true") == "false") return not_encrypting();
     return {};
 }

@@ -135,7 +135,7 @@ Error wan_port_refused(const std::string& what) {
     return {Errc::invalid_argument, what + ": that port is only for servers; use the LAN port, 8301"};
 }
 
-Error key_change_refused() {
+Error key_rotation_refused() {
     return {Errc::invalid_argument,
             "with --consul, this would change only one datacenter's LAN pool and lock out new servers; "
             "use 'consul keyring'"};

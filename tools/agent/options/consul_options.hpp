@@ -33,8 +33,12 @@ std::uint16_t gossip_port(bool is_in_consul);
 bool is_consul_wan_address(std::string_view address);
 Error wan_port_refused(const std::string& what);
 
-// The error for a change of keys. A client cannot reach the WAN pool or other datacenters.
-Error key_change_refused();
+// A client cannot reach the WAN pool or other datacenters. So a rotation of keys is refused, and a
+// single change gets a warning.
+Error key_rotation_refused();
+inline constexpr const char* one_pool_warning =
+    "with --consul, a change of keys reaches only this datacenter's LAN pool, which can lock out new "
+    "servers; 'consul keyring' changes all pools";
 
 // Refuses to change or delete a tag that Consul needs to recognize a client. Error:
 // `invalid_argument`.
