@@ -83,6 +83,7 @@ complete_re2() {
 # build_dependencies PREFIX OPENSSL-TARGET: the static libraries that the library and the agent
 # link.
 build_dependencies() {
+    discard_outdated_sources
     build_library "$1" lz4/build/cmake -DLZ4_BUILD_CLI=OFF -DLZ4_BUILD_LEGACY_LZ4C=OFF
     build_library "$1" c-ares -DCARES_STATIC=ON -DCARES_SHARED=OFF -DCARES_BUILD_TOOLS=OFF \
         -DCMAKE_C_FLAGS=-DINADDRSZ=4   # which a patch of Debian's misses on Windows

@@ -7,18 +7,27 @@ debian_mirror() {
     apt-get indextargets --format '$(ORIGIN) $(LABEL) $(REPO_URI)' | sed -n 's/^Debian Debian //p' | head -n 1
 }
 
+# A system from debootstrap lists no security archive. By convention, it lies beside the main one.
+security_mirror() {
+    local listed
+    listed=$(apt-get indextargets --format '$(LABEL) $(REPO_URI)' | sed -n 's/^Debian-Security //p' | head -n 1)
+    echo "${listed:-$(debian_mirror | sed 's,/*$,-security/,')}"
+}
+
 # use_suite TYPE SUITE ARCHITECTURE: sets `apt` to the options with which apt's programs see only
-# these packages. TYPE is deb or deb-src.
+# these packages. TYPE is deb or deb-src. Sources become part of the static agent, so they include
+# the security updates.
 use_suite() {
-    local state=$folder/apt/$1-$2-$3
+    local state=$folder/apt/$1-$2-$3 signed='[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]'
     apt=(-qq -o "Dir::Etc::SourceList=$state/sources.list" -o Dir::Etc::SourceParts=/dev/null
         -o "Dir::State=$state" -o "Dir::State::status=$state/status" -o "Dir::Cache=$state"
         -o "APT::Architecture=$3" -o "APT::Architectures=$3" -o APT::Sandbox::User=root
         -o Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false)
     mkdir -p "$state"/{lists/partial,archives/partial}
     touch "$state/status"
-    echo "$1 [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(debian_mirror) $2 main" >"$state/sources.list"
-    apt-get "${apt[@]}" update
+    echo "$1 $signed $(debian_mirror) $2 main" >"$state/sources.list"
+    [[ $1 != deb-src ]] || echo "$1 $signed $(security_mirror) $2-security main" >>"$state/sources.list"
+    apt-get "${apt[@]}" --error-on=any update
 }
 
 # unpack NAME SUITE ARCHITECTURE PACKAGE...: sets `root` to a folder with the files of these
@@ -45,6 +54,22 @@ unpack_sources() {
         (cd "$folder/sources/download" && apt-get "${apt[@]}" source --download-only "$package" &&
             dpkg-source --no-copy -x ./*.dsc unpacked >/dev/null 2>&1 && mv unpacked "../$package")
         rm -r "$folder/sources/download"
+        source_files "$package" >"$folder/sources/$package.files"
+    done
+}
+
+# source_files PACKAGE: prints the names, sizes and hashes of the files of its newest version.
+source_files() { apt-get "${apt[@]}" source --print-uris "$1" | sed -n "s/^'[^ ]* //p"; }
+
+# Removes the sources that Debian has updated since an earlier run, and their build trees.
+discard_outdated_sources() {
+    local apt path package
+    rm -rf "$folder/sources/download"
+    for path in "$folder"/sources/*; do
+        [[ -d "$path" ]] || continue
+        [[ -v apt ]] || use_suite deb-src bookworm amd64
+        package=${path##*/}
+        source_files "$package" | cmp -s - "$path.files" || rm -rf "$folder"/*-libraries/trees/"$package" "$path"
     done
 }
 

@@ -13,6 +13,7 @@ memberlist_test(unit "tidy: every test has one label"
 memberlist_test(unit "tidy: the count at the end of a run names failed and skipped tests"
     ${CMAKE_CURRENT_SOURCE_DIR}/results.sh)
 memberlist_test(unit "tidy: scripts/ci runs every lane, even after one has failed" ${CMAKE_CURRENT_SOURCE_DIR}/lanes.sh)
+memberlist_test(unit "tidy: the static agent gets Debian's security updates" ${CMAKE_CURRENT_SOURCE_DIR}/debian_sources.sh)
 
 # These need ctags, Doxygen, MkDocs or the linters, which scripts/test does not install.
 memberlist_test(slow "tidy: no file, class or function is too large" ${checks}/file-sizes)
