@@ -14,7 +14,13 @@ import urllib.request
 
 import jsonschema
 
-DESCRIPTION = json.loads((pathlib.Path(__file__).parents[2] / "docs/openapi.json").read_text())
+
+def closed(schema):
+    """The description allows fields of later releases, but must name all of this one."""
+    return {"additionalProperties": False, **schema} if "properties" in schema else schema
+
+
+DESCRIPTION = json.loads((pathlib.Path(__file__).parents[2] / "docs/openapi.json").read_text(), object_hook=closed)
 
 # Arguments for the required ones, and for some others.
 ARGUMENTS = {

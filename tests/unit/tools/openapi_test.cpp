@@ -135,6 +135,14 @@ TEST_CASE("the OpenAPI file has every command, with its help and its arguments",
     CHECK(Json::diff(read_description(), generated).dump() == "[]");
 }
 
+TEST_CASE("the OpenAPI file allows additional fields in every answer", "[tools]") {
+    const Json values = read_description().flatten();
+    for (const auto& entry : values.items()) {
+        if (entry.key().ends_with("/additionalProperties") && entry.value() == false)
+            CHECK_THAT(entry.key(), Catch::Contains("/requestBody/"));
+    }
+}
+
 TEST_CASE("the OpenAPI file says of every request that it can be refused", "[tools]") {
     const Json paths = read_description().at("paths");
     for (const auto& [path, operations] : paths.items()) {
