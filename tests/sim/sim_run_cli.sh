@@ -51,7 +51,8 @@ for option in --seed=1 --seeds=1..2 --nodes=5 --ticks=10 --jobs=2 --hostile --tw
 done
 refuses "--measure beside --scenario" "--measure.*--scenario|--scenario.*--measure" "excludes" --measure 2 --scenario "$dir"
 refuses "a scenario that is not there" "$dir/absent" "cannot read" --scenario "$dir/absent"
-refuses "a folder without scenarios" "scenario" "." --scenario "$dir"
+mkdir "$dir/empty"
+refuses "a folder without scenarios" "scenario" "." --scenario "$dir/empty"
 
 # takes WHAT CODE PATTERN ARGUMENTS...
 takes() {
@@ -68,6 +69,10 @@ printf '\xef\xbb\xbfnodes 2\r\nrun 1s\r\n' >"$dir/windows.txt"
 takes "a scenario that was saved on Windows" 0 "^rewritten" --scenario "$dir/windows.txt" --rewrite
 sed -i 's/$/\r/' "$dir/windows.txt"
 takes "a trace that was saved on Windows" 0 "^as expected" --scenario "$dir/windows.txt"
+mkdir "$dir/folder"
+cp "$dir/windows.txt" "$dir/folder/a.txt"
+touch "$dir/folder/b.text"
+expect "a skipped file of a folder is named" 0 "b.text is skipped" "$program" --scenario "$dir/folder"
 takes "the last seed" 0 "^1 seeds" --seed 1000000000000000000 --nodes 3 --ticks 1
 takes "the smallest cluster" 0 "^1 seeds" --seed 1 --nodes 2 --ticks 1
 takes "the smallest cluster, measured" 0 "^quiet: settled" --measure 2

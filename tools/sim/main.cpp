@@ -107,7 +107,11 @@ std::vector<std::string> files_of(const std::vector<std::string>& paths) {
         }
         const auto first = files.size();
         for (const auto& entry : fs::directory_iterator(path, ignored)) {
-            if (entry.path().extension() == ".txt") files.push_back(entry.path().string());
+            if (entry.path().extension() == ".txt") {
+                files.push_back(entry.path().string());
+            } else {
+                std::cerr << "sim-run: " << entry.path().string() << " is skipped: scenarios end in .txt\n";
+            }
         }
         std::sort(files.begin() + static_cast<std::ptrdiff_t>(first), files.end());
     }
