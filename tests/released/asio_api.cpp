@@ -25,6 +25,7 @@ void use_async_functions(const Memberlist& node, const Node& peer, const EventSt
     async_remove_failed_node(node, "a", Handler<>());
     async_send_reliable(node, peer, Bytes(), 1s, Handler<>());
     async_send(node, "a", "topic", Bytes(), SendMode::stream, 1s, Handler<>());
+    async_request(node, "a", "topic", Bytes(), 1s, SendMode::stream, Handler<Bytes>());
     async_next(events, Handler<EventRecord>());
 }
 

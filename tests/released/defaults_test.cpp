@@ -2,7 +2,9 @@
 #include "memberlist/broadcast_queue.hpp"
 #include "memberlist/memberlist.hpp"
 #include "memberlist/testing.hpp"
+#include "memberlist/transports.hpp"
 #include "released/types.hpp"
+#include "serf/consul.hpp"
 #include "serf/rpc_client.hpp"
 #include "serf/serf.hpp"
 #include "support/catch.hpp"
@@ -369,6 +371,65 @@ TEST_CASE("Serf's operations and counters keep their fields", "[defaults]") {
     pin_empty<serf::LamportTime>(stats.member_time, stats.event_time, stats.query_time);
     pin_empty<std::uint64_t>(stats.coordinate_resets, stats.malformed_messages, stats.implausible_messages,
                              stats.excess_messages);
+}
+
+TEST_CASE("the fields that 16715577 added keep their defaults", "[defaults]") {
+    const Config config{};
+    pin<bool>(config.leave_hands_over_state, true);
+    pin<std::size_t>(config.limits.packet_bytes, 65'535);
+    pin<std::size_t>(config.limits.open_calls, 4'096);
+    pin_empty<std::function<bool(BytesView)>>(config.relay);
+    pin_empty<Decompressor>(config.decompressor);
+    pin_empty<std::map<std::string, RequestHandler, std::less<>>>(config.on_request);
+    CHECK(Delegate().needs_gossip_rounds());
+    CHECK_FALSE(Config::production().name.empty());
+    CHECK(Config::production(Config::wan()).probe_interval == Config::wan().probe_interval);
+
+    const Stats stats{};
+    pin_empty<std::uint64_t>(stats.relayed_messages, stats.relayed_messages_dropped, stats.join_checks,
+                             stats.posts_failed);
+
+    const serf::Config of_serf{};
+    pin_empty<bool>(of_serf.is_consul_client, serf::QueryOptions().is_direct);
+    pin<std::size_t>(of_serf.query_bytes_max, 1024);
+    pin<std::size_t>(of_serf.query_response_bytes_max, 1024);
+}
+
+TEST_CASE("the transports keep their defaults", "[defaults]") {
+    const transports::TransportLimits limits{};
+    pin<std::size_t>(limits.connections, 1'024);
+    pin<std::size_t>(limits.connections_per_source, 128);
+    pin<std::size_t>(limits.held_bytes, 64 << 20);
+    pin<Duration>(limits.timeout, 5s);
+
+    const transports::TlsOptions tls{};
+    pin_empty<std::string>(tls.certificate_file, tls.key_file, tls.ca_file, tls.server_name);
+    pin<bool>(tls.verifies_clients, true);
+
+    const Config dskit = transports::dskit_config();
+    pin<std::uint16_t>(dskit.bind_port, 7946);
+    pin<Duration>(dskit.probe_interval, 5s);
+    pin<Duration>(dskit.probe_timeout, 2s);
+    pin<std::size_t>(dskit.limits.packet_bytes, 16 << 20);
+    CHECK((dskit.relay && dskit.decompressor && !dskit.topics));
+
+    const Config alertmanager = transports::alertmanager_config(nullptr);
+    pin<std::uint16_t>(alertmanager.bind_port, 9094);
+    pin<Duration>(alertmanager.push_pull_interval, 1min);
+    CHECK((alertmanager.relay && !alertmanager.topics));
+}
+
+TEST_CASE("a Consul client keeps its defaults", "[defaults]") {
+    const serf::Config config =
+        serf::consul_config({.node_id = "5f0c2b1e-7d43-4a96-8b2f-0e6d9c31a7b4", .build = "1.20.0"}).value();
+    pin<bool>(config.is_consul_client, true);
+    pin<std::uint16_t>(config.node.bind_port, 8301);
+    pin<std::string>(config.tags.at("dc"), "dc1");
+    pin<std::string>(config.tags.at("role"), "node");
+
+    const serf::ConsulEvent event{};
+    pin_empty<std::string>(event.id, event.name, event.node_filter, event.service_filter, event.tag_filter);
+    pin_empty<Bytes>(event.payload);
 }
 
 }  // namespace memberlist::released

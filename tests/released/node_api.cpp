@@ -165,4 +165,30 @@ void use_network() {
     network.set_host("host", {IpAddress()});
 }
 
+void use_requests(Memberlist& node, Config& config, const Bytes& bytes) {
+    const auto done = [](std::error_code, const Bytes&) {};
+    have_type<Result<void>>(node.post("a", "topic", "text"),
+                            node.post("a", "topic", bytes, SendMode::stream, 1s));
+    have_type<Result<Bytes>>(node.request("a", "topic", std::string(), 1s),
+                             node.request("a", "topic", {}, 1s, SendMode::stream));
+    have_type<OpId>(node.start_request("a", "topic", bytes, 1s, SendMode::stream, done),
+                    node.start_request("a", "topic", bytes, 1s, SendMode::stream, done, OpId()));
+    node.on_request("topic", [](const TopicRequest& request) {
+        const TopicMessage& message = request;
+        have_type<Result<void>>(request.reply(message.payload), request.replier(BytesOrText("text").bytes));
+    });
+    config.on_request["topic"] = [](Memberlist&, const TopicRequest&) {};
+}
+
+void use_node_of_16715577(Memberlist& node, const Members& members, const Event& event) {
+    node.mute_topics();
+    node.wake_gossip();
+    have_type<std::string>(to_string(event));
+    have_type<std::optional<Node>>(members.owner("key"),
+                                   members.owner("key", [](const Node&) { return true; }));
+    const Members::Copies copies = members.copies();
+    have_type<Members::CopyingIterator>(copies.begin(), copies.end());
+    have_type<Node>(*copies.begin());
+}
+
 }  // namespace memberlist::released

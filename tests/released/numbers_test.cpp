@@ -1,6 +1,8 @@
 // The numbers of the released enumerators and event kinds, which programs store and compare.
 #include "memberlist/broadcast_queue.hpp"
 #include "memberlist/memberlist.hpp"
+#include "memberlist/testing.hpp"
+#include "memberlist/transports.hpp"
 #include "released/types.hpp"
 #include "serf/serf.hpp"
 #include "support/catch.hpp"
@@ -9,10 +11,9 @@ namespace memberlist::released {
 
 namespace {
 
-// Checks that the enumerators have the numbers 0, 1, 2 and so on.
+// Checks that the enumerators have the numbers from `number` on.
 template <class Enum>
-void check_numbers(std::initializer_list<Enum> enumerators) {
-    int number = 0;
+void check_numbers(std::initializer_list<Enum> enumerators, int number = 0) {
     for (const Enum enumerator : enumerators) CHECK(static_cast<int>(enumerator) == number++);
 }
 
@@ -119,6 +120,32 @@ TEST_CASE("events keep their kinds, in the same order", "[numbers]") {
     check_kinds<Event, NodeJoined, NodeLeft, NodeUpdated, NodeSuspected, NodeUnreachable, NodeRefuted,
                 NameConflict, UserMessage, SeedsTried>();
     check_kinds<serf::Event, serf::MemberEvent, serf::UserEvent, serf::Query, serf::NameLost, SeedsTried>();
+}
+
+TEST_CASE("the enumerators of the transports keep their numbers", "[numbers]") {
+    using enum transports::TlsErrc;
+    check_numbers({transports::Framing::dskit, transports::Framing::alertmanager});
+    check_numbers({expired_certificate, unknown_ca, wrong_name, bad_certificate, missing_certificate,
+                   refused_by_peer, plaintext_peer, failed},
+                  1);
+}
+
+// The owners were computed with the formula in docs/guide/hash-ring.md.
+TEST_CASE("keys keep their owners, so that releases in one cluster agree", "[numbers]") {
+    testing::Network network;
+    Config config;
+    config.log = nullptr;
+    std::vector<Memberlist> nodes;
+    for (const char* name : {"a", "b", "c", "d", "e"}) {
+        config.name = name;
+        nodes.push_back(network.create(config).value());
+        if (nodes.size() > 1) REQUIRE(nodes.back().join(nodes.front().local_node().address.to_string()));
+    }
+    network.run_for(10s);
+    std::string owners;
+    for (int i = 0; i < 30; ++i)
+        owners += nodes.front().snapshot().owner("clé " + std::to_string(i)).value().name;
+    CHECK(owners == "ccedeeabdccaecccecccacbcceacdd");
 }
 
 }  // namespace memberlist::released

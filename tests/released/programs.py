@@ -21,8 +21,10 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import sys
 import tempfile
+import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -124,6 +126,21 @@ def own_address(port: int) -> str:
     return f"127.141.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}:{port}"
 
 
+def serve_ring(cluster: Cluster) -> str:
+    """Answers one push/pull with a state that dskit has sent. Returns the address."""
+    state = json.loads((HERE.parent / "unit/transports/recorded.json").read_text())["states"][0]["state"]
+    answer = output_of(cluster.programs / "memberlist-debug-codec", "encode", "push-pull", "--user-state", f"hex:{state}")
+    server = cluster.enter_context(socket.create_server(("127.0.0.1", 0)))
+
+    def serve() -> None:
+        with server.accept()[0] as client, client.makefile("rb") as request:
+            client.sendall(bytes.fromhex(answer))
+            request.read()
+
+    threading.Thread(target=serve, daemon=True).start()
+    return f"127.0.0.1:{server.getsockname()[1]}"
+
+
 def check_tools(cluster: Cluster) -> None:
     released = Released("tools")
 
@@ -135,6 +152,8 @@ def check_tools(cluster: Cluster) -> None:
     agent = cluster.start("a", "--meta", "text")
     check("memberlist-debug-ping", agent.address, "--count", "1")
     check("memberlist-debug-members", agent.address)
+    check("memberlist-debug-members --rings", serve_ring(cluster), "--transport", "dskit", "--rings",
+          "--timeout", f"{PATIENCE_SECONDS // 2}s")
     check("memberlist-debug-recv", "--bind", "127.0.0.1:0", "--for", "1ms")
     check("memberlist-agent members", "members", "--control", str(agent.control))
     check("memberlist-agent doctor", "doctor", agent.address, "--watch", "1s")
@@ -198,6 +217,7 @@ def check_agent(cluster: Cluster) -> None:
     check_route(released, sleeper, "POST /v1/leave")
     a.wait_for("leave", node="sleeper")
     watcher.wait_for("failed", node="victim")
+    check_route(released, watcher, "GET /v1/members?state=failed")
     check_route(released, watcher, "POST /v1/force-leave", name="victim")
     check_route(released, a, "GET /v1/details")
     check_route(released, a, "GET /metrics")
@@ -227,7 +247,8 @@ def check_serf(cluster: Cluster) -> None:
     check_route(released, a, "POST /v1/reachability", node=["a", "b"])
     for path in ["/v1/members", "/v1/members?matching=b&status=alive&tag=role=db", "/v1/tags", "/v1/info",
                  "/v1/coordinate?name=b", "/v1/coordinates", "/v1/rtt?from=a&to=b", "/v1/details", "/v1/stats",
-                 "/v1/events?kinds=user", "/v1/monitor?level=info"]:
+                 "/v1/events?kinds=user", "/v1/events?payloads=whole", "/v1/monitor?level=info",
+                 "/v1/members/b?status=alive&tag=role=db"]:
         check_route(released, a, f"GET {path}")
     c = cluster.start("c", *member, "--join", a.address)
     a.wait_for("join", node="c")
@@ -279,6 +300,20 @@ def check_stored(cluster: Cluster) -> None:
         connection.request("GET", "/v1/keys", headers={"Authorization": f"Bearer {sent}"})
         expect("the token", connection.getresponse().status, status)
         connection.close()
+    check_stored_by_16715577(cluster)
+
+
+def check_stored_by_16715577(cluster: Cluster) -> None:
+    merged = cluster.start("merged", "-config-dir=serf.d", "-tag", "typed=1", f"-rpc-addr={own_address(7373)}", named=False)
+    info = merged.get("/v1/info")
+    expect("Serf's folder: the later name", info["agent"]["name"], "merged")
+    expect("Serf's folder and flags: the tags", info["tags"], {"rack": "2", "role": "cache", "typed": "1"})
+    expect("Serf's folder: the handlers", set(info["event_handlers"]), {"user:flush", "query:size"})
+    guest = cluster.start("guest", "--config", "dskit.toml")
+    expect("the prefix of metrics", "stored_memberlist_node_instances gauge" in metrics_in(guest.request("GET", "/metrics")[2]), True)
+    members = output_of(cluster.programs / "memberlist-debug-members", guest.address, "--transport", "dskit",
+                        "--timeout", f"{PATIENCE_SECONDS}s", "--json")
+    expect("the transport", [json.loads(line)["name"] for line in members.splitlines()], ["guest"])
 
 
 def check_notes(cluster: Cluster) -> None:

@@ -1,5 +1,6 @@
 // The released functions of Serf.
 #include "released/types.hpp"
+#include "serf/consul.hpp"
 #include "serf/rpc_client.hpp"
 #include "serf/serf.hpp"
 #include "serf/testing.hpp"
@@ -75,6 +76,11 @@ void use_rpc_client(serf::RpcClient& client, const serf::Query& query, const Byt
                             client.follow_log(LogLevel::info, [](const std::string&) { return false; }));
     have_type<Result<std::string>>(client.run("members"), client.run("members", "{}"));
     client.close();
+}
+
+void use_consul(const serf::UserEvent& event) {
+    have_type<Result<serf::Config>>(serf::consul_config({"datacenter", "id", "build"}));
+    have_type<std::optional<serf::ConsulEvent>>(serf::decode_consul_event(event));
 }
 
 }  // namespace memberlist::released

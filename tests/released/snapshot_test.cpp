@@ -28,6 +28,17 @@ TEST_CASE("every line of a stored snapshot is understood", "[snapshot]") {
     CHECK(snapshot.clocks.query_clock == 5);
 }
 
+TEST_CASE("a stored snapshot keeps its failed members, unless a leave voids them", "[snapshot]") {
+    std::ostringstream text;
+    text << std::ifstream(RELEASED_FOLDER "/stored/left.snapshot").rdbuf();
+    const serf::Snapshot kept = serf::parse_snapshot(text.str(), true);
+    CHECK(kept.unknown_lines == 0);
+    CHECK(kept.nodes == decltype(kept.nodes){{"bert", "10.0.0.2:7946"}});
+    CHECK(kept.failed == decltype(kept.failed){{"cleo the third", "[fd00::3]:7947"}});
+    const serf::Snapshot voided = serf::parse_snapshot(text.str(), false);
+    CHECK((voided.nodes.empty() && voided.failed.empty()));
+}
+
 TEST_CASE("a node with a stored snapshot continues its clocks and joins its members", "[snapshot]") {
     testing::Network network;
     serf::Config config;
