@@ -8,6 +8,7 @@
 #   - while nothing fails, nobody is suspected and nobody logs a warning;
 #   - the debug tools and doctor work, and without --transport they and the agent name it;
 #   - dskit's rings are shown with the shares that dskit counts, and doctor finds a stale instance;
+#   - looking sends an Alertmanager no packets, and costs it neither descriptors nor gigabytes;
 #   - each side sees the other's leave as a leave, and its crash as a crash.
 #
 #   --seconds N    how long nothing fails (default 30)

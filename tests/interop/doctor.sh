@@ -200,16 +200,21 @@ check_rings() {
 
 check_tls() {
     issue named IP:127.0.0.1,DNS:gossip
-    start_node named memberlist-agent --transport dskit "${tls[@]}"
+    start_node named memberlist-agent --probe-interval 1h --push-pull-interval 1h --gossip-interval 1h --transport dskit "${tls[@]}"
     issue other IP:127.0.0.9
+    finds_nothing "unless it is asked to, the doctor needs no way back" "${address[named]}" --transport dskit "${tls[@]}"
     finds "members refuse the doctor's certificate" 1 "no-way-back" "^named .* makes none to us" \
-        "${address[named]}" --transport dskit "${tls[@]}"
+        "${address[named]}" --transport dskit "${tls[@]}" --way-back
     issue nameless IP:127.0.0.1
     start_node nameless memberlist-agent --transport dskit "${tls[@]}" --join "${address[named]}"
     finds "a member's certificate lacks the name" 2 "tls" "^nameless .* for another name" \
         "${address[named]}" --transport dskit "${tls[@]}" --tls-server-name gossip
-    stop named KILL
     stop nameless KILL
+    start renamed "$program" --name renamed --bind "${address[nameless]}" --events json --transport dskit "${tls[@]}"
+    finds "pings over streams tell a member from another node at its address" 2 "other-name views-differ" "the name nameless" \
+        "${address[named]}" --transport dskit "${tls[@]}"
+    stop named KILL
+    stop renamed KILL
 }
 
 check_targets() {

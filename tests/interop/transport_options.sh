@@ -31,4 +31,13 @@ expect "but our options come first" 2 "TLS with the node" \
     "$program" doctor --control "$dir/a.sock" --timeout 60s --tls-server-name other
 expect "a guest sends nothing on topics" 1 "add --topics true" "$program" broadcast news hello --control "$dir/a.sock"
 expect "rings need dskit" 2 "needs --transport dskit" "$members" "$target" --rings
+
+# The agent refuses this certificate when it dials us, so no packet gets an answer.
+issue elsewhere IP:127.0.0.9
+ping=("$1/memberlist-debug-ping" "$target" --count 3 --interval 1ms --transport alertmanager-tls "${tls[@]}")
+expect "pings need no way back" 0 "^3 sent, 3 answered" "${ping[@]}" --timeout 60s
+expect "an indirect ping without an answer is the last" 1 "^1 sent" "${ping[@]}" --indirect "$target" --timeout 100ms
+expect "and comes with a warning" 1 "warning: .* will dial" "${ping[@]}" --indirect "$target" --timeout 100ms
+expect "so does the doctor's test of the way back" 0 "warning: .* will dial" \
+    "$program" doctor --control "$dir/a.sock" --timeout 60s --watch 1ms --way-back
 conclude

@@ -2,8 +2,12 @@
 //
 // It is bound to the local address that routes to the node, because a ping must carry an address
 // for the answer. It is not connected: a node with several addresses may answer from another one.
-// With another transport than UDP, it listens for the connections that bring the answers.
 // Single-threaded: everything happens on the thread that runs `io`.
+//
+// With another transport than UDP, it listens for the connections that bring the answers. Use it
+// there only if the user asks, and print way_back_warning(). Alertmanager dials under a lock that
+// all its packets need, and then keeps the connection (connection_pool.go borrowConnection). dskit
+// dials in one of its three writers (tcp_transport.go writeWorker).
 #pragma once
 
 #include <asio/ip/udp.hpp>
@@ -18,6 +22,9 @@
 #include "transports/outbound.hpp"
 
 namespace memberlist::tools {
+
+// Tells the user what a packet over this transport may cost the node that answers it.
+std::string way_back_warning(transports::Framing framing);
 
 class PacketSocket {
 public:

@@ -8,6 +8,7 @@
 #include "common/route_options.hpp"
 #include "common/text_codec.hpp"
 #include "debug/other_transport.hpp"
+#include "debug/packet_socket.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
 
@@ -29,6 +30,10 @@ struct PingOptions {
     std::uint32_t count = 0;  // 0: no limit
     Duration interval = 1s;
     Duration timeout = 2s;
+
+    // Without UDP, a packet can stall the node (packet_socket.hpp). Only --indirect needs one.
+    bool uses_streams() const { return tcp || (route.framing && via.empty()); }
+    bool makes_node_dial() const { return route.framing && !via.empty(); }
 };
 
 void add_options(CLI::App& app, PingOptions& options) {
@@ -37,9 +42,9 @@ void add_options(CLI::App& app, PingOptions& options) {
     app.add_option("--node", options.node,
                    "Name of the node; a node with another name does not answer (default: any name)")
         ->type_name("NAME");
-    auto* tcp = app.add_flag(
-        "--tcp", options.tcp,
-        "Ping over TCP, with one connection per ping; times include connecting (default: UDP packets)");
+    auto* tcp = app.add_flag("--tcp", options.tcp,
+                             "Ping over TCP, with one connection per ping; times include connecting "
+                             "(default: UDP packets, if the transport has them)");
     app.add_option("--indirect", options.via,
                    "Ask the node at this address to ping the target, as a node does when its own ping fails; "
                    "not with --tcp (default: ping directly)")
@@ -75,7 +80,12 @@ Manual ping_manual() {
             "A node silently drops a ping that it cannot decrypt, that has a different label, or that is "
             "addressed to another name. A wrong key, --label or --node therefore looks like a dead node. "
             "With --indirect, a nack means that the relaying node got no answer within its own probe "
-            "timeout.",
+            "timeout.\n"
+            "\n"
+            "With --transport dskit or alertmanager-tls, pings go over streams. Only --indirect sends "
+            "packets, which the relaying node answers by dialing this host. That can stall the node, so the "
+            "first ping without an answer is the last. An Alertmanager keeps one descriptor for each run "
+            "with --indirect.",
         .exit_status = {"0  at least one ping was answered",
                         "1  no ping was answered, or the output could not be written",
                         "2  the command line is invalid, or a host name has no address"},
@@ -93,7 +103,7 @@ public:
     Schedule(asio::io_context& io, const PingOptions& options, Pinger& pinger, PingReport& report)
         : io_(io), options_(options), pinger_(pinger), report_(report), next_(io) {
         next_.expires_after(Duration::zero());
-        report_.on_settled([this] { stop_if_done(); });
+        report_.on_settled([this] { on_settled(); });
     }
 
     void send_next() {
@@ -102,18 +112,23 @@ public:
         const auto timeout = std::make_shared<asio::steady_timer>(io_, options_.timeout);
         timeout->async_wait([this, timeout, seq_no](std::error_code) { report_.on_timeout(seq_no); });
         if (output_error()) return io_.stop();
-        if (has_sent_all()) return;
+        if (!has_sent_all() && !options_.makes_node_dial()) schedule_next();
+    }
+
+private:
+    void schedule_next() {
         next_.expires_at(next_.expiry() + options_.interval);
         next_.async_wait([this](std::error_code canceled) {
             if (!canceled) send_next();
         });
     }
 
-private:
     bool has_sent_all() const { return options_.count != 0 && last_seq_no_ >= options_.count; }
 
-    void stop_if_done() {
-        if (has_sent_all() || output_error()) io_.stop();
+    void on_settled() {
+        if (has_sent_all() || output_error()) return io_.stop();
+        // Each further packet would stall a node that cannot dial us, or the target, once more.
+        if (options_.makes_node_dial()) report_.were_all_answered() ? schedule_next() : io_.stop();
     }
 
     asio::io_context& io_;
@@ -139,7 +154,10 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
     const auto config = frame_config(options.security);
     PingReport report(options.target, options.json);
     std::unique_ptr<Pinger> pinger;
-    if (options.tcp) {
+    if (options.makes_node_dial() && target.route.framing)
+        complain(program,
+                 way_back_warning(*target.route.framing) + ". The first ping without an answer is the last");
+    if (options.uses_streams()) {
         pinger = make_stream_pinger(io, config, target, report);
     } else {
         auto made = make_packet_pinger(io, config, target, report);
@@ -184,7 +202,7 @@ Result<SocketAddress> resolve_peer(asio::io_context& io, const std::string& text
 
 ExitCode run(const PingOptions& options) {
     asio::io_context io;
-    const auto route = options.route.open(!options.tcp);
+    const auto route = options.route.open(options.makes_node_dial());
     if (!route) {
         complain(program, route.error().message());
         return ExitCode::usage;

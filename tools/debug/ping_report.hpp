@@ -36,6 +36,7 @@ public:
     // Calls `call` whenever no ping can be answered in time any more.
     void on_settled(std::function<void()> call) { on_settled_ = std::move(call); }
     bool was_answered() const { return round_trips_.count() > 0; }
+    bool were_all_answered() const { return round_trips_.count() == sent_; }
     void print_statistics() const;
 
 private:

@@ -4,6 +4,7 @@
 #include <asio/use_awaitable.hpp>
 
 #include "base/overloaded.hpp"
+#include "common/endpoints.hpp"
 #include "msgpack/writer.hpp"
 #include "wire/encode.hpp"
 
@@ -11,7 +12,6 @@ namespace memberlist::tools {
 
 namespace {
 
-constexpr int attempts = 3;
 constexpr std::size_t accusations_max = 10'000;
 constexpr std::size_t name_bytes_max = 512;  // members have no longer names
 
@@ -101,12 +101,34 @@ asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
     co_return is_heard;
 }
 
+asio::awaitable<bool> MemberPinger::dials_back() {
+    if (settings_.route.framing == transports::Framing::alertmanager) return accept_and_hang_up();
+    return ping(member_.name);
+}
+
+// Alertmanager keeps each connection whose handshake succeeded, even after we have closed it.
+asio::awaitable<bool> MemberPinger::accept_and_hang_up() {
+    if (!socket_) co_return false;
+    const auto acceptor = std::make_shared<asio::ip::tcp::acceptor>(
+        io_, asio::ip::tcp::endpoint(tcp_endpoint(own_).address(), 0));
+    const wire::Source answer_to{own_.ip.wire_bytes(), acceptor->local_endpoint().port(), doctor.name};
+    const auto packet = socket_->pack(encode_ping(++last_seq_no_, member_.name, answer_to));
+    if (packet) socket_->send(*packet, member_.address);
+    asio::steady_timer deadline(io_, settings_.timeout);
+    deadline.async_wait([acceptor](std::error_code error) { acceptor->close(error); });
+    asio::ip::tcp::socket accepted(io_);
+    std::error_code error;
+    co_await acceptor->async_accept(accepted, asio::redirect_error(asio::use_awaitable, error));
+    co_return !error;
+}
+
 asio::awaitable<bool> MemberPinger::ask(std::uint32_t seq_no, Bytes message) {
     if (!socket_) co_return false;
     const auto packet = socket_->pack(message);
     if (!packet) co_return false;
     Question question{asio::steady_timer(io_)};
     questions_[seq_no] = &question;
+    const int attempts = settings_.route.framing ? 1 : 3;
     for (int attempt = 0; attempt < attempts && !question.is_answered; ++attempt) {
         // An error, for example that the packet is too large, counts as a lost packet.
         socket_->send(*packet, member_.address);

@@ -1,8 +1,8 @@
 // MemberPinger: asks one member with packets, from a socket of its own.
 //
-// Each question is sent three times before it counts as unanswered, so that a single lost packet
-// is no finding. Answers carry gossip; the suspicions in it are collected. Nothing that is sent
-// changes the cluster. Single-threaded: everything happens on the thread that runs `io`.
+// Over UDP, each question is sent three times before it counts as unanswered, so that a single lost
+// packet is no finding. Answers carry gossip; the suspicions in it are collected. Nothing that is
+// sent changes the cluster. Single-threaded: everything happens on the thread that runs `io`.
 #pragma once
 
 #include <asio/awaitable.hpp>
@@ -19,7 +19,7 @@ class MemberPinger {
 public:
     struct Settings {
         const frame::FrameConfig& frame;
-        Duration timeout;  ///< For all three attempts together.
+        Duration timeout;  ///< For all attempts together.
         std::set<Accusation>& accusations;
         transports::Route route = {};
     };
@@ -41,6 +41,8 @@ public:
     // the number of that ping, `sender` is asked to answer it in our place. Absent if the ping does
     // not arrive here, for example because of address translation.
     asio::awaitable<std::optional<bool>> hears(MemberPinger& sender);
+    // Without UDP: whether the member dials us to answer a single packet.
+    asio::awaitable<bool> dials_back();
 
 private:
     struct Question {
@@ -49,6 +51,7 @@ private:
     };
 
     asio::awaitable<bool> ask(std::uint32_t seq_no, Bytes message);
+    asio::awaitable<bool> accept_and_hang_up();
     void take(const wire::PacketMessage& message);
     void note(const Accusation& accusation);
 

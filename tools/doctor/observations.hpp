@@ -55,7 +55,10 @@ struct ObservedMember {
     std::string name;
     SocketAddress address = {};
     NodeState state = NodeState::alive;
-    bool answers_packets = false;  ///< It answered a ping that carries its name.
+    /// It answered a ping that carries its name. Without UDP, that ping goes over a stream.
+    bool answers_packets = false;
+    /// Without UDP: whether it dialed us to answer a packet. Absent if it was sent none.
+    std::optional<bool> dials_back = {};
     /// A node at this address answered, but only to a ping without a name.
     bool is_other_node = false;
     StreamAnswer stream = StreamAnswer::none;

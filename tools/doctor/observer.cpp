@@ -39,19 +39,24 @@ public:
     Observations run() {
         ask_targets();
         seen_.members = choose_sample(std::move(listed_), options_.members_max);
-        for (const ObservedMember& member : seen_.members)
-            pingers_.push_back(std::make_unique<MemberPinger>(
-                io_, MemberPinger::Settings{frame_, options_.timeout, seen_.accusations, options_.route},
-                member));
+        for (const ObservedMember& member : seen_.members) {
+            if (seen_.uses_udp) pingers_.push_back(make_pinger(member));
+        }
         seen_.time = std::time(nullptr);
         ask_members();
         watch_members();
         look_again();
         if (seen_.uses_udp) read_buffer_drops();
+        if (!seen_.uses_udp && options_.tests_way_back) test_way_back();
         return std::move(seen_);
     }
 
 private:
+    std::unique_ptr<MemberPinger> make_pinger(const ObservedMember& member) {
+        return std::make_unique<MemberPinger>(
+            io_, MemberPinger::Settings{frame_, options_.timeout, seen_.accusations, options_.route}, member);
+    }
+
     // Runs all tasks at once, until the last one ends.
     void run_all(Tasks tasks) {
         std::size_t running = tasks.size();
@@ -72,6 +77,7 @@ private:
             ObservedTarget& target = seen_.targets.emplace_back(ObservedTarget{.text = text});
             auto addresses = resolve(io_, text, default_port(options_.route.framing));
             if (addresses) {
+                if (first_target_.empty()) first_target_ = *addresses;
                 tasks.push_back(ask_target(target, std::move(*addresses)));
             } else {
                 target.is_resolved = false;
@@ -128,8 +134,12 @@ private:
         const std::size_t views = limit_views();
         Tasks tasks;
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
-            tasks.push_back(ping_member(i));
-            tasks.push_back(ping_any_name(i));
+            if (seen_.uses_udp) {
+                tasks.push_back(ping_member(i));
+                tasks.push_back(ping_any_name(i));
+            } else {
+                tasks.push_back(ping_over_streams(seen_.members[i]));
+            }
             tasks.push_back(ask_over_stream(seen_.members[i], i < views));
         }
         run_all(std::move(tasks));
@@ -143,6 +153,20 @@ private:
 
     asio::awaitable<void> ping_any_name(std::size_t index) {
         seen_.members[index].is_other_node = co_await pingers_[index]->ping("");
+    }
+
+    asio::awaitable<void> ping_over_streams(ObservedMember& member) {
+        member.answers_packets = co_await answers_to(member.address, member.name);
+        if (member.answers_packets) co_return;
+        member.is_other_node = co_await answers_to(member.address, "");
+        // The first ping may have failed by chance.
+        if (member.is_other_node) member.answers_packets = co_await answers_to(member.address, member.name);
+    }
+
+    asio::awaitable<bool> answers_to(SocketAddress address, std::string_view name) {
+        const StreamReply reply =
+            co_await ping_over_stream(io_, frame_, address, options_.timeout, options_.route, name);
+        co_return reply.answer == StreamAnswer::understood;
     }
 
     asio::awaitable<void> ask_over_stream(ObservedMember& member, bool for_members) {
@@ -173,11 +197,12 @@ private:
         const auto end = std::chrono::steady_clock::now() + options_.watch;
         Tasks tasks;
         if (!seen_.members.empty()) tasks.push_back(wait_until(end));
+        if (!seen_.uses_udp) return run_all(std::move(tasks));
         choose_paths();
         for (ObservedPath& path : seen_.paths) tasks.push_back(try_path(path));
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
             if (!seen_.members[i].answers_packets) continue;
-            for (std::size_t eighths = 2; eighths <= 8 && seen_.uses_udp; ++eighths)
+            for (std::size_t eighths = 2; eighths <= 8; ++eighths)
                 tasks.push_back(try_packet_size(i, options_.packet_bytes * eighths / 8));
             tasks.push_back(listen(i, end));
         }
@@ -212,10 +237,6 @@ private:
     }
 
     asio::awaitable<void> try_path(ObservedPath& path) {
-        // dskit has three writers, and drops a packet that waits for one for a quarter of a second.
-        const auto turn = static_cast<int>(path.to % every_pair_up_to);
-        if (!seen_.uses_udp)
-            co_await wait_until(std::chrono::steady_clock::now() + turn * std::chrono::milliseconds(100));
         MemberPinger& from = *pingers_[path.from];
         MemberPinger& to = *pingers_[path.to];
         path.is_answered = co_await from.reaches(seen_.members[path.to]);
@@ -262,6 +283,23 @@ private:
         note_rings_error(member, reply.rings_error);
     }
 
+    // This comes last, so that a member that it stalls causes no other finding.
+    void test_way_back() {
+        ObservedMember* chosen = nullptr;
+        for (ObservedMember& member : seen_.members) {
+            const bool is_target = std::ranges::count(first_target_, member.address) > 0;
+            if (member.answers_packets && (chosen == nullptr || is_target)) chosen = &member;
+        }
+        Tasks tasks;
+        if (chosen != nullptr) tasks.push_back(ask_to_dial_back(*chosen));
+        run_all(std::move(tasks));
+    }
+
+    asio::awaitable<void> ask_to_dial_back(ObservedMember& member) {
+        const auto pinger = make_pinger(member);
+        member.dials_back = co_await pinger->dials_back();
+    }
+
     void read_buffer_drops() {
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
             ObservedMember& member = seen_.members[i];
@@ -274,10 +312,11 @@ private:
     Observations seen_;
     std::set<std::pair<std::string, SocketAddress>> names_;
     std::vector<ObservedMember> listed_;
+    std::vector<SocketAddress> first_target_;
     std::vector<std::pair<ObservedTarget*, std::vector<SocketAddress>>> misunderstood_;
     std::size_t view_bytes_ = 0;  // of the longest list from a target
     asio::io_context io_;
-    std::vector<std::unique_ptr<MemberPinger>> pingers_;  // one per member
+    std::vector<std::unique_ptr<MemberPinger>> pingers_;  // with UDP, one per member
 };
 
 }  // namespace

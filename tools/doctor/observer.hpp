@@ -3,6 +3,9 @@
 // It asks the targets for their members, then all of these at once, or a sample. It ends within
 // about seven times `timeout` plus `watch`. Lists of members take up to about 200 MB altogether: in
 // a large cluster, only some members are asked for theirs.
+//
+// Without UDP, it asks only over streams, so it tries no paths and hears no gossip.
+// debug/packet_socket.hpp says what a packet would cost the members.
 #pragma once
 
 #include "doctor/observations.hpp"
@@ -22,6 +25,7 @@ struct ObserveOptions {
     Duration timeout = std::chrono::seconds(2);  ///< For each answer.
     Duration watch = std::chrono::seconds(3);    ///< At least so long passes between two looks.
     std::size_t packet_bytes = 1400;             ///< The cluster's packet size, at least 512.
+    bool tests_way_back = false;                 ///< Without UDP: one member gets one packet.
 };
 
 Observations observe(const ObserveOptions& options);

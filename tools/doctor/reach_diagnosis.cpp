@@ -42,10 +42,10 @@ bool accepts_connections(const ObservedMember& member) {
 }
 
 // It answers pings, but not over TCP.
-Finding about_streams(const ObservedMember& member) {
+Finding about_streams(const Observations& seen, const ObservedMember& member) {
     const std::string consequence =
         "Until then, nodes cannot join through the member or compare their lists with it.";
-    if (!accepts_connections(member)) {
+    if (seen.uses_udp && !accepts_connections(member)) {
         return about(member, Severity::error, "tcp-blocked", "answers over UDP, but not over TCP",
                      "Allow TCP to port " + std::to_string(member.address.port) +
                          " on the member's host and in any firewalls in between. " + consequence);
@@ -129,7 +129,7 @@ Finding about_blocked_udp(const Observations& seen) {
 Finding about_member(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     if (member.is_other_node) return about_other_node(seen, member);
-    if (member.answers_packets) return about_streams(member);
+    if (member.answers_packets) return about_streams(seen, member);
     const auto reached = reached_by(seen, index);
     switch (member.stream) {
         case StreamAnswer::other_key:
@@ -159,21 +159,45 @@ Finding about_member(const Observations& seen, std::size_t index) {
     return about_silence(member);
 }
 
-// A node answers a packet on a connection of its own, so it has to reach us.
+// The other members that list this one as alive at the end; none if one of them doubts that.
+std::vector<std::string> listed_alive_by(const Observations& seen, const ObservedMember& member) {
+    std::vector<std::string> names;
+    for (const ObservedMember& viewer : seen.members) {
+        if (&viewer == &member || !viewer.last_view) continue;
+        const auto entry = viewer.last_view->find(member.name);
+        if (entry == viewer.last_view->end() || entry->second.address != member.address) continue;
+        if (entry->second.state != NodeState::alive) return {};
+        names.push_back(viewer.name);
+    }
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
 Finding about_member_without_udp(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
-    if (member.stream == StreamAnswer::understood && !member.is_other_node)
+    if (member.dials_back == false)
         return about(member, Severity::warning, "no-way-back",
                      "answers on our connections, but makes none to us for its packets",
                      "Run the doctor where members can dial it on any port, and with a certificate that they "
                      "accept. If theirs are valid only for servers, add --tls-verify-clients false.");
+    // Scripts know a member that gives its list but no ack by this kind, however it was pinged.
+    if (member.stream == StreamAnswer::understood && !member.is_other_node)
+        return about(member, Severity::warning, "no-way-back",
+                     "answers on our connections, but not our pings",
+                     "Look at the member's log and CPU usage, and at any proxies in between.");
+    // We cannot ask others to ping it, but their lists show what their own probes have found.
+    const auto viewers = listed_alive_by(seen, member);
+    if (member.stream == StreamAnswer::none && member.state == NodeState::alive && !member.answers_packets &&
+        !viewers.empty())
+        return about(member, Severity::warning, "unreachable-from-here",
+                     "does not answer this host, but is alive according to " + shown(viewers),
+                     "Either only this host is cut off, or the member has just failed. Run the doctor again "
+                     "in a minute, or on a member's host.");
     Finding finding = about_member(seen, index);
     for (std::string* text : {&finding.problem, &finding.advice}) {
         for (const auto& [with_udp, without] :
              {std::pair{"answers neither over UDP nor over TCP", "does not answer"},
-              {"UDP and TCP", "TCP"},
-              {"UDP or TCP", "TCP"},
-              {"over UDP", "packets"}}) {
+              {"UDP and TCP", "TCP"}}) {
             if (const std::size_t at = text->find(with_udp); at != std::string::npos)
                 text->replace(at, std::string_view(with_udp).size(), without);
         }
@@ -252,7 +276,8 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
         const bool answers_streams = member.stream == StreamAnswer::understood;
-        if (answers_streams && (member.answers_packets || is_udp_blocked)) continue;
+        if (answers_streams && (member.answers_packets || is_udp_blocked) && member.dials_back != false)
+            continue;
         findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
     }
     diagnose_paths(seen, findings);

@@ -116,9 +116,9 @@ asio::awaitable<StreamReply> ask_for_members(asio::io_context& io, const frame::
 
 asio::awaitable<StreamReply> ping_over_stream(asio::io_context& io, const frame::FrameConfig& config,
                                               SocketAddress address, Duration timeout,
-                                              const transports::Route& route) {
+                                              const transports::Route& route, std::string_view node) {
     Bytes message;
-    wire::encode(wire::Ping{.seq_no = 1, .node = {}, .source = {}}, message);
+    wire::encode(wire::Ping{.seq_no = 1, .node = node, .source = {}}, message);
     return ask(io, config, {address}, std::move(message), take_ack, timeout, route);
 }
 

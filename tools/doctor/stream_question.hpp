@@ -23,9 +23,10 @@ asio::awaitable<StreamReply> ask_for_members(asio::io_context& io, const frame::
                                              std::vector<SocketAddress> addresses, Duration timeout,
                                              const transports::Route& route = {});
 
-// Sends a ping.
+// Sends a ping, which a node answers only if its name is `node`, or `node` is empty.
 asio::awaitable<StreamReply> ping_over_stream(asio::io_context& io, const frame::FrameConfig& config,
                                               SocketAddress address, Duration timeout,
-                                              const transports::Route& route = {});
+                                              const transports::Route& route = {},
+                                              std::string_view node = {});
 
 }  // namespace memberlist::tools

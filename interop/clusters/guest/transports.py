@@ -17,7 +17,7 @@ from typing import Any
 from alertmanager import Alertmanager, Webhook, use_tls
 from certificates import Certificates
 from dskit import DskitNode
-from harness import WARNING, Run
+from harness import HTTP, WARNING, Run, read_metric
 
 LABEL = ["--label", "blue"]
 
@@ -86,9 +86,9 @@ class Trial:
     def use_tools(self) -> None:
         for way in ([], ["--tcp"], ["--indirect", f"127.0.0.1:{self.agent_port}"]):
             done = self.tool("debug-ping", self.seed, "--count", "2", *way, *self.run.agent_flags)
-            expect(done.returncode == 0, f"ping {way}: {done.stdout}{done.stderr}")
+            expect(done.returncode == 0 and "2 sent" in done.stdout, f"ping {way}: {done.stdout}{done.stderr}")
         control = f"{self.run.folder}/{self.agent_port}.sock"
-        done = self.tool("agent", "doctor", "--control", control, "--json", "--timeout", "6s")
+        done = self.tool("agent", "doctor", "--control", control, "--json", "--timeout", "6s", "--way-back")
         expect(done.stdout, f"doctor: {done.stderr}")
         found = sorted(finding["kind"] for finding in json.loads(done.stdout)["findings"])
         expected = ["instance-without-member", "stale-heartbeat"] if self.is_dskit else []
@@ -127,6 +127,44 @@ class Trial:
     def await_state(self, viewer: int, port: int, state: str) -> None:
         self.run.wait_until(f"{viewer} sees {port} as {state}", lambda: self.states(viewer).get(port) == state, 240)
 
+    def leave_nothing_behind(self) -> None:
+        """Looks at an Alertmanager that is alone, so that all its traffic and connections are ours."""
+        port = self.port + 30
+        self.start_go(port, None)
+        web = f"http://127.0.0.1:{port + 1000}"
+        target = [f"127.0.0.1:{port}", *self.run.agent_flags]
+        descriptors = Path(f"/proc/{self.run.processes[f'alertmanager-{port}'].pid}/fd")
+
+        def count_descriptors() -> int:
+            HTTP.open(f"{web}/debug/pprof/heap?gc=1", timeout=10).close()  # it closes some only as garbage
+            return len(list(descriptors.iterdir()))
+
+        def repeat(*look: str) -> None:
+            for _ in range(5):
+                done = self.tool(*look, *target, "--timeout", "20s")
+                expect(done.returncode == 0, f"{look}: {done.stdout}{done.stderr}")
+
+        before = count_descriptors()
+        repeat("debug-members")
+        repeat("debug-ping", "--count", "1")
+        repeat("agent", "doctor", "--watch", "1ms")
+        received = read_metric(f"{web}/metrics", "alertmanager_tls_transport_packet_bytes_received_total")
+        expect(received == 0, f"looking sent {received} bytes in packets")
+        repeat("agent", "doctor", "--watch", "1ms", "--way-back")
+        log = self.run.folder / f"alertmanager-{port}.log"
+        self.run.wait_until("it has dialed once per test", lambda: log.read_text().count("Failed to send ack") == 5)
+        self.run.wait_until("it has no more descriptors than before", lambda: count_descriptors() <= before)
+
+    def mistake_an_alertmanager(self) -> None:
+        """It allocates as many bytes as the first four of a connection say."""
+        flags = self.run.agent_flags
+        url = f"http://127.0.0.1:{self.port + 1000}/metrics"
+        for wrong in ([*flags, *LABEL], ["dskit" if flag == "alertmanager-tls" else flag for flag in flags]):
+            before = read_metric(url, "go_memstats_alloc_bytes_total")
+            self.tool("debug-members", self.seed, "--timeout", "3s", *wrong)
+            allocated = read_metric(url, "go_memstats_alloc_bytes_total") - before
+            expect(allocated < 2**27, f"{wrong} made it allocate {allocated} bytes")
+
     def run_all(self, seconds: int) -> None:
         self.join()
         self.stay_quiet(seconds)
@@ -136,6 +174,9 @@ class Trial:
         self.see_departures()
         self.forget_the_transport()
         self.receive_a_join()
+        if not self.is_dskit:
+            self.leave_nothing_behind()
+            self.mistake_an_alertmanager()
 
 
 def refuse_http2(bin_folder: str) -> None:

@@ -107,6 +107,17 @@ TEST_CASE("an address that answers to another name is reported with that name", 
     CHECK(finding.problem == "The node at 10.0.0.2:7946 does not answer to the name old, but to b.");
 }
 
+TEST_CASE("without UDP, the lists of others tell whether a silent member is cut off only from us",
+          "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.uses_udp = false;
+    seen.paths.clear();
+    seen.members[1] = {.name = "b", .address = seen.members[1].address};
+    CHECK(only_finding(seen).kind == "unreachable-from-here");
+    seen.members[2].last_view.value().at("b").state = NodeState::suspect;
+    CHECK(only_finding(seen).kind == "unreachable");
+}
+
 TEST_CASE("packets that pass in one direction only are reported with the direction", "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "c"});
     path(seen, 0, 1) = {.from = 0, .to = 1, .passes_forward = false, .passes_back = true};

@@ -9,6 +9,7 @@
 #include "agent/system/control_socket.hpp"
 #include "common/command_line.hpp"
 #include "common/text_codec.hpp"
+#include "debug/packet_socket.hpp"
 #include "doctor/observer.hpp"
 #include "doctor/report.hpp"
 #include "memberlist/address.hpp"
@@ -44,7 +45,8 @@ tools::Manual doctor_manual() {
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
             "does not join the cluster or change anything in it. If the cluster may have split, pass one "
-            "member from each side.\n"
+            "member from each side. With --transport dskit or alertmanager-tls, it asks only over streams, "
+            "and so does not test the paths between members.\n"
             "\n"
             "Without TARGET, it starts at the agent that runs on this host, and uses that agent's keys, "
             "label, transport and packet size unless options name others. --control does the same for a "
@@ -107,6 +109,10 @@ void add_options(CLI::App& app, DoctorOptions& options) {
         [&](std::uint64_t port) { options.http_port = static_cast<std::uint16_t>(port); },
         "Port on which the members' agents serve HTTP. They can report how many packets their systems "
         "dropped (default: check this only for members on this host)");
+    app.add_flag(
+        "--way-back", options.observe.tests_way_back,
+        "With --transport dskit or alertmanager-tls: send one packet to one member, to test whether it can "
+        "dial this host. If it cannot, its gossip may stall for 10s (default: send no packets)");
     app.add_flag("--json", options.as_json, "Print one JSON object (default: text)");
 }
 
@@ -171,11 +177,13 @@ int diagnose(DoctorOptions& options) {
     options.observe.frame = tools::frame_config(options.security);
     const bool uses_agent = options.observe.targets.empty() || !options.control.empty();
     const auto completed = uses_agent ? complete_from_agent(options) : complete_from_environment(options);
-    const auto route = completed ? options.route.open(true) : completed.error();
+    const auto route = completed ? options.route.open(options.observe.tests_way_back) : completed.error();
     if (!route) {
         tools::complain(program, route.error().message());
         return 2;
     }
+    if (route->framing && options.observe.tests_way_back)
+        tools::complain(program, tools::way_back_warning(*route->framing));
     options.observe.route = *route;
     options.observe.packet_bytes = options.packet_bytes.value_or(options.observe.packet_bytes);
     tools::Observations seen = tools::observe(options.observe);
