@@ -32,6 +32,12 @@ expect "but our options come first" 2 "TLS with the node" \
 expect "a guest sends nothing on topics" 1 "add --topics true" "$program" broadcast news hello --control "$dir/a.sock"
 expect "rings need dskit" 2 "needs --transport dskit" "$members" "$target" --rings
 
+start b "$program" --name b --bind 127.0.0.1:0 --events json --control "$dir/b.sock" --transport alertmanager-tls "${tls[@]}" --join "$target"
+await b '"event":"joined"'
+expect "compare takes the agent's transport" 0 "" "$program" compare a --control "$dir/b.sock"
+kill -INT "${pid[b]}"
+await a '"event":"leave"'
+
 # The agent refuses this certificate when it dials us, so no packet gets an answer.
 issue elsewhere IP:127.0.0.9
 ping=("$1/memberlist-debug-ping" "$target" --count 3 --interval 1ms --transport alertmanager-tls "${tls[@]}")

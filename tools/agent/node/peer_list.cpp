@@ -15,6 +15,7 @@ frame::FrameConfig frame_config(const Config& config) {
     frame::FrameConfig frame;
     frame.label = config.label;
     frame.accept_lz4 = config.accept_lz4.value_or(config.compression == CompressionMethod::lz4);
+    frame.decompressor = config.decompressor;
     frame.keyring = config.keyring;
     frame.verify_incoming = config.gossip_verify_incoming;
     frame.verify_outgoing = config.gossip_verify_outgoing;
@@ -33,8 +34,8 @@ std::set<std::string> members_in(const wire::PushPull& state) {
 
 }  // namespace
 
-PeerList::PeerList(const Config& config, Duration timeout)
-    : frame_(frame_config(config)), timeout_(timeout) {}
+PeerList::PeerList(const Config& config, Duration timeout, transports::Route route)
+    : frame_(frame_config(config)), timeout_(timeout), route_(std::move(route)) {}
 
 Result<std::set<std::string>> PeerList::ask(const SocketAddress& address) {
     const std::unique_lock lock(asking_, std::try_to_lock);
@@ -53,7 +54,8 @@ Result<std::set<std::string>> PeerList::ask(const SocketAddress& address) {
     };
     handlers.on_failure = [](const auto&) {};
     asio::io_context io;
-    std::make_shared<tools::StreamExchange>(io, frame_, std::move(handlers))->start({address}, timeout_);
+    std::make_shared<tools::StreamExchange>(io, frame_, std::move(handlers), route_)
+        ->start({address}, timeout_);
     io.run();
     if (names) return std::move(*names);
     return Error{Errc::timed_out, address.to_string() + " did not answer with its list over TCP"};

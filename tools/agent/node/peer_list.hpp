@@ -7,14 +7,17 @@
 
 #include "frame/frame_config.hpp"
 #include "memberlist/config.hpp"
+#include "transports/route.hpp"
 
 namespace memberlist::agent {
 
 // Thread-safe.
 class PeerList {
 public:
-    // `config` is that of this node, whose label and keys are used.
-    explicit PeerList(const Config& config, Duration timeout = std::chrono::seconds(5));
+    static constexpr Duration usual_timeout = std::chrono::seconds(5);
+
+    // `config` is that of this node, whose label and keys are used. `route`: its transport.
+    explicit PeerList(const Config& config, Duration timeout = usual_timeout, transports::Route route = {});
 
     // Returns the names of the members that the node at `address` considers alive or suspect. Sends
     // it a push/pull without members, which changes nothing there. Blocks for at most `timeout`.
@@ -29,6 +32,7 @@ public:
 private:
     const frame::FrameConfig frame_;
     const Duration timeout_;
+    const transports::Route route_;
     std::mutex asking_;
 };
 

@@ -143,7 +143,7 @@ AgentProcess::AgentProcess(Options& options)
       events({options.event_format, options.payload_bytes}),
       feed(1'000, options.payload_bytes),
       readiness(!options.config.seeds.empty()),
-      peer_list(options.config),
+      peer_list(options.config, PeerList::usual_timeout, options.route),
       log_(options.config.log, options.config.log_level, options.config.name) {
     events.await_listening();
     warn_about_permissions("--keys-file", options.keys_file, "keys");
