@@ -82,6 +82,9 @@ Result<std::vector<std::string>> lines_for(const wire::StreamMessage& answer, co
         return options.json ? member_lines(*state) : member_table(*state, wants_color());
     const auto rings = transports::read_rings(state->user_state);
     if (!rings) return rings.error();
+    if (!options.json) {
+        for (const std::string& note : ring_notes(*rings)) complain(program, note);
+    }
     return (options.json ? ring_lines : ring_tables)(*rings, std::time(nullptr));
 }
 

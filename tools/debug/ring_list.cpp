@@ -36,7 +36,12 @@ std::vector<std::string> ring_tables(const transports::Rings& found, std::int64_
         }
         for (std::string& line : text_table(rows)) lines.push_back(std::move(line));
     }
-    if (lines.empty()) lines.emplace_back("this node has no rings");
+    return lines;
+}
+
+std::vector<std::string> ring_notes(const transports::Rings& found) {
+    std::vector<std::string> lines;
+    if (found.rings.empty()) lines.emplace_back("this node has no rings");
     for (const auto& [key, codec] : found.other_keys)
         lines.push_back("not shown: " + ring_cell(key) + ", which holds a " + ring_cell(codec));
     return lines;

@@ -96,6 +96,11 @@ TEST_CASE("a ring is shown as a table and as JSON, with hostile names escaped", 
     CHECK_THAT(ring_lines(found, now).at(0), Contains(R"("heartbeat_age_s":5,"tokens":4,"share":0.25})"));
 }
 
+TEST_CASE("a node without rings gets a note, but no table", "[tools]") {
+    CHECK(ring_tables({}, now).empty());
+    CHECK(ring_notes({}) == std::vector<std::string>{"this node has no rings"});
+}
+
 TEST_CASE("the frames of both transports are decoded with their content", "[tools]") {
     const Framing framing = GENERATE(Framing::dskit, Framing::alertmanager);
     const std::string name = framing == Framing::dskit ? "dskit" : "alertmanager";
