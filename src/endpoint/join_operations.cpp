@@ -237,7 +237,6 @@ void JoinOperations::ask_again(const JoinAttempt& attempt) {
 void JoinOperations::on_failure(const JoinAttempt& attempt, const Error& error, Error shown) {
     Join* join = find(attempt.join);
     if (join == nullptr) return;
-    if (join->targets[attempt.to].is_joined) return;  // by expire(), which ends its stream
     if (attempt.step == JoinStep::check && error.code != Errc::join_refused) {
         shown.detail = "the peer answered, but could not be asked whether it lists us: " + shown.message();
     }

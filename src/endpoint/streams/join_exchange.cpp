@@ -31,8 +31,7 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
     if (!merged) return merged.error();
     if (!*merged) return Next::more;
     const core::NodeContext& us = swim_.state();
-    const bool may_be_balanced = attempt_.step == JoinStep::check && us.members.live_count() > 2 &&
-                                 us.members.find_live(attempt_.to) == nullptr;
+    const bool may_be_balanced = us.members.live_count() > 2 && is_check_through_proxy();
     auto next = joins_.on_reply(attempt_,
                                 {.record = merge_.own_record(),
                                  .lists_others = merge_.lists_others(),
@@ -48,7 +47,15 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
 // However the stream ended: what we told the peer is merged, or it never will be.
 void JoinExchange::on_end(StreamHandle&) { joins_.ask_again(attempt_); }
 
+bool JoinExchange::is_check_through_proxy() const {
+    const core::NodeContext& us = swim_.state();
+    return attempt_.step == JoinStep::check && us.has_company() &&
+           us.members.find_live(attempt_.to) == nullptr;
+}
+
 void JoinExchange::on_failure(StreamHandle& stream, const Error& error) {
+    // Another backend may be down, which says nothing about the one that answered.
+    if (is_check_through_proxy()) return joins_.on_joined(attempt_);
     joins_.on_failure(attempt_, error,
                       is_connected_ ? explain_exchange_failure(error, stream.message_type())
                                     : explain_dial_failure(error, stream.peer()));

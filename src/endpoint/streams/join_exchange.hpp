@@ -30,6 +30,8 @@ public:
     bool serves(JoinId join) const override { return attempt_.join == join; }
 
 private:
+    bool is_check_through_proxy() const;
+
     core::Swim& swim_;
     core::Effects& effects_;
     JoinOperations& joins_;

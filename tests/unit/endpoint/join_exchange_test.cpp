@@ -302,6 +302,10 @@ TEST_CASE("a join through a load balancer is refused only once gossip has had it
     const Record own;
     bool is_refused = false;
     SECTION("a later check lists us") { answer_for(200ms, state_of_peer(&own)); }
+    SECTION("the next one reaches a backend that is down") {
+        joiner.wait(200ms);
+        joiner.peer_resets();
+    }
     SECTION("none does, but no packets arrive") { answer_for(3s, without_us); }
     SECTION("none does, although packets arrive") {
         joiner.pinged = 1;
