@@ -57,8 +57,12 @@ Result<void> SeedGuard::judge(TimePoint now, const SocketAddress& address, core:
     if (verdict == core::LookVerdict::ours) return {};
     if (!check.is_peer_alone() && check.would_make_us_a_bridge()) {
         Error error = core::staying_apart_from(address);
-        // A node that is alone logs the failure of the whole join.
-        if (node_.has_company() && !std::exchange(history.is_logged, true))
+        // A node that is alone logs the failure of the whole join, and healing has its own line.
+        const bool is_for_healing = verdict == core::LookVerdict::ambiguous &&
+                                    std::ranges::any_of(node_.lost.all(), [&](const core::LostMember& lost) {
+                                        return lost.has_answered && lost.address == address;
+                                    });
+        if (node_.has_company() && !is_for_healing && !std::exchange(history.is_logged, true))
             node_.log.warn("not joining the seed {address}: {error}",
                            {{"address", address}, {"error", error}});
         return error;
@@ -66,7 +70,7 @@ Result<void> SeedGuard::judge(TimePoint now, const SocketAddress& address, core:
     if (settled && now >= *settled) return {};
     history.settled = settled.value_or(now + settling_time);
     second_look_ = std::min(*history.settled, second_look_.value_or(TimePoint::max()));
-    return Error{Errc::refused_by_policy, "it lists unknown nodes, so this node looks again before it joins"};
+    return Error{Errc::refused_by_policy, "it may be in another cluster, so this node looks again first"};
 }
 
 bool SeedGuard::take_second_look(TimePoint now) {

@@ -3,7 +3,7 @@
 // A host name, and an IP address that we have never reached, are the operator's word. But once the
 // member at a seed's IP address has failed or left, we look before we join (streams/seed_look.hpp).
 // We join at once if the node there passes the cluster check. We also join if, for `settling_time`,
-//   - that node stays alone, as a seed does that has restarted under a new name, or
+//   - that node stays alone, as a seed does that has restarted, or
 //   - we stay alone, and no member of ours could follow us.
 //
 // Holds one entry for each configured seed. Go has no counterpart: its users join once. Not

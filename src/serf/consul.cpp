@@ -27,7 +27,7 @@ Result<Config> consul_config(const ConsulClient& client) {
     // Consul: agent/consul/config.go DefaultConfig.
     config.node.dead_node_reclaim_time = std::chrono::seconds(30);
     config.reconnect_timeout = std::chrono::hours(72);
-    config.node.seed_rejoin_interval = Duration::zero();  // its retry_join ends with the first success
+    config.node.seed_rejoin_interval = Duration::zero();  // as its retry_join
     config.protocol = 4;
     config.is_consul_client = true;
     config.tags = {{"role", "node"}, {"dc", lower_case(client.datacenter)},

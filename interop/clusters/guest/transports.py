@@ -136,7 +136,7 @@ class Trial:
         descriptors = Path(f"/proc/{self.run.processes[f'alertmanager-{port}'].pid}/fd")
 
         def count_descriptors() -> int:
-            HTTP.open(f"{web}/debug/pprof/heap?gc=1", timeout=10).close()  # it closes some only as garbage
+            HTTP.open(f"{web}/debug/pprof/heap?gc=1", timeout=10).close()  # closes unused ones
             return len(list(descriptors.iterdir()))
 
         def repeat(*look: str) -> None:

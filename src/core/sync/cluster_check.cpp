@@ -26,8 +26,9 @@ std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
         if (const auto address = context_.address_in(node.address.bytes, node.port)) read(node, *address);
     }
     if (next_ < reply.nodes.size()) return std::nullopt;
-    if (lists_our_side_) return LookVerdict::ours;
+    if (lists_our_side_ || oldest_witness_ <= latest_loss_) return LookVerdict::ours;
     if (!lists_known_) return LookVerdict::foreign;
+    if (had_peers_ && is_peer_alone()) return LookVerdict::alone;
     return lists_strangers_ ? LookVerdict::ambiguous : LookVerdict::ours;
 }
 
@@ -40,11 +41,15 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
         lists_our_side_ = true;
         lists_us_as_alive_ = is_listed_as(NodeState::alive);
     } else if (is_in_table && context_.members[*id].state == NodeState::alive) {
-        // One that left them may have moved from their cluster to ours.
-        lists_our_side_ = lists_our_side_ || !is_listed_as(NodeState::left);
+        // One that has gone there may have moved from that cluster to ours, unless we had it before
+        // the partition.
+        if (is_listed_as(NodeState::dead))
+            oldest_witness_ = std::min(oldest_witness_, context_.members[*id].state_changed);
+        if (is_listed_as(NodeState::alive) || is_listed_as(NodeState::suspect)) lists_our_side_ = true;
     } else if (context_.former.contains(node.name, address)) {
         lists_known_ = true;
-        lists_failed_ = lists_failed_ || !context_.former.find(node.name)->has_left;
+        const LostMember& former = *context_.former.find(node.name);
+        if (!former.has_left) latest_loss_ = std::max(latest_loss_, former.lost);
     } else if (is_in_table || context_.lost.contains(node.name, address) ||
                (node.name == name_ && address == address_)) {
         lists_known_ = true;
@@ -55,11 +60,14 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
 
 // A failed member whose address the node lists is in its cluster already, or has been replaced. Any
 // other one may be behind a partition. We give these up only for a cluster that has some of our
-// failed members, and only once we have stopped gossiping to them.
+// members, and only once we have stopped gossiping to them. Serf, which has no healing, gives
+// nobody up; it joins only where its reconnect would, at a failed member.
 bool ClusterCheck::would_make_us_a_bridge() const {
     if (had_peers_ || context_.has_company()) return true;
     if (unlisted_failed_.empty()) return false;
-    return !lists_failed_ || std::ranges::any_of(context_.members.all(), [&](MemberId id) {
+    const bool has_healing = context_.config.heal_interval > Duration::zero();
+    const bool is_familiar = has_healing ? lists_known_ : latest_loss_ != TimePoint::min();
+    return !is_familiar || std::ranges::any_of(context_.members.all(), [&](MemberId id) {
         return id != context_.self && unlisted_failed_.contains(context_.members[id].address());
     });
 }

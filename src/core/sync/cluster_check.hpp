@@ -18,6 +18,7 @@ namespace memberlist::core {
 
 enum class LookVerdict : std::uint8_t {
     ours,       ///< The node belongs to our cluster.
+    alone,      ///< A member that we knew, without peers. It may be about to join another cluster.
     ambiguous,  ///< It lists strangers beside members that we knew.
     foreign,    ///< It lists nobody that we knew.
     refused,    ///< It accepted the stream but not our push/pull: its key or label may differ.
@@ -52,10 +53,13 @@ private:
     const bool had_peers_;
     std::size_t next_ = 0;                     // the entry to read next
     std::set<SocketAddress> unlisted_failed_;  // only while we are alone
+    // Since when we have had a member that the node lists as dead, and when we last lost one that
+    // it lists.
+    TimePoint oldest_witness_ = TimePoint::max();
+    TimePoint latest_loss_ = TimePoint::min();
     bool lists_us_as_alive_ = false;
     bool lists_our_side_ = false;
     bool lists_known_ = false;
-    bool lists_failed_ = false;
     bool lists_strangers_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include "core/sync/partition_healing.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace memberlist::core {
 
@@ -26,8 +27,11 @@ constexpr std::size_t members_read_max = 100'000;
 void PartitionHealing::on_tick(TimePoint now, Effects& out) {
     context_.lost.remove_lost_before(now - context_.config.heal_retention);
     context_.former.remove_lost_before(now - context_.config.heal_retention);
-    if (context_.is_leaving) return;
-    if (!is_looking_ && is_our_turn(now)) try_one(now, out);
+    if (context_.is_leaving || is_looking_) return;
+    if (const LostMember* const lost = seen_alone_ ? context_.lost.find(*seen_alone_) : nullptr)
+        return look_at(now, *lost, out);
+    seen_alone_.reset();
+    if (is_our_turn(now)) try_one(now, out);
 }
 
 // The larger the remaining cluster, the less often each of its members tries (Serf's reconnect
@@ -43,15 +47,17 @@ void PartitionHealing::try_one(TimePoint now, Effects& out) {
         LostMember* lost = context_.lost.pick(now, now - recent, context_.rng);
         if (lost == nullptr) return;
         lost->next_try = now + pause_after(now - lost->lost);
-        if (has_replacement(*lost)) continue;
-        context_.counters.count<&Stats::heal_attempts>();
-        context_.log.debug("Trying to find a lost member again",
-                           {{"node", lost->name}, {"address", lost->address}});
-        out.push(StartLook{.to = lost->address, .name = lost->name});
-        is_looking_ = true;
-        looked_ = now;
-        return;
+        if (!has_replacement(*lost)) return look_at(now, *lost, out);
     }
+}
+
+void PartitionHealing::look_at(TimePoint now, const LostMember& lost, Effects& out) {
+    context_.counters.count<&Stats::heal_attempts>();
+    context_.log.debug("Trying to find a lost member again",
+                       {{"node", lost.name}, {"address", lost.address}});
+    out.push(StartLook{.to = lost.address, .name = lost.name});
+    is_looking_ = true;
+    looked_ = now;
 }
 
 Duration PartitionHealing::pause_after(Duration lost_for) const {
@@ -80,8 +86,13 @@ bool PartitionHealing::has_replacement(const LostMember& lost) {
 void PartitionHealing::on_look(const SocketAddress& address, std::string_view name, LookVerdict verdict,
                                Effects& out) {
     is_looking_ = false;
+    const bool is_second_look = std::exchange(seen_alone_, std::nullopt).has_value();
     if (context_.is_leaving || verdict == LookVerdict::no_answer) return;
-    if (verdict != LookVerdict::ours) spare_stranger(name);
+    if (verdict == LookVerdict::alone && !is_second_look) {
+        seen_alone_ = name;
+        return;
+    }
+    if (verdict != LookVerdict::ours && verdict != LookVerdict::alone) spare_stranger(name);
     if (verdict == LookVerdict::refused) return;
     if (verdict == LookVerdict::ambiguous) return advise_join(address, name);
     if (verdict == LookVerdict::foreign) {
@@ -106,8 +117,7 @@ void PartitionHealing::on_joined_alone() {
         const Member& member = context_.members[id];
         return id != context_.self && !context_.former.contains(member.name(), member.address());
     };
-    const bool was_seed_alone = context_.members.live_count() <= 2;
-    if (was_seed_alone || std::ranges::none_of(context_.members.live(), is_stranger)) return;
+    if (std::ranges::none_of(context_.members.live(), is_stranger)) return;
     context_.lost.remove_lost_before(TimePoint::max());
     context_.former.remove_lost_before(TimePoint::max());
 }

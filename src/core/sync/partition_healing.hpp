@@ -5,7 +5,8 @@
 // (LostMembers) and try to find them again:
 //   1. We look who lives at the member's address (StartLook). Nobody learns about anybody by that.
 //   2. If that node belongs to our cluster (ClusterCheck), we push/pull as for a join, so that
-//      merge policies are asked on both sides.
+//      merge policies are asked on both sides. A node without peers may have just restarted for
+//      another cluster, so it must still be alone at the next tick.
 // To a Go peer both are everyday traffic, whatever its version.
 //
 // Only a member that has answered us is tried, at the address from which it did: it acked a ping by
@@ -46,13 +47,15 @@ private:
     void advise_join(const SocketAddress& address, std::string_view name);
     bool is_our_turn(TimePoint now);
     void try_one(TimePoint now, Effects& out);
+    void look_at(TimePoint now, const LostMember& lost, Effects& out);
     Duration pause_after(Duration lost_for) const;
     void spare_stranger(std::string_view name);
     bool has_replacement(const LostMember& lost);
 
     NodeContext& context_;
     bool is_looking_ = false;
-    TimePoint looked_{};  // when the last look began
+    TimePoint looked_{};                     // when the last look began
+    std::optional<std::string> seen_alone_;  // by the last look
     TimePoint advised_ = TimePoint::min();
 };
 

@@ -70,11 +70,22 @@ TEST_CASE("a node belongs to our cluster if it lists a member of ours by name an
     CHECK(judge(s, {home("n2"), home("n4")}) == LookVerdict::ours);  // we remember it as lost
     const Listed stranger{"web", at("10.9.9.9:7946")};
     CHECK(judge(s, {home("n2"), home("n4"), stranger}) == LookVerdict::ambiguous);
-    CHECK(judge(s, {home("n2"), home("n3", NodeState::dead), stranger}) == LookVerdict::ours);
     CHECK(judge(s, {home("n2"), home("n3", NodeState::left), stranger}) == LookVerdict::ambiguous);
     CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}, {"n4", at("10.9.0.4:7946")}}) ==
           LookVerdict::ambiguous);
     CHECK(judge(s, {{"new name", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::ours);
+}
+
+TEST_CASE("a member that a node lists as dead vouches for it only if it was ours before the partition") {
+    SwimScript s;
+    s.alive("n2");
+    s.alive("n3");
+    s.dead("n2", 1, "n3");
+    s.run_for(10ms);
+    s.alive("n4");
+    const Listed stranger{"web", at("10.9.9.9:7946")};
+    CHECK(judge(s, {home("n2"), home("n3", NodeState::dead), stranger}) == LookVerdict::ours);
+    CHECK(judge(s, {home("n2"), home("n4", NodeState::dead), stranger}) == LookVerdict::ambiguous);
 }
 
 TEST_CASE("a member that left us is no stranger in a node's table, and no proof either") {

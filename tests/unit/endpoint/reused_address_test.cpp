@@ -142,6 +142,52 @@ TEST_CASE("a node that is alone does not lead the members that it lost into anot
     CHECK(n.cluster.events("other").count<NodeJoined>("b") == 0);
 }
 
+TEST_CASE("a host that returns under its name gets time to join another cluster") {
+    Neighbors n;
+    n.stop("seed", GENERATE(true, false));
+    n.cluster.restart("seed");
+    n.cluster.run_for(14s);
+    n.cluster.join("seed", {"other"});
+    CHECK(n.members_later("other") == 2);
+    CHECK(n.advice_lines() == 1);
+}
+
+TEST_CASE("a host that failed in another cluster and came to ours does not vouch for that cluster") {
+    Neighbors n;
+    n.stop("seed", false);
+    const auto remembers = [](auto& config, auto& questions) {
+        without_healing(config, questions);
+        config.swim.gossip_to_the_dead_time = 1h;
+    };
+    n.cluster.restart("seed", remembers);
+    n.cluster.start("mover");
+    n.cluster.join("seed", {"other", "mover"});
+    n.stop("mover", false);
+    n.cluster.restart("mover");
+    n.cluster.join("mover", {"b"});
+    CHECK(n.members_later("other") == 2);
+}
+
+TEST_CASE("a node that is alone does not lead its lost members to a seed that was alone at first") {
+    Neighbors n;
+    n.cluster.partition({"b"});
+    n.stop("seed", false);
+    n.start_heir();
+    REQUIRE(n.members_later("a") == 2);
+    n.cluster.join("other", {"heir"});
+    n.cluster.heal();
+    CHECK(n.members_later("b") == 1);
+}
+
+TEST_CASE("an earlier crash does not keep a node that is alone from its restarted seed") {
+    Neighbors n;
+    n.stop("b", false);
+    n.stop("seed", true);
+    n.cluster.restart("seed");
+    n.cluster.join("other", {"seed"});
+    CHECK(n.members_later("a") == 3);
+}
+
 TEST_CASE("a node that is alone returns through its seed to a cluster that has changed") {
     Neighbors n;
     n.isolate_a();
