@@ -56,7 +56,7 @@ MUTANTS = [
     ("streams whose deadline does not close them", "src/endpoint/streams/driver.cpp",
      "        abort(*id, out);\n    }\n    if (", "    }\n    if ("),
     ("a partition that nobody tries to heal", "src/core/sync/partition_healing.cpp",
-     "if (!is_looking_ && is_our_turn(now))", "if (is_looking_ && is_our_turn(now))"),
+     "if (is_our_turn(now))", "if (is_looking_ && is_our_turn(now))"),
     ("the dead are never forgotten", "src/core/probing/prober.cpp",
      "if (!is_old || is_probed ||", "if (!is_old || is_probed || removed == 0 ||"),
     ("two probes at once after a long one", "src/core/probing/prober.cpp",
