@@ -123,6 +123,8 @@ scenario_hosts=0               # 1: each node needs a network namespace
 scenario_takes=""              # the options for some scenarios only that it takes
 scenario_refuses=""            # the options for all scenarios that it refuses
 scenario_tools=()              # further programs that it uses; the preset demo does not build them
+scenario_go_program="go-peer"  # what its Go nodes run, and the target that builds it
+scenario_go_target=go_peer
 scenario_packages=demo         # its group of scripts/bootstrap, with the preset demo on loopback
 scenario_counts_probes=0       # 1: it calls watch_probe_rounds
 check_counts() { :; }          # fails if the scenario cannot run with these numbers of nodes
@@ -160,8 +162,8 @@ find_programs() {
     fi
     [[ -n "$bin" ]] || build_programs "$preset" "$go_count" memberlist-agent "${scenario_tools[@]}"
     ((cpp_count == 0)) || need_program memberlist-agent
-    ((go_count == 0)) || [[ -x "$bin/go-peer" ]] ||
-        skip "no Go nodes, because there is no go-peer in '$bin'; it takes Go 1.26 or later"
+    ((go_count == 0)) || [[ -x "$bin/$scenario_go_program" ]] ||
+        skip "no Go nodes, because there is no $scenario_go_program in '$bin'; it takes Go 1.26 or later"
 }
 
 for part in build release processes sanitizers hosts delay nodes beside events checks figures table; do

@@ -5,13 +5,14 @@
 packages=""
 
 # build_programs PRESET GO-NODES TARGET...: installs what is missing, builds the targets, and
-# go-peer if GO-NODES is not 0, and sets `bin`. Whatever goes wrong, the last line is a verdict.
+# go-peer or the scenario's Go program if GO-NODES is not 0, and sets `bin`. Whatever goes wrong,
+# the last line is a verdict.
 build_programs() {
     local preset=$1 go_nodes=$2 targets=("${@:3}")
     scripts/bootstrap ${packages:+"$packages"} || end_with_failure "scripts/bootstrap failed, see above"
     if ((go_nodes > 0)); then
         can_build_go || skip "no Go nodes, because there is no Go 1.26 or later or its modules are missing"
-        targets+=(go_peer)
+        targets+=("${scenario_go_target:-go_peer}")
     fi
     pass_signals_on report_interrupt
     run_stoppable scripts/build "$preset" "${targets[@]}" ||

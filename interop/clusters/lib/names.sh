@@ -9,12 +9,13 @@ quick=(
 matrix=(
     "${quick[@]}" protocol-versions ghost plaintext-to-encrypted udp-only tcp-only pause partition-heal
     partition-heal-go packet-loss-10 packet-loss-25 packet-loss-40 delay-200 delay-262 delay-525
-    upgrade old-peers serf guest transports twenty soak
+    serf-tcp-only serf-partition-heal serf-delay-262 upgrade old-peers serf guest transports twenty soak
 )
 # For --jobs: the scenarios that take longest, in that order, and those that need the machine for
 # themselves, because no node may be suspected even for a moment.
 longest=(
     soak twenty old-peers delay-525 delay-262 packet-loss-40 packet-loss-10 packet-loss-25 serf
+    serf-tcp-only serf-delay-262 serf-partition-heal
     partition-heal-go udp-only partition-heal pause large-meta tcp-only upgrade delay-200
 )
 solitary=(key-rotation guest transports)
@@ -31,6 +32,7 @@ add_targets_of() {
         guest) packages=old-peers ;;
         transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;
         serf) go_targets+=(go_serf datacenter) ;;
+        serf-*) go_targets+=(go_serf) ;;
     esac
 }
 

@@ -10,7 +10,9 @@ other_kind() { if [[ $(kind_of "$1") == go ]]; then echo cpp; else echo go; fi; 
 flags_of() { flags=(--meta "meta of $1"); }
 
 # program_of NAME: the program that a node runs. Scenarios may redefine it.
-program_of() { if [[ $(kind_of "$1") == go ]]; then echo "$bin/go-peer"; else echo "$bin/memberlist-agent"; fi; }
+program_of() {
+    if [[ $(kind_of "$1") == go ]]; then echo "$bin/$scenario_go_program"; else echo "$bin/memberlist-agent"; fi
+}
 
 # bind_of NAME: the address of a node. Scenarios may redefine it. On loopback each node of each run
 # has an address of its own and all use one port: protocol 1 requires that, no outgoing connection
