@@ -88,8 +88,8 @@ struct MEMBERLIST_API Config {
     /// Set it if a proxy in front of this node strips labels. Packets and streams that still have a
     /// label are then dropped and counted as `unexpected_label`.
     bool skip_inbound_label_check = false;
-    /// The IP literal to bind to. "0.0.0.0" means IPv4 on all interfaces, "::" both IPv4 and IPv6
-    /// on all interfaces.
+    /// The IP literal to bind to. "::" means IPv4 and IPv6 on all interfaces. So does "0.0.0.0" if
+    /// the node advertises an IPv6 address; otherwise it means IPv4 on all interfaces.
     std::string bind_host = "0.0.0.0";
     /// The port for both packets and streams; 0 picks a free one.
     std::uint16_t bind_port = 7946;

@@ -117,7 +117,8 @@ public:
     virtual ~Transport() = default;
 
     // Starts the transport and returns the node's address, which is advertised unless
-    // Config::advertise is set. `wanted` is Config::bind_host with bind_port. Memberlist::create()
+    // Config::advertise is set. `wanted` is Config::bind_host with bind_port, but :: in place of
+    // 0.0.0.0 if Config::advertise, or else the host's private address, is IPv6. Memberlist::create()
     // calls start() before any other function of the transport, on the thread that called create(),
     // and fails if start() returns an error or an address with port 0. Called once: every node
     // needs a transport of its own. Go: FinalAdvertiseAddr.

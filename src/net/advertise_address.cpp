@@ -54,6 +54,18 @@ const HostAddress& best_of(const std::vector<HostAddress>& usable, const std::st
 
 }  // namespace
 
+SocketAddress listen_address(const SocketAddress& wanted, const std::optional<SocketAddress>& configured,
+                             const std::vector<HostAddress>& addresses) {
+    const bool has_ipv6 =
+        std::ranges::any_of(addresses, [](const HostAddress& any) { return !any.ip.is_v4(); });
+    if (!has_ipv6 || !wanted.ip.is_v4() || !wanted.ip.is_unspecified()) return wanted;
+    const auto is_private_v4 = [](const HostAddress& any) { return any.ip.is_v4() && is_private(any); };
+    const bool advertises_ipv6 = configured ? !configured->ip.is_v4()
+                                            : std::ranges::any_of(addresses, is_private) &&
+                                                  std::ranges::none_of(addresses, is_private_v4);
+    return advertises_ipv6 ? SocketAddress{.ip = IpAddress(), .port = wanted.port} : wanted;
+}
+
 Result<SocketAddress> advertise_address(const std::optional<SocketAddress>& configured,
                                         const SocketAddress& bound, const Logger& log) {
     SocketAddress address = configured.value_or(bound);

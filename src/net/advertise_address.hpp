@@ -12,6 +12,12 @@
 
 namespace memberlist::net {
 
+// Returns the address to bind on a host with these `addresses`. That is `wanted`, except that ::
+// replaces 0.0.0.0 if the host has IPv6 and the node will advertise IPv6: because `configured` says
+// so, or because the host's private addresses are all IPv6. Go always replaces it.
+SocketAddress listen_address(const SocketAddress& wanted, const std::optional<SocketAddress>& configured,
+                             const std::vector<HostAddress>& addresses);
+
 // Returns `configured` if given, with the bound port if its port is 0. Otherwise returns `bound`.
 // If that is unspecified, returns a private address of this host at which such a socket can be
 // reached, with the bound port: if possible, one on the interface of the default route. Logs the

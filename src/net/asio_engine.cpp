@@ -98,6 +98,8 @@ struct BoundCarrier {
 
 Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
                                   const std::shared_ptr<Mailbox>& mailbox, EngineConfig& config) {
+    if (config.bind.ip.is_unspecified())
+        config.bind = listen_address(config.bind, config.advertise, host_addresses());
     if (config.transport != nullptr) {
         auto carrier = std::make_unique<TransportCarrier>(
             std::move(config.transport), config.endpoint.streams, config.transport_packet_bytes, mailbox,

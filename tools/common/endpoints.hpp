@@ -16,7 +16,7 @@ asio::ip::tcp::endpoint tcp_endpoint(const SocketAddress& address);
 SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port);
 
 // Resolves "HOST", "HOST:PORT" or "[V6]:PORT" to the addresses of the host, at least one. IPv4
-// comes first, because a node at 0.0.0.0 does not listen on IPv6. `default_port` applies if `text`
+// comes first, because a node at 0.0.0.0 may not listen on IPv6. `default_port` applies if `text`
 // has no port.
 Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
                                            std::uint16_t default_port = 7946);

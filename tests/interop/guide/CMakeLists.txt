@@ -14,6 +14,7 @@ foreach(page ${pages})
     endif()
 endforeach()
 interop_test(slow "pods of the manifest for Kubernetes" ${here}/guide/kubernetes.py --bin ${bin})
+interop_test(slow "IPv6 pods of the manifest for Kubernetes" ${here}/guide/kubernetes.py --bin ${bin} --ipv6)
 
 set(dashboard ${here}/guide/dashboard.py --bin ${bin})
 interop_test(slow "the dashboard and the alerts use metrics that exist" ${dashboard} metrics)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""kubernetes.py --bin BIN
+"""kubernetes.py --bin BIN [--ipv6]
 
 Runs the pods of docs/guide/kubernetes.yaml without Kubernetes: each container in namespaces and on a network interface of its own, with the
 arguments, user, mounts, probes and hook of the manifest. Needs root."""
@@ -62,14 +62,20 @@ def empty_folder(parent, group):
     return folder
 
 
+def on_link(ip):
+    """The address as `ip address add` takes it. With nodad, an IPv6 address is usable at once."""
+    return f"{ip}/64 nodad" if ":" in ip else f"{ip}/24"
+
+
 class Pod:
     def __init__(self, template, name, ip, folder, secret):
-        self.name, self.ip, self.space = name, ip, "pod" + ip.split(".")[-1]
+        self.name, self.ip, self.space = name, ip, "pod" + re.split("[.:]", ip)[-1]
+        self.host = f"[{ip}]" if ":" in ip else ip
         run_all(f"""
             ip netns add {self.space}
             ip link add eth0 netns {self.space} type veth peer name {self.space}
             ip link set {self.space} master pods up
-            ip -n {self.space} address add {ip}/24 dev eth0
+            ip -n {self.space} address add {on_link(ip)} dev eth0
             ip -n {self.space} link set lo up
             ip -n {self.space} link set eth0 up""")
         self.container = template["spec"]["containers"][0]
@@ -106,7 +112,7 @@ class Pod:
     def get(self, path, port):
         """Returns the status of a GET request, and its text. 0: no connection."""
         try:
-            with urllib.request.urlopen(f"http://{self.ip}:{port}{path}", timeout=5) as reply:
+            with urllib.request.urlopen(f"http://{self.host}:{port}{path}", timeout=5) as reply:
                 return reply.status, reply.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, ""
@@ -123,10 +129,10 @@ class Pod:
     def alive(self):
         """Returns the addresses of the members that this pod lists, by name."""
         text = self.execute("memberlist-agent", "members")
-        return dict(re.findall(r"^(\S+) +([\d.]+):7946 +alive", text, re.MULTILINE))
+        return dict(re.findall(r"^(\S+) +(\S+):7946 +alive", text, re.MULTILINE))
 
 
-def run(documents, folder):
+def run(documents, folder, prefix):
     service, workload = documents
     template, name = workload["spec"]["template"], workload["metadata"]["name"]
     secret, hosts = Secret(folder / "secret", template["spec"]["securityContext"]["fsGroup"]), folder / "hosts"
@@ -134,7 +140,7 @@ def run(documents, folder):
     subprocess.run(["mount", "--bind", hosts, "/etc/hosts"], check=True)
     old, new = (subprocess.check_output(["memberlist-agent", "keygen"], text=True) for _ in range(2))
     secret.write("keys", old)
-    pods, addresses = {}, iter(f"10.0.0.{number}" for number in range(2, 255))
+    pods, addresses = {}, iter(f"{prefix}{number}" for number in range(2, 255))
 
     def start(number):
         pod = pods[number] = Pod(template, f"{name}-{number}", next(addresses), folder, secret)
@@ -142,7 +148,7 @@ def run(documents, folder):
         return pod
 
     def all_agree():
-        expected = {pod.name: pod.ip for pod in pods.values()}
+        expected = {pod.name: pod.host for pod in pods.values()}
         return all(pod.alive() == expected for pod in pods.values())
 
     for number in range(workload["spec"]["replicas"]):
@@ -175,6 +181,7 @@ def run(documents, folder):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", required=True)
+    parser.add_argument("--ipv6", action="store_true", help="the pods have only IPv6 addresses")
     options = parser.parse_args()
     try:
         import yaml
@@ -182,17 +189,21 @@ def main():
         print("\n*** SKIPPED: no PyYAML; scripts/bootstrap guide installs python3-yaml ***\n")
         return 77
     network.enter()
-    run_all("""
+    if options.ipv6 and not os.path.exists("/proc/net/if_inet6"):
+        print("\n*** SKIPPED: no IPv6 ***\n")
+        return 77
+    prefix = "fd00::" if options.ipv6 else "10.0.0."
+    run_all(f"""
         mount -t tmpfs none /run
         ip link add pods type bridge
-        ip address add 10.0.0.1/24 dev pods
+        ip address add {on_link(prefix + '1')} dev pods
         ip link set pods up""")
     os.environ.pop("MEMBERLIST_SOCKET_DIR", None)
     os.environ["programs"] = os.path.abspath(options.bin)
     os.environ["PATH"] = f"{os.environ['programs']}:/usr/local/bin:{os.environ['PATH']}"
     with tempfile.TemporaryDirectory(prefix="pods.") as folder:
         try:
-            run(list(yaml.safe_load_all(MANIFEST.read_text())), pathlib.Path(folder))
+            run(list(yaml.safe_load_all(MANIFEST.read_text())), pathlib.Path(folder), prefix)
         except BaseException:
             for log in sorted(pathlib.Path(folder).glob("*.log")):
                 print(f"--- {log.name}\n{log.read_text()[-2000:]}")

@@ -61,6 +61,23 @@ TEST_CASE("of a host's private addresses, one on the default route is advertised
           "no private IP address found; set the address to advertise");
 }
 
+TEST_CASE("0.0.0.0 includes IPv6 only if the host has IPv6 and the node advertises it") {
+    const auto bound = [](const char* wanted, const std::optional<SocketAddress>& configured,
+                          std::initializer_list<const char*> ips) {
+        std::vector<HostAddress> all;
+        for (const char* ip : ips) all.push_back({"eth0", *IpAddress::parse(ip)});
+        return listen_address(address(wanted), configured, all).to_string();
+    };
+    CHECK(bound("0.0.0.0:1", address("[fd00::5]:2"), {"10.0.0.5", "::1"}) == "[::]:1");
+    CHECK(bound("0.0.0.0:1", address("[fd00::5]:2"), {"10.0.0.5"}) == "0.0.0.0:1");
+    CHECK(bound("0.0.0.0:1", address("10.0.0.5:2"), {"fd00::5"}) == "0.0.0.0:1");
+    CHECK(bound("0.0.0.0:1", address("[::ffff:10.0.0.5]:2"), {"fd00::5"}) == "0.0.0.0:1");
+    CHECK(bound("10.0.0.5:1", address("[fd00::5]:2"), {"10.0.0.5", "fd00::5"}) == "10.0.0.5:1");
+    CHECK(bound("0.0.0.0:1", std::nullopt, {"127.0.0.1", "fd00::5"}) == "[::]:1");
+    CHECK(bound("0.0.0.0:1", std::nullopt, {"fd00::5", "10.0.0.5"}) == "0.0.0.0:1");
+    CHECK(bound("0.0.0.0:1", std::nullopt, {"127.0.0.1", "::1"}) == "0.0.0.0:1");
+}
+
 TEST_CASE("an address of this host is chosen by its interface or by its network") {
     const auto loopback = *IpAddress::parse("127.0.0.1");
     CHECK(host_address("interface:" + test::loopback_interface()).value() == loopback);

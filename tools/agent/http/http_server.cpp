@@ -28,7 +28,10 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
     asio::io_context io;
     const auto resolved = tools::resolve(io, options.address);
     if (!resolved) return resolved.error();
-    auto socket = listen_on(resolved->front());
+    auto dual_stack = listen_on_ipv6_if_needed(resolved->front(), node.list.local_node().address.ip,
+                                               Families::both, "--http");
+    auto socket =
+        dual_stack ? Result<serf::rpc::Socket>(std::move(*dual_stack)) : listen_on(resolved->front());
     if (!socket) return socket.error();
     const SocketAddress address = bound_address(*socket);
     const AccessRules rules{

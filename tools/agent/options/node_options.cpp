@@ -52,7 +52,8 @@ OptionRows address_options(const std::function<std::uint16_t()>& port) {
          {.is_common = true}},
         {"Addresses", "--bind", bind,
          "IP address and port to listen on, for UDP and TCP. Port 0 picks a free port. 0.0.0.0 means all "
-         "IPv4 addresses of this host, and :: all IPv4 and IPv6 addresses",
+         "IPv4 addresses of this host, and its IPv6 addresses if the node advertises IPv6. "
+         ":: always means both",
          {.is_common = true, .field = "bind_host"}},
         {"Addresses", "--advertise", takes("HOST[:PORT]|RULE", parse_advertised_address, &Config::advertise),
          "Address at which other nodes reach this one. A rule chooses one of this host's addresses: "

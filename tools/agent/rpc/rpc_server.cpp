@@ -41,14 +41,20 @@ void RpcServer::serve(RpcAgent agent) {
         const std::lock_guard lock(mutex_);
         for (const auto& client : clients_) client->session().on_log_line();
     });
-    thread_ = start_worker([this](const std::stop_token& stop) { accept(stop); });
+    threads_.push_back(start_worker([this](const std::stop_token& stop) { accept(listener_, stop); }));
+    const IpAddress advertised = agent_->node.list.local_node().address.ip;
+    auto ipv6 = listen_on_ipv6_if_needed(bound_address(listener_), advertised, Families::ipv6_only, "--rpc");
+    if (!ipv6) return;
+    ipv6_listener_.emplace(std::move(*ipv6));
+    threads_.push_back(start_worker([this](const std::stop_token& stop) { accept(*ipv6_listener_, stop); }));
 }
 
 RpcServer::~RpcServer() {
     if (agent_) agent_->node.log->watch(nullptr);
-    thread_.request_stop();
+    for (std::jthread& thread : threads_) thread.request_stop();
     listener_.wake();
-    if (thread_.joinable()) thread_.join();
+    if (ipv6_listener_) ipv6_listener_->wake();
+    threads_.clear();
     std::vector<std::unique_ptr<RpcConnection>> clients;
     {
         const std::lock_guard lock(mutex_);
@@ -64,10 +70,10 @@ void RpcServer::on_event(const serf::Event& event) {
     for (const auto& client : clients_) client->session().on_event(event);
 }
 
-void RpcServer::accept(const std::stop_token& stop) {
+void RpcServer::accept(const rpc::Socket& listener, const std::stop_token& stop) {
     constexpr std::chrono::milliseconds pause{100};
     while (!stop.stop_requested()) {
-        rpc::Socket client(accept_client(listener_.descriptor()));
+        rpc::Socket client(accept_client(listener.descriptor()));
         if (client.is_open()) {
             add(std::move(client));
         } else {

@@ -29,7 +29,7 @@ public:
     RpcServer(const RpcServer&) = delete;
     RpcServer& operator=(const RpcServer&) = delete;
 
-    // Call once.
+    // Call once. If the node advertises IPv6, a server at 0.0.0.0 now listens on IPv6, too.
     void serve(RpcAgent agent);
     std::uint16_t port() const;
     // Any thread.
@@ -38,17 +38,19 @@ public:
 private:
     RpcServer(rpc::Socket listener, std::size_t clients_max)
         : listener_(std::move(listener)), clients_max_(clients_max) {}
-    void accept(const std::stop_token& stop);
+    void accept(const rpc::Socket& listener, const std::stop_token& stop);
     void add(rpc::Socket client);
     bool make_room();
 
     const rpc::Socket listener_;
+    // A second socket, because `listener_` is bound before the node has chosen its address.
+    std::optional<rpc::Socket> ipv6_listener_;
     const std::size_t clients_max_;
     std::optional<RpcAgent> agent_;
     std::mutex mutex_;  // guards the two members below
     std::vector<std::unique_ptr<RpcConnection>> clients_;
-    bool is_crowded_ = false;  // when the latest client came
-    std::jthread thread_;
+    bool is_crowded_ = false;            // when the latest client came
+    std::vector<std::jthread> threads_;  // one for each listener
 };
 
 }  // namespace memberlist::agent
