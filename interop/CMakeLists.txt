@@ -25,7 +25,7 @@ if(go_is_recent)
     endif()
 endif()
 
-# go_program(TARGET PACKAGE): the program is named after the last part of PACKAGE.
+# go_program(TARGET PACKAGE [EMBEDDED...]): the program is named after the last part of PACKAGE.
 function(go_program target package)
     cmake_path(GET package FILENAME name)
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.go)
@@ -33,7 +33,7 @@ function(go_program target package)
         OUTPUT ${CMAKE_BINARY_DIR}/bin/${name}
         COMMAND ${go_offline} ${GO_EXECUTABLE} build -trimpath -buildvcs=false -o ${CMAKE_BINARY_DIR}/bin/${name} ${package}
         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
-        DEPENDS ${sources} go.mod go.sum
+        DEPENDS ${sources} ${ARGN} go.mod go.sum
         COMMENT "Building ${name}"
         VERBATIM)
     add_custom_target(${target} ALL DEPENDS ${CMAKE_BINARY_DIR}/bin/${name})
@@ -51,4 +51,6 @@ if(MEMBERLIST_DEVELOPER_MODE)
     go_program(recorder ./recorder)
     go_program(serf_recorder ./serf-recorder)
     go_program(datacenter ./datacenter)
+    file(GLOB embedded CONFIGURE_DEPENDS twin/README.md twin/scripts/*.txt)
+    go_program(twin ./twin ${embedded})
 endif()

@@ -32,6 +32,7 @@ interop_test(mixed "what Serf sends today is read and written as by Serf" ${here
 # Random cases through this library and through memberlist. With sanitizers, 20,000 take ten
 # minutes.
 if(tests_one_thread)
+    add_subdirectory(twin)
     add_subdirectory(differential)
     set(cases 20000)
     if(sanitized)

@@ -1,0 +1,221 @@
+package main
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// An observation is what an application saw, or the traffic since the last such observation:
+//
+//	NODE lists MEMBER METADATA
+//	NODE drops MEMBER SERF-EVENT
+//	NODE got   MESSAGE -
+//	-    sent  PACKETS BYTES
+type observation struct {
+	at                         time.Duration
+	node, verb, subject, value string
+}
+
+// A runner performs a plan and returns the observations, in order of time.
+type runner func(plan) []observation
+
+// A measure is something that users notice. Less is always better. README.md defines them.
+type measure string
+
+const (
+	incomplete       measure = "incomplete-%"
+	incompleteTime   measure = "incomplete-s"
+	firstDetection   measure = "first-detection-s"
+	detectionTime    measure = "detection-s"
+	leaveTime        measure = "leave-s"
+	updateTime       measure = "update-s"
+	partialMessages  measure = "partial-messages-%"
+	missedDeliveries measure = "missed-deliveries-%"
+	falseDeaths      measure = "false-deaths"
+	failedLeaves     measure = "failed-leaves"
+	merged           measure = "merged-%"
+	packetsSent      measure = "packets"
+	bytesSent        measure = "bytes"
+)
+
+var measures = []measure{incomplete, incompleteTime, firstDetection, detectionTime, leaveTime, updateTime,
+	partialMessages, missedDeliveries, falseDeaths, failedLeaves, merged, packetsSent, bytesSent}
+
+type figures map[measure]float64
+
+// A process is one life of a node: the truth about it, and its view of the others.
+type process struct {
+	name, address, meta string
+	cluster             string // the same for all that the script has joined, even in vain
+	end                 string // "crash" or "leave"; empty while it runs
+	isDetected          bool   // somebody has dropped it since its end
+	wasAway             bool   // it was restarted or cut off, so its death is no mistake
+	wasUpdated          bool   // in this life or an earlier one
+	list                map[string]string
+	got                 map[string]bool
+}
+
+// A referee follows a plan and its observations, and compares the nodes' views with the truth.
+type referee struct {
+	now       time.Duration
+	processes []*process      // the latest of each name, in the order of their starts
+	cutOff    map[string]bool // by address
+	audiences map[string][]*process
+	figures   figures
+}
+
+func measureRun(p plan, seen []observation) figures {
+	r := referee{cutOff: map[string]bool{}, audiences: map[string][]*process{}, figures: figures{}}
+	for _, s := range p.steps {
+		for ; len(seen) > 0 && (seen[0].at < s.at || s.verb == "end"); seen = seen[1:] {
+			r.advance(seen[0].at)
+			r.onObservation(seen[0])
+		}
+		r.advance(s.at)
+		r.onStep(s)
+	}
+	if r.flaws()[incompleteTime] {
+		r.figures[incomplete] = 100
+	}
+	r.countDeliveries()
+	return r.figures
+}
+
+// named returns the latest process with this name or address, if any.
+func (r *referee) named(word string) *process {
+	for _, p := range slices.Backward(r.processes) {
+		if p.name == word || p.address == word {
+			return p
+		}
+	}
+	return nil
+}
+
+func (r *referee) onStep(s step) {
+	switch p := r.named(s.node); s.verb {
+	case "start":
+		next := &process{name: s.node, address: s.arg, meta: firstMeta, cluster: s.node,
+			list: map[string]string{}, got: map[string]bool{}}
+		if p != nil {
+			next.cluster, next.wasAway, next.wasUpdated = p.cluster, true, p.wasUpdated
+		}
+		r.processes = append(slices.DeleteFunc(r.processes, func(old *process) bool { return old == p }), next)
+	case "join":
+		from, to := p.cluster, r.named(s.arg).cluster
+		for _, other := range r.processes {
+			if other.cluster == from {
+				other.cluster = to
+			}
+		}
+	case "broadcast", "topic", "event":
+		for _, other := range r.processes {
+			if r.arePeers(p, other) {
+				r.audiences[s.arg] = append(r.audiences[s.arg], other)
+			}
+		}
+	case "update":
+		p.meta, p.wasUpdated = s.arg, true
+	case "crash", "leave":
+		if p.end == "" {
+			p.end = s.verb
+		}
+	case "partition":
+		clear(r.cutOff)
+		for name := range strings.SplitSeq(s.node, ",") {
+			r.cutOff[r.named(name).address], r.named(name).wasAway = true, true
+		}
+	case "heal":
+		clear(r.cutOff)
+	case "measure":
+		clear(r.figures)
+		clear(r.audiences)
+	}
+}
+
+func (r *referee) onObservation(o observation) {
+	switch p, subject := r.named(o.node), r.named(o.subject); o.verb {
+	case "lists":
+		p.list[o.subject] = o.value
+		if p.cluster != subject.cluster {
+			r.figures[merged] = 100
+		}
+	case "drops":
+		if _, wasListed := p.list[o.subject]; wasListed && r.arePeers(p, subject) && !subject.wasAway {
+			r.figures[falseDeaths]++
+		}
+		if subject.end == "leave" && o.value == "member-failed" {
+			r.figures[failedLeaves]++
+		}
+		subject.isDetected = subject.end != ""
+		delete(p.list, o.subject)
+	case "got":
+		p.got[o.subject] = true
+	case "sent":
+		r.figures[packetsSent] = must(strconv.ParseFloat(o.subject, 64))
+		r.figures[bytesSent] = must(strconv.ParseFloat(o.value, 64))
+	}
+}
+
+// arePeers reports whether two processes should list each other now.
+func (r *referee) arePeers(a, b *process) bool {
+	return a != b && a.end == "" && b.end == "" && a.cluster == b.cluster &&
+		r.cutOff[a.address] == r.cutOff[b.address]
+}
+
+// flaws returns the measures of time whose clocks are running.
+func (r *referee) flaws() map[measure]bool {
+	flaws := map[measure]bool{}
+	for _, p := range r.processes {
+		for _, other := range r.processes {
+			switch meta, isListed := p.list[other.name]; {
+			case p.end != "":
+			case isListed && other.end == "crash":
+				flaws[detectionTime] = true
+				if !other.isDetected {
+					flaws[firstDetection] = true
+				}
+			case isListed && other.end == "leave":
+				flaws[leaveTime] = true
+			case meta != other.meta && r.arePeers(p, other):
+				// A missing member counts as outdated, or dropping it would look like a gain.
+				flaws[updateTime] = flaws[updateTime] || isListed || other.wasUpdated
+				flaws[incompleteTime] = flaws[incompleteTime] || !isListed
+			}
+		}
+	}
+	return flaws
+}
+
+func (r *referee) advance(to time.Duration) {
+	if to == r.now {
+		return
+	}
+	for m, isRunning := range r.flaws() {
+		if isRunning {
+			r.figures[m] += (to - r.now).Seconds()
+		}
+	}
+	r.now = to
+}
+
+func (r *referee) countDeliveries() {
+	var due, missed, partial float64
+	for message, audience := range r.audiences {
+		missedBefore := missed
+		for _, p := range audience {
+			if p.end == "" {
+				due++
+				if !p.got[message] {
+					missed++
+				}
+			}
+		}
+		partial += min(1, missed-missedBefore)
+	}
+	if due > 0 {
+		r.figures[partialMessages] = 100 * partial / float64(len(r.audiences))
+		r.figures[missedDeliveries] = 100 * missed / due
+	}
+}

@@ -1,0 +1,243 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"log"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+	"github.com/hashicorp/serf/serf"
+)
+
+const (
+	firstMeta     = "m0"
+	gossipTimeout = 5 * time.Second // of leaves and updates, as in Serf
+)
+
+// goRunner runs plans on HashiCorp's code. tests/interop/twin/runner.cpp is its counterpart.
+func goRunner(t *testing.T, hasLossyStreams bool) runner {
+	return func(p plan) []observation {
+		c := cluster{plan: p, nodes: map[string]*node{}, network: &network{
+			hasLossyStreams: hasLossyStreams, usual: quality{delay: time.Millisecond},
+			links: map[[2]string]quality{}, cutOff: map[string]bool{}, hosts: map[string]*transport{},
+		}}
+		synctest.Test(t, func(*testing.T) {
+			c.began = time.Now()
+			for _, s := range p.steps {
+				time.Sleep(s.at - time.Since(c.began))
+				c.perform(s)
+				synctest.Wait()
+			}
+			for _, n := range c.nodes {
+				n.crash()
+			}
+			time.Sleep(time.Hour) // synctest requires that all goroutines end
+		})
+		return c.observations
+	}
+}
+
+type cluster struct {
+	plan
+	network *network
+	nodes   map[string]*node
+	began   time.Time
+
+	sync.Mutex
+	observations []observation
+}
+
+func (c *cluster) observe(node, verb, subject, value string) {
+	c.Lock()
+	defer c.Unlock()
+	c.observations = append(c.observations, observation{time.Since(c.began), node, verb, subject, value})
+}
+
+func (c *cluster) perform(s step) {
+	switch n := c.nodes[s.node]; s.verb {
+	case "start":
+		c.nodes[s.node] = startNode(c, s.node, s.arg)
+	case "join":
+		n.calls.Go(func() { n.join(s.arg) })
+	case "broadcast", "topic":
+		n.NotifyMsg([]byte(s.arg))
+	case "event":
+		check(n.serf.UserEvent(s.arg, nil, false))
+	case "update":
+		n.calls.Go(func() { n.update(s.arg) })
+	case "leave":
+		n.calls.Go(n.leave)
+	case "crash":
+		n.crash()
+	case "measure", "end":
+		c.observe("-", "sent", fmt.Sprint(c.network.packets.Swap(0)), fmt.Sprint(c.network.bytes.Swap(0)))
+	default:
+		c.changeNetwork(s)
+	}
+}
+
+func (c *cluster) changeNetwork(s step) {
+	c.network.Lock()
+	defer c.network.Unlock()
+	switch s.verb {
+	case "quality":
+		c.network.usual = s.link
+	case "link":
+		c.network.links[[2]string{c.nodes[s.node].host.address, c.nodes[s.arg].host.address}] = s.link
+	case "partition":
+		clear(c.network.cutOff)
+		for name := range strings.SplitSeq(s.node, ",") {
+			c.network.cutOff[c.nodes[name].host.address] = true
+		}
+	case "heal":
+		clear(c.network.cutOff)
+		clear(c.network.links)
+	}
+}
+
+// A node is an application on Serf, or on memberlist alone. It ignores the errors of joins, updates
+// and leaves: only their effects are measured.
+type node struct {
+	cluster *cluster
+	name    string
+	host    *transport
+	calls   sync.WaitGroup
+
+	serf    *serf.Serf
+	events  chan serf.Event
+	joining chan struct{}
+
+	list    *memberlist.Memberlist
+	meta    atomic.Value
+	members atomic.Int64
+	seen    sync.Map
+	queue   memberlist.TransmitLimitedQueue
+}
+
+func startNode(c *cluster, name, address string) *node {
+	n := &node{cluster: c, name: name, host: c.network.listen(address)}
+	config := memberlist.DefaultLANConfig()
+	if c.timing == "local" {
+		config = memberlist.DefaultLocalConfig()
+	}
+	config.Name, config.Transport, config.EnableCompression = name, n.host, c.compression
+	config.Logger = log.New(io.Discard, "", 0)
+	if !c.serf {
+		n.meta.Store(firstMeta)
+		n.queue.RetransmitMult = config.RetransmitMult
+		n.queue.NumNodes = func() int { return int(n.members.Load()) }
+		config.Delegate, config.Events = n, n
+		n.list = must(memberlist.Create(config))
+		return n
+	}
+	n.events, n.joining = make(chan serf.Event), make(chan struct{}, 1)
+	go n.followSerf()
+	outer := serf.DefaultConfig()
+	outer.NodeName, outer.MemberlistConfig, outer.EventCh = name, config, n.events
+	outer.Logger, outer.LogOutput = config.Logger, nil
+	outer.ProtocolVersion, outer.Tags = 5, map[string]string{"v": firstMeta}
+	n.serf = must(serf.Create(outer))
+	return n
+}
+
+func (n *node) join(address string) {
+	if n.serf == nil {
+		n.list.Join([]string{address})
+		return
+	}
+	// Serf's joins would queue at a mutex, and virtual time stands still while one waits there.
+	n.joining <- struct{}{}
+	n.serf.Join([]string{address}, true)
+	<-n.joining
+}
+
+func (n *node) update(meta string) {
+	if n.serf == nil {
+		n.meta.Store(meta)
+		n.list.UpdateNode(gossipTimeout)
+	} else {
+		n.serf.SetTags(map[string]string{"v": meta})
+	}
+}
+
+func (n *node) leave() {
+	if n.serf == nil {
+		n.list.Leave(gossipTimeout)
+	} else {
+		n.serf.Leave()
+	}
+	n.crash()
+}
+
+// crash silences the node at once. It shuts down later, because Leave panics after Shutdown.
+func (n *node) crash() {
+	if n.host.isDown.Load() {
+		return
+	}
+	n.host.Shutdown()
+	go func() {
+		n.calls.Wait()
+		if n.serf == nil {
+			n.list.Shutdown()
+			return
+		}
+		n.serf.Shutdown()
+		time.Sleep(time.Second) // for its last events
+		n.events <- nil
+	}()
+}
+
+func (n *node) observe(verb, subject, value string) {
+	if !n.host.isDown.Load() {
+		n.cluster.observe(n.name, verb, subject, value)
+	}
+}
+
+func (n *node) followSerf() {
+	for event := <-n.events; event != nil; event = <-n.events {
+		switch event := event.(type) {
+		case serf.UserEvent:
+			n.observe("got", event.Name, "-")
+		case serf.MemberEvent:
+			for _, member := range event.Members {
+				if event.Type == serf.EventMemberJoin || event.Type == serf.EventMemberUpdate {
+					n.observe("lists", member.Name, member.Tags["v"])
+				} else {
+					n.observe("drops", member.Name, event.Type.String())
+				}
+			}
+		}
+	}
+}
+
+// NotifyMsg passes each new message on.
+func (n *node) NotifyMsg(data []byte) {
+	if _, isOld := n.seen.LoadOrStore(string(data), true); !isOld {
+		n.observe("got", string(data), "-")
+		n.queue.QueueBroadcast(message(data))
+	}
+}
+
+func (n *node) GetBroadcasts(overhead, limit int) [][]byte {
+	return n.queue.GetBroadcasts(overhead, limit)
+}
+
+func (n *node) NodeMeta(int) []byte             { return []byte(n.meta.Load().(string)) }
+func (n *node) LocalState(bool) []byte          { return nil }
+func (n *node) MergeRemoteState([]byte, bool)   {}
+func (n *node) NotifyJoin(m *memberlist.Node)   { n.members.Add(1); n.NotifyUpdate(m) }
+func (n *node) NotifyUpdate(m *memberlist.Node) { n.observe("lists", m.Name, string(m.Meta)) }
+func (n *node) NotifyLeave(m *memberlist.Node)  { n.members.Add(-1); n.observe("drops", m.Name, "-") }
+
+type message string
+
+func (m message) Message() []byte                     { return []byte(m) }
+func (message) Invalidates(memberlist.Broadcast) bool { return false }
+func (message) UniqueBroadcast()                      {}
+func (message) Finished()                             {}
