@@ -109,7 +109,7 @@ func (run runner) samples(s script, seed uint64, runs int) map[measure]sample {
 	for i := range uint64(runs) {
 		p := must(s.plan(seed + i))
 		figures := measureRun(p, run(p))
-		for _, m := range measures {
+		for _, m := range everything {
 			samples[m] = append(samples[m], figures[m])
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,17 @@ const (
 var measures = []measure{incomplete, incompleteTime, firstDetection, detectionTime, leaveTime, updateTime,
 	partialMessages, missedDeliveries, falseDeaths, failedLeaves, merged, packetsSent, bytesSent}
 
+// These are not judged. They count the occasions for which README.md accepts a cost.
+const (
+	meetings       measure = "meeting"
+	topicReceivers measure = "topic-receiver"
+	lonelyTime     measure = "lonely-second"
+	missingTime    measure = "missing-second"
+)
+
+var everything = slices.Concat(measures, []measure{meetings, topicReceivers, lonelyTime, missingTime})
+
+// The figures of one run. NaN means that the run cannot tell.
 type figures map[measure]float64
 
 // A process is one life of a node: the truth about it, and its view of the others.
@@ -76,7 +88,7 @@ func measureRun(p plan, seen []observation) figures {
 		r.advance(s.at)
 		r.onStep(s)
 	}
-	if r.flaws()[incompleteTime] {
+	if r.clocks()[incompleteTime] > 0 {
 		r.figures[incomplete] = 100
 	}
 	r.countDeliveries()
@@ -115,11 +127,14 @@ func (r *referee) onStep(s step) {
 				r.audiences[s.arg] = append(r.audiences[s.arg], other)
 			}
 		}
+		if s.verb == "topic" {
+			r.figures[topicReceivers] += float64(len(r.processes))
+		}
 	case "update":
 		p.meta, p.wasUpdated = s.arg, true
 	case "crash", "leave":
 		if p.end == "" {
-			p.end = s.verb
+			r.onEnd(p, s.verb)
 		}
 	case "partition":
 		clear(r.cutOff)
@@ -134,9 +149,24 @@ func (r *referee) onStep(s step) {
 	}
 }
 
+func (r *referee) onEnd(p *process, how string) {
+	// A node that does not list the member would seem to notice its end at once.
+	if slices.ContainsFunc(r.processes, func(other *process) bool { return r.misses(other, p) }) {
+		if how == "leave" {
+			r.figures[leaveTime], r.figures[failedLeaves] = math.NaN(), math.NaN()
+		} else {
+			r.figures[firstDetection], r.figures[detectionTime] = math.NaN(), math.NaN()
+		}
+	}
+	p.end = how
+}
+
 func (r *referee) onObservation(o observation) {
 	switch p, subject := r.named(o.node), r.named(o.subject); o.verb {
 	case "lists":
+		if _, wasListed := p.list[o.subject]; !wasListed && p != subject {
+			r.figures[meetings]++
+		}
 		p.list[o.subject] = o.value
 		if p.cluster != subject.cluster {
 			r.figures[merged] = 100
@@ -164,40 +194,48 @@ func (r *referee) arePeers(a, b *process) bool {
 		r.cutOff[a.address] == r.cutOff[b.address]
 }
 
-// flaws returns the measures of time whose clocks are running.
-func (r *referee) flaws() map[measure]bool {
-	flaws := map[measure]bool{}
+func (r *referee) misses(p, other *process) bool {
+	return p.list[other.name] == "" && r.arePeers(p, other)
+}
+
+// clocks returns how fast each measure of time grows now.
+func (r *referee) clocks() figures {
+	rates := figures{}
 	for _, p := range r.processes {
+		if p.end != "" {
+			continue
+		}
+		if len(p.list) <= 2 {
+			rates[lonelyTime]++
+		}
 		for _, other := range r.processes {
-			switch meta, isListed := p.list[other.name]; {
-			case p.end != "":
+			meta, isListed := p.list[other.name]
+			switch {
+			case isListed && other.end == "crash" && !other.isDetected:
+				rates[detectionTime], rates[firstDetection] = 1, 1
 			case isListed && other.end == "crash":
-				flaws[detectionTime] = true
-				if !other.isDetected {
-					flaws[firstDetection] = true
-				}
+				rates[detectionTime] = 1
 			case isListed && other.end == "leave":
-				flaws[leaveTime] = true
-			case meta != other.meta && r.arePeers(p, other):
-				// A missing member counts as outdated, or dropping it would look like a gain.
-				flaws[updateTime] = flaws[updateTime] || isListed || other.wasUpdated
-				flaws[incompleteTime] = flaws[incompleteTime] || !isListed
+				rates[leaveTime] = 1
+			case r.misses(p, other):
+				rates[incompleteTime] = 1
+				rates[missingTime]++
+			}
+			if other.wasUpdated && meta != other.meta && r.arePeers(p, other) {
+				rates[updateTime] = 1
 			}
 		}
 	}
-	return flaws
+	return rates
 }
 
 func (r *referee) advance(to time.Duration) {
-	if to == r.now {
-		return
-	}
-	for m, isRunning := range r.flaws() {
-		if isRunning {
-			r.figures[m] += (to - r.now).Seconds()
+	if to > r.now {
+		for m, rate := range r.clocks() {
+			r.figures[m] += rate * (to - r.now).Seconds()
 		}
+		r.now = to
 	}
-	r.now = to
 }
 
 func (r *referee) countDeliveries() {

@@ -35,7 +35,7 @@ func randomScript(seed uint64) script {
 		lines = append(lines, strings.NewReplacer(
 			"SEND", send, "NODE", running[0], "PEER", running[1], "NEW", letter(size), "OTHER", letter(size+1),
 			"SOME", strings.Join(running[:1+random.IntN(len(running)/2)], ","), "STOP", pick("crash", "crash", "leave"),
-			"WAIT", "run "+pick("0s..1s", "3s..5s", "12s", "45s"), "SHARE", pick("5%", "25%", "40%", "100%"),
+			"WAIT", "run "+pick("0s..1s", "3s..5s", "10s..15s", "30s..60s"), "SHARE", pick("5%", "25%", "40%", "100%"),
 			"TIME", pick("10ms", "70ms", "140ms", "260ms"),
 		).Replace(action), "run "+pick("10ms", "0s..1s", "2s..4s", "8s"))
 		if strings.HasPrefix(action, "start NEW") {
@@ -78,7 +78,7 @@ var actions = []string{
 var rounds = []struct {
 	runs   int
 	excess float64
-}{{1, 0}, {2, 1}, {5, 1.7}, {40, beyondChance}}
+}{{1, 0}, {2, 0.9}, {5, 1.6}, {40, beyondChance}}
 
 // Confirming a finding takes most of the time, and more of one kind tell little.
 const findingsPerMeasure = 3
@@ -118,9 +118,8 @@ func (t twin) search(first uint64, count int) bool {
 	return passes && len(findings) == 0
 }
 
-func (c *comparison) add(other comparison) {
-	c.script.text += other.script.text
-	for _, m := range measures {
+func (c comparison) add(other comparison) {
+	for _, m := range everything {
 		c.ours[m] = append(c.ours[m], other.ours[m]...)
 		c.theirs[m] = append(c.theirs[m], other.theirs[m]...)
 	}

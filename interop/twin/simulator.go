@@ -21,8 +21,8 @@ var disturbances = []script{
 	{"cut-offs", "repeat 3 partition a; run 4s; heal; run 16s"},
 }
 
-// The simulator is a model, and its nodes have longer names and no metadata.
-const simulatorTolerance = 0.1
+// The simulator is a model, and its nodes have longer names and ping numbers.
+const simulatorTolerance = 0.15
 
 // checkSimulator returns whether the simulator's Go-like mode behaves as Go's code does.
 func checkSimulator(run runner, program string, runs int) bool {
@@ -31,21 +31,22 @@ func checkSimulator(run runner, program string, runs int) bool {
 	for _, d := range disturbances {
 		text := fmt.Sprintf("nodes %d\nmesh\nrun 20s..21s\nmeasure\n%s\n", nodes, d.text)
 		before := run.samples(script{d.name, text}, 1, runs)
-		after := run.samples(script{d.name, text + "measure\ncrash h\n" + d.text}, 1, runs)
+		// This run's traffic does not count, and compression takes most of the time.
+		after := run.samples(script{d.name, text + "compression off\nmeasure\ncrash h\n" + d.text}, 1, runs)
 		simulated := simulate(program, "--nodes", fmt.Sprint(nodes), "--seeds", fmt.Sprint(runs), "--disturbance", d.name)
 		fmt.Printf("\n%-36s %10s %10s\n", fmt.Sprintf("%s, %d runs", d.name, runs), "simulator", "Go")
 		// The simulator prints no spread, so Go's stands for both. Rare events may have none there.
 		row := func(column string, actual sample, leastError float64) {
-			chance := beyondChance * max(leastError, math.Sqrt(2*actual.variance()/float64(runs)))
+			chance := beyondChance * max(leastError, math.Sqrt(2*actual.variance()/float64(len(actual.known()))))
 			remark := ""
 			if math.Abs(simulated(column)-actual.mean()) > chance+simulatorTolerance*actual.mean() {
 				agrees, remark = false, "  DIFFERENT"
 			}
 			fmt.Printf("  %-34s %10.1f %10.1f%s\n", column, simulated(column), actual.mean(), remark)
 		}
-		row("false deaths", before[falseDeaths].scaled(float64(runs), 0), math.Sqrt(2*simulated("false deaths")))
+		row("false deaths", before[falseDeaths].scaled(float64(runs)), math.Sqrt(2*simulated("false deaths")))
 		row("first detection, s", after[firstDetection], 0)
-		row("bytes/s per node", before[bytesSent].scaled(1.0/nodes/seconds, 0), 0)
+		row("bytes/s per node", before[bytesSent].scaled(1.0/nodes/seconds), 0)
 	}
 	return agrees
 }

@@ -16,7 +16,10 @@ const beyondChance = 4
 // A sample has one value for each run.
 type sample []float64
 
+func (s sample) known() sample { return slices.DeleteFunc(slices.Clone(s), math.IsNaN) }
+
 func (s sample) mean() (mean float64) {
+	s = s.known()
 	for _, value := range s {
 		mean += value
 	}
@@ -24,6 +27,7 @@ func (s sample) mean() (mean float64) {
 }
 
 func (s sample) variance() float64 {
+	s = s.known()
 	mean, squares := s.mean(), 0.0
 	for _, value := range s {
 		squares += (value - mean) * (value - mean)
@@ -31,22 +35,24 @@ func (s sample) variance() float64 {
 	return squares / float64(max(1, len(s)-1))
 }
 
-func (s sample) scaled(factor, offset float64) (result sample) {
+func (s sample) scaled(factor float64) (result sample) {
 	for _, value := range s {
-		result = append(result, value*factor+offset)
+		result = append(result, value*factor)
 	}
 	return result
 }
 
-// excess says by how many standard deviations a's mean exceeds b's, where the deviation is that of
-// dealing all values to the two sides at random (a permutation test). The samples must be equally
-// large. A few outliers cannot make the result large, however extreme they are.
+// excess says by how many standard deviations a exceeds b, where the deviation is that of swapping
+// the two values of each run at random (a paired permutation test). It is at most the root of the
+// number of runs that differ, so a few outliers cannot make it large.
 func excess(a, b sample) float64 {
-	variance := slices.Concat(a, b).variance()
-	if variance < 1e-12 {
-		return 0
+	var sum, squares float64
+	for run := range a {
+		if difference := a[run] - b[run]; !math.IsNaN(difference) {
+			sum, squares = sum+difference, squares+difference*difference
+		}
 	}
-	return (a.mean() - b.mean()) / math.Sqrt(2*variance/float64(len(a)))
+	return sum / math.Sqrt(max(squares, 1e-12))
 }
 
 // A goal bounds our mean by a number, or by a multiple of Go's mean.
@@ -63,18 +69,27 @@ func (g goal) String() string {
 	return fmt.Sprintf("at most %g", g.bound)
 }
 
-// Our runs repeat exactly and Go's do not, so only a relative goal must be missed beyond chance.
-func (g goal) isMet(ours, theirs sample) bool {
+// judge returns a remark, and whether we pass. Our runs repeat exactly and Go's do not, so only a
+// relative goal must be missed beyond chance.
+func (g goal) judge(ours, theirs sample) (string, bool) {
+	bound := sample{g.bound}
 	if g.isRelative {
-		return excess(ours, theirs.scaled(g.bound, 0)) <= beyondChance
+		bound = theirs.scaled(g.bound)
 	}
-	return ours.mean() <= g.bound
+	switch {
+	case ours.mean() <= bound.mean():
+		return "goal met", true
+	case g.isRelative && excess(ours, bound) <= beyondChance:
+		return "goal missed, perhaps by chance", true
+	}
+	return "GOAL MISSED", false
 }
 
 // A cost is a row of the table "Accepted costs" in README.md.
 type cost struct {
-	measures, verbs []string // without verbs, it applies to all scripts
-	share, amount   float64
+	measures      []measure
+	occasions     []measure // `amount` applies to each of these; if there are none, to each run
+	share, amount float64
 }
 
 //go:embed README.md
@@ -83,9 +98,12 @@ var readme string
 var costs = readCosts(readme)
 
 func readCosts(page string) (all []cost) {
-	quoted := func(cell string) (words []string) {
+	quoted := func(cell string) (words []measure) {
 		for _, match := range regexp.MustCompile("`(.+?)`").FindAllStringSubmatch(cell, -1) {
-			words = append(words, match[1])
+			if !slices.Contains(everything, measure(match[1])) {
+				check(fmt.Errorf("README.md: the accepted costs name the unknown %s", match[0]))
+			}
+			words = append(words, measure(match[1]))
 		}
 		return words
 	}
@@ -96,15 +114,10 @@ func readCosts(page string) (all []cost) {
 			continue
 		}
 		cells := strings.Split(line, "|")
-		c := cost{measures: quoted(cells[1]), verbs: quoted(cells[2])}
-		c.amount = must(strconv.ParseFloat(strings.Fields(cells[3])[0], 64))
-		if strings.Contains(cells[3], "%") {
+		c := cost{measures: quoted(cells[1]), occasions: quoted(cells[3])}
+		c.amount = must(strconv.ParseFloat(strings.Fields(cells[2])[0], 64))
+		if strings.Contains(cells[2], "%") {
 			c.share, c.amount = c.amount/100, 0
-		}
-		for _, name := range c.measures {
-			if !slices.Contains(measures, measure(name)) {
-				check(fmt.Errorf("README.md accepts a cost in the unknown measure %s", name))
-			}
 		}
 		all = append(all, c)
 	}
@@ -117,20 +130,36 @@ type comparison struct {
 	ours, theirs map[measure]sample
 }
 
-// allowed returns Go's figures plus the accepted costs.
-func (c comparison) allowed(m measure) sample {
-	factor, offset := 1.0, 0.0
+// allowance returns by how much we may exceed Go in one run.
+func (c comparison) allowance(m measure, run int) (sum float64) {
 	for _, cost := range costs {
-		causes := func(words []string) bool { return slices.Contains(cost.verbs, words[0]) }
-		if slices.Contains(cost.measures, string(m)) &&
-			(cost.verbs == nil || slices.ContainsFunc(c.script.statements(), causes)) {
-			factor, offset = factor+cost.share, offset+cost.amount
+		if !slices.Contains(cost.measures, m) {
+			continue
+		}
+		if cost.occasions == nil {
+			sum += cost.amount + cost.share*c.theirs[m][run]
+		}
+		for _, occasion := range cost.occasions {
+			count := max(c.ours[occasion][run], c.theirs[occasion][run])
+			if occasion == missingTime { // only as far as Go misses more than we do
+				count -= c.ours[occasion][run]
+			}
+			sum += cost.amount * count
 		}
 	}
-	return c.theirs[m].scaled(factor, offset)
+	if m == bytesSent { // accepted packets may have Go's average size
+		sum += c.allowance(packetsSent, run) * c.theirs[bytesSent][run] / max(1, c.theirs[packetsSent][run])
+	}
+	return sum
 }
 
-func (c comparison) excess(m measure) float64 { return excess(c.ours[m], c.allowed(m)) }
+func (c comparison) excess(m measure) float64 {
+	allowed := slices.Clone(c.theirs[m])
+	for run := range allowed {
+		allowed[run] += c.allowance(m, run)
+	}
+	return excess(c.ours[m], allowed)
+}
 
 // report prints the means side by side, and returns whether we pass.
 func (c comparison) report(goals []goal) bool {
@@ -141,13 +170,12 @@ func (c comparison) report(goals []goal) bool {
 		if c.excess(m) > beyondChance {
 			passes, remarks = false, "  WORSE"
 		} else if excess(ours, theirs) > beyondChance {
-			remarks = "  accepted cost"
+			remarks = "  higher"
 		}
 		for _, g := range goals {
-			if g.measure == m && g.isMet(ours, theirs) {
-				remarks += fmt.Sprint("  goal met: ", g)
-			} else if g.measure == m {
-				passes, remarks = false, fmt.Sprint(remarks, "  GOAL MISSED: ", g)
+			if g.measure == m {
+				remark, isMet := g.judge(ours, theirs)
+				passes, remarks = passes && isMet, fmt.Sprintf("%s  %s: %s", remarks, remark, g)
 			}
 		}
 		if ours.mean() > 0 || theirs.mean() > 0 || remarks != "" {

@@ -29,10 +29,13 @@ set_tests_properties("interop: serf" PROPERTIES COST 1000)
 interop_test(mixed "serf with raised limits" ${here}/serf/raised_limits.py --bin ${bin})
 interop_test(mixed "what Serf sends today is read and written as by Serf" ${here}/serf/recorded_today.sh ${bin})
 
+if(tests_one_thread)
+    add_subdirectory(twin)
+endif()
+
 # Random cases through this library and through memberlist. With sanitizers, 20,000 take ten
 # minutes.
 if(tests_one_thread)
-    add_subdirectory(twin)
     add_subdirectory(differential)
     set(cases 20000)
     if(sanitized)
