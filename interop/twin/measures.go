@@ -65,8 +65,13 @@ type process struct {
 	isDetected          bool   // somebody has dropped it since its end
 	wasAway             bool   // it was restarted or cut off, so its death is no mistake
 	wasUpdated          bool   // in this life or an earlier one
-	list                map[string]string
+	list                map[string]entry
 	got                 map[string]bool
+}
+
+type entry struct {
+	meta string
+	life *process // the latest when the entry was made
 }
 
 // A referee follows a plan and its observations, and compares the nodes' views with the truth.
@@ -109,7 +114,7 @@ func (r *referee) onStep(s step) {
 	switch p := r.named(s.node); s.verb {
 	case "start":
 		next := &process{name: s.node, address: s.arg, meta: firstMeta, cluster: s.node,
-			list: map[string]string{}, got: map[string]bool{}}
+			list: map[string]entry{}, got: map[string]bool{}}
 		if p != nil {
 			next.cluster, next.wasAway, next.wasUpdated = p.cluster, true, p.wasUpdated
 		}
@@ -150,8 +155,9 @@ func (r *referee) onStep(s step) {
 }
 
 func (r *referee) onEnd(p *process, how string) {
-	// A node that does not list the member would seem to notice its end at once.
-	if slices.ContainsFunc(r.processes, func(other *process) bool { return r.misses(other, p) }) {
+	// A node that does not list this life of the member would seem to notice its end early.
+	isUnaware := func(other *process) bool { return r.arePeers(other, p) && other.list[p.name].life != p }
+	if slices.ContainsFunc(r.processes, isUnaware) {
 		if how == "leave" {
 			r.figures[leaveTime], r.figures[failedLeaves] = math.NaN(), math.NaN()
 		} else {
@@ -167,7 +173,7 @@ func (r *referee) onObservation(o observation) {
 		if _, wasListed := p.list[o.subject]; !wasListed && p != subject {
 			r.figures[meetings]++
 		}
-		p.list[o.subject] = o.value
+		p.list[o.subject] = entry{o.value, subject}
 		if p.cluster != subject.cluster {
 			r.figures[merged] = 100
 		}
@@ -194,10 +200,6 @@ func (r *referee) arePeers(a, b *process) bool {
 		r.cutOff[a.address] == r.cutOff[b.address]
 }
 
-func (r *referee) misses(p, other *process) bool {
-	return p.list[other.name] == "" && r.arePeers(p, other)
-}
-
 // clocks returns how fast each measure of time grows now.
 func (r *referee) clocks() figures {
 	rates := figures{}
@@ -209,7 +211,7 @@ func (r *referee) clocks() figures {
 			rates[lonelyTime]++
 		}
 		for _, other := range r.processes {
-			meta, isListed := p.list[other.name]
+			listed, isListed := p.list[other.name]
 			switch {
 			case isListed && other.end == "crash" && !other.isDetected:
 				rates[detectionTime], rates[firstDetection] = 1, 1
@@ -217,11 +219,11 @@ func (r *referee) clocks() figures {
 				rates[detectionTime] = 1
 			case isListed && other.end == "leave":
 				rates[leaveTime] = 1
-			case r.misses(p, other):
+			case !isListed && r.arePeers(p, other):
 				rates[incompleteTime] = 1
 				rates[missingTime]++
 			}
-			if other.wasUpdated && meta != other.meta && r.arePeers(p, other) {
+			if other.wasUpdated && listed.meta != other.meta && r.arePeers(p, other) {
 				rates[updateTime] = 1
 			}
 		}

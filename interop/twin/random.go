@@ -25,7 +25,7 @@ func randomScript(seed uint64) script {
 	for i := range size {
 		running = append(running, letter(i))
 	}
-	calm := "run 12s"
+	formed, mayReconnect := len(lines), false
 	for range 1 + random.IntN(4) {
 		if len(running) < 2 {
 			break
@@ -47,9 +47,15 @@ func randomScript(seed uint64) script {
 		if strings.Contains(action, "NEW") {
 			size += 2
 		}
-		if strings.Contains(action, "SOME") || strings.Contains(action, "WAIT") {
-			calm = "heal;run 40s" // Serf reconnects every 30 s
-		}
+		mayReconnect = mayReconnect || strings.Contains(action, "SOME") || strings.Contains(action, "WAIT")
+	}
+	calm := "run 12s"
+	if mayReconnect {
+		calm = "heal;run 40s"
+	}
+	if mayReconnect && send == "event" {
+		// Go's Serf reconnects every 30 s from its start; no phase of that timer may be favored.
+		lines = slices.Insert(lines, formed, "run 0s..30s")
 	}
 	lines = strings.FieldsFunc(strings.Join(append(lines, calm), ";"), func(r rune) bool { return r == ';' })
 	return script{fmt.Sprint("random-", seed), strings.Join(lines, "\n") + "\n"}
@@ -62,7 +68,7 @@ var actions = []string{
 	"start NEW;join NEW PEER",
 	"start NEW;SEND PEER;join NEW PEER",
 	"STOP NODE",
-	"STOP NODE;WAIT;restart NODE",
+	"crash NODE;WAIT;restart NODE",
 	"STOP NODE;WAIT;restart NODE;join NODE PEER",
 	"STOP NODE;WAIT;start NEW at NODE;start OTHER;join OTHER NEW",
 	"partition SOME",
