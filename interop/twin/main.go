@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -101,7 +102,15 @@ func load(name string) script {
 type twin struct{ ours, theirs runner }
 
 func (t twin) compare(s script, seed uint64, runs int) comparison {
-	return comparison{s, t.ours.samples(s, seed, runs), t.theirs.samples(s, seed, runs)}
+	c := comparison{s, t.ours.samples(s, seed, runs), t.theirs.samples(s, seed, runs)}
+	for _, m := range measures {
+		for run := range runs {
+			if math.IsNaN(c.ours[m][run] + c.theirs[m][run]) { // it counts on both sides or on neither
+				c.ours[m][run], c.theirs[m][run] = math.NaN(), math.NaN()
+			}
+		}
+	}
+	return c
 }
 
 func (run runner) samples(s script, seed uint64, runs int) map[measure]sample {
