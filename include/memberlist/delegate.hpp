@@ -74,8 +74,7 @@ struct MEMBERLIST_API PingDelegate {
     // Returns a payload to add to our acknowledgement of a ping. It travels in the same datagram,
     // so keep it small. Go: AckPayload.
     virtual Bytes ack_payload() { return {}; }
-    // Called when a probe, or the first ping to a new member, was answered directly. `round_trip`
-    // is how long the answer took.
+    // Called when a probe was answered directly. `round_trip` is how long the answer took.
     // `payload` is what the peer added to its acknowledgement, and is valid only during the call.
     // Go: NotifyPingComplete.
     virtual void on_ping_complete([[maybe_unused]] const Node& peer, [[maybe_unused]] Duration round_trip,

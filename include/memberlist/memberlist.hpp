@@ -329,12 +329,14 @@ public:
     // Starts request(). The views need not outlive the call.
     OpId start_request(std::string_view node, std::string_view topic, BytesOrText payload, Duration timeout,
                        SendMode mode, Completion<Bytes> done, OpId id = {});
-    // Calls `done` on the node's thread after `delay`, which is zero to a year. The delay is
-    // measured on the node's clock (now()), so this also works where time is virtual (testing.hpp).
-    // With a delay of zero, this moves work from other threads to the node's thread. `done`
-    // receives an error only if the timer does not expire: `operation_canceled`, `shutting_down`
-    // or, if `delay` is out of range, `invalid_argument`.
+    // Calls `done` on the node's thread after `delay`, measured on its clock, which may be virtual.
+    // Errors: `operation_canceled`, `shutting_down`; `invalid_argument` unless it is 0 to a year.
     OpId start_timer(Duration delay, Completion<> done, OpId id = {});
+    // The same for a time on that clock (now()). A time in the past expires as soon as possible.
+    OpId start_timer_at(TimePoint time, Completion<> done, OpId id = {});
+    // Runs `task` on the node's thread before any later call takes effect, even shutdown(). If the
+    // node has stopped, `task` receives `shutting_down`, possibly on the calling thread.
+    void defer(Completion<> task);
     // Ends a running operation with `operation_canceled`. Does nothing if it is not running.
     void cancel(OpId id);
     // Passes a completion to `start`, and waits until that completion is called. Turns asynchronous

@@ -118,10 +118,10 @@ public:
 
     // Starts the transport and returns the node's address, which is advertised unless
     // Config::advertise is set. `wanted` is Config::bind_host with bind_port, but :: in place of
-    // 0.0.0.0 if Config::advertise, or else the host's private address, is IPv6. Memberlist::create()
-    // calls start() before any other function of the transport, on the thread that called create(),
-    // and fails if start() returns an error or an address with port 0. Called once: every node
-    // needs a transport of its own. Go: FinalAdvertiseAddr.
+    // 0.0.0.0 if Config::advertise, or else the host's private address, is IPv6.
+    // Memberlist::create() calls start() before any other function of the transport, on the thread
+    // that called create(), and fails if start() returns an error or an address with port 0. Called
+    // once: every node needs a transport of its own. Go: FinalAdvertiseAddr.
     virtual Result<SocketAddress> start(const SocketAddress& wanted, NodePort node) = 0;
 
     // Sends one packet, with no guarantee of delivery. The packet has at most

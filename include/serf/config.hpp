@@ -65,7 +65,7 @@ struct MEMBERLIST_API Config {
     std::function<Result<void>(const std::vector<Bytes>& keys)> save_keys;
 
     /// How long this node remembers a failed member. During that time, it keeps trying to
-    /// reconnect, but only if the member has answered one of its pings before.
+    /// reconnect, but only if the member has answered it before.
     Duration reconnect_timeout = std::chrono::hours(24);
     /// How long members that left are remembered.
     Duration tombstone_timeout = std::chrono::hours(24);

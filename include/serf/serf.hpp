@@ -62,6 +62,7 @@ public:
     // seconds, because the others must hear of it while this node is still running. Call shutdown()
     // afterwards. Errors:
     // - `shutting_down`: the node was shut down in the meantime.
+    // - `operation_canceled`: join() was called before the node had left.
     //
     // Go: Leave.
     Result<void> leave();

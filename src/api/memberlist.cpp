@@ -127,6 +127,18 @@ Memberlist::Memberlist(std::shared_ptr<api::SharedNode> impl) : impl_(std::move(
 
 api::RunningNode& Memberlist::node() const { return impl_ ? *impl_->node : stopped_node(); }
 
+api::RunningNode& api::RunningNode::of(const Memberlist& node) { return node.node(); }
+
+void attach_layer(const Memberlist& node, LayerConfig config) {
+    net::Engine& engine = api::RunningNode::of(node).engine();
+    engine.post([&engine, config = std::move(config)](std::error_code refused) {
+        if (refused) return;
+        engine.step([&](endpoint::Endpoint& endpoint, TimePoint now, endpoint::Actions&) {
+            endpoint.attach_layer(now, config);
+        });
+    });
+}
+
 Result<Memberlist> Memberlist::create(Config config) {
     return create_with(std::move(config), api::EngineFactory{net::Engine::create});
 }
@@ -304,6 +316,12 @@ OpId Memberlist::start_request(std::string_view node_name, std::string_view topi
 OpId Memberlist::start_timer(Duration delay, Completion<> done, OpId id) {
     return node().begin(id, endpoint::Timer{delay}, without_value(std::move(done)));
 }
+
+OpId Memberlist::start_timer_at(TimePoint time, Completion<> done, OpId id) {
+    return node().begin(id, endpoint::Timer{.time = time}, without_value(std::move(done)));
+}
+
+void Memberlist::defer(Completion<> task) { node().engine().post(std::move(task)); }
 
 void Memberlist::cancel(OpId id) { node().cancel(id); }
 

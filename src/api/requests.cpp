@@ -130,11 +130,7 @@ bool Requests::on_message(Memberlist& node, CallPart part, TopicMessage message)
 
 // Always in a packet, so that a stranger cannot make us dial.
 void Requests::refuse(std::uint64_t call, const TopicMessage& request) {
-    if (const TimePoint now = node_.engine().now(); now >= refusals_renewed_) {
-        refusals_renewed_ = now + std::chrono::seconds(1);
-        refusals_ = 0;
-    }
-    if (++refusals_ > refusals_per_second) return;
+    if (!refusals_.take(node_.engine().now())) return;
     const auto refusal =
         node_.address(request.sender.name, request.topic, {}, SendMode::packet, {CallPart::no_handler, call});
     if (refusal) std::ignore = node_.send_best_effort(refusal->to, refusal->message);

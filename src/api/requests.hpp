@@ -13,6 +13,7 @@
 #include "api/topics/handler_table.hpp"
 #include "api/topics/topic_envelope.hpp"
 #include "base/keyed_hash.hpp"
+#include "base/rate_limit.hpp"
 #include "memberlist/completion.hpp"
 #include "memberlist/config.hpp"
 
@@ -58,8 +59,7 @@ private:
     const HashKey hash_key_;
     HandlerTable<RequestHandler> handlers_;
     std::map<std::uint64_t, std::shared_ptr<Call>> open_;  // by their numbers
-    std::size_t refusals_ = 0;                             // until `refusals_renewed_`
-    TimePoint refusals_renewed_{};
+    RateLimit refusals_{refusals_per_second};
 };
 
 }  // namespace memberlist::api

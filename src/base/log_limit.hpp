@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/logger.hpp"
-#include "memberlist/time.hpp"
+#include "base/rate_limit.hpp"
 
 namespace memberlist {
 
@@ -59,15 +59,13 @@ public:
     // Call it often. Renews the limit when a second has passed, and logs how many lines were
     // withheld.
     void renew_if_due(TimePoint now) {
-        if (now < due_) return;
-        due_ = now + std::chrono::seconds(1);
-        log_withheld(log_, limit_.renew());
+        if (renewals_.take(now)) log_withheld(log_, limit_.renew());
     }
 
 private:
     Logger log_;
     LogLimit limit_;
-    TimePoint due_{};
+    RateLimit renewals_{1};
 };
 
 }  // namespace memberlist

@@ -27,14 +27,25 @@ void Swim::start(TimePoint now, Effects& out) {
     }
     // Not scaled to the cluster's size: nodes that start together miss some of each other's news.
     first(TimerKind::push_pull_tick, config.push_pull_interval, config.push_pull_interval);
-    first(TimerKind::heal_tick, config.heal_interval, Duration::zero());
+    first(TimerKind::reconnect_tick, config.heal_interval, Duration::zero());
     if (context_.metrics.is_enabled() && config.queue_check_interval > Duration::zero())
         repeat(now, TimerKind::queue_check, config.queue_check_interval);
+}
+
+void Swim::attach_layer(TimePoint now, const LayerConfig& config) {
+    context_.layer = config.layer;
+    repeat(now, TimerKind::reconnect_tick, config.reconnect_interval);
+    reconnector_.attach(now, config);
+    for (const MemberId id : context_.members.live()) {
+        const Member& member = context_.members[id];
+        if (member.has_answered) config.layer->on_answered(member.name(), member.address());
+    }
 }
 
 void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::PacketMessage& message,
                       Effects& out) {
     const PeerLog::Handling handling(context_.peer_log, from);
+    pings_.on_message(message);
     std::visit(
         Overloaded{
             [&](const wire::Ping& ping) { pings_.on_ping(now, from, ping, out); },
@@ -58,18 +69,39 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
 }
 
 void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
-    if (prober_.on_ack(now, from, ack, out) || verification_.on_ack(now, from, ack) || waits_.on_ack(ack))
-        return;
-    pings_.on_ack(now, ack, out);
+    const PendingAck* const pending = context_.acks.find(ack.seq_no);
+    if (pending == nullptr) return;
+    const PendingAck ping = *pending;
+    if (ping.purpose == PingPurpose::probe) return prober_.on_ack(now, from, ack, ping, out);
+    if (ping.purpose == PingPurpose::leave) return waits_.on_ack(ping.operation);
+    pings_.on_ack(now, ack.seq_no, ping, out);
+}
+
+void Swim::on_stream_ack(TimePoint now, const SocketAddress& dialed, std::uint32_t seq_no, Effects& out) {
+    const PendingAck* const ping = context_.acks.find(seq_no);
+    if (ping != nullptr && ping->purpose == PingPurpose::probe) return prober_.on_stream_ack(dialed);
+    on_ack(now, dialed, {.seq_no = seq_no, .payload = {}}, out);
+}
+
+void Swim::on_push_pull_over(TimePoint now, const StartPushPull& request, LookVerdict verdict, Effects& out) {
+    switch (request.purpose) {
+        case PushPullPurpose::check: return reconnector_.on_checked(now, request, verdict, out);
+        case PushPullPurpose::reconnect: return reconnector_.on_join_over();
+        case PushPullPurpose::leave:
+            return waits_.on_leave_stream(request.operation, verdict == LookVerdict::ours, out);
+        case PushPullPurpose::sync:
+        case PushPullPurpose::suspect: return;
+    }
 }
 
 Result<bool> Swim::merge(TimePoint now, const SocketAddress& from, const wire::PushPull& remote,
                          TableMerge& merge, Effects& out) {
     const PeerLog::Handling handling(context_.peer_log, from);
-    auto merged = merger_.advance(now, remote, merge, out);
+    auto merged = merger_.advance(now, from, remote, merge, out);
     if (merged && *merged) {
         push_pull_.on_merged(remote, merge.had_news());
-        if (const auto partner = merge.join_partner()) verification_.ping_join_partner(now, *partner, out);
+        const auto partner = merge.join_partner();
+        if (partner && reconnector_.interval() > 0s) pings_.verify_joiner(now, *partner, out);
     }
     waits_.finish_broadcasts(out);
     return merged;
@@ -96,18 +128,19 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
             // An empty round, so that metrics and the times for catching up go on.
             if (context_.is_gossip_asleep && !needs_gossip_ticks()) gossip_round(now, out);
             prober_.on_tick(now, out);
-            return send_extra_pings(now, out);
+            return waits_.repeat_leave(out);  // here too, because gossip may be off
         case TimerKind::gossip_tick:
             last_gossip_tick_ = due;
             gossip_timer_ = tick_again(due, now, timer.kind, context_.config.gossip_interval);
-            notice_overload(due, now);
+            push_pull_.on_gossip_tick(due, now);
             return gossip_round(now, out);
         case TimerKind::push_pull_tick:
             repeat(now, timer.kind, push_pull_.interval());
             return push_pull_.on_tick(out);
-        case TimerKind::heal_tick:
-            repeat(now, timer.kind, context_.config.heal_interval);
-            return healing_.on_tick(now, out);
+        case TimerKind::reconnect_tick:
+            repeat(now, timer.kind, reconnector_.interval());
+            return reconnector_.on_tick(now, out);
+        case TimerKind::reconnect_urgent: return reconnector_.on_urgent_due(now, out);
         case TimerKind::probe_repeat: return prober_.on_ack_overdue(now, out);
         case TimerKind::probe_direct: return prober_.on_direct_timeout(out);
         case TimerKind::probe_verdict: return prober_.on_verdict_due(now, out);
@@ -115,8 +148,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
             return failure_rules_.on_suspicion_timeout(now, static_cast<MemberId>(timer.key), out);
         case TimerKind::suspect_look:
             return failure_rules_.on_look_due(now, static_cast<MemberId>(timer.key), out);
-        case TimerKind::relay: return pings_.on_relay_timeout(seq_no, out);
-        case TimerKind::user_ping: return pings_.on_user_ping_timeout(now, seq_no, out);
+        case TimerKind::ping_timeout: return pings_.on_timeout(now, seq_no, out);
         case TimerKind::forget: return prober_.forget_the_long_gone(now);
         case TimerKind::leave_unconfirmed: return waits_.on_leave_unconfirmed(now, OpId{timer.key}, out);
         case TimerKind::queue_check:
@@ -125,27 +157,14 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
     }
 }
 
-// A node that misses a tick while much news waits lacks CPU time. Its probes would fail and make
-// more news, and its extra push/pulls would pile up. Go doubts itself only after a failed probe.
-void Swim::notice_overload(TimePoint due, TimePoint now) {
-    const SwimConfig& config = context_.config;
-    constexpr Duration harmless = std::chrono::milliseconds(100);
-    const bool has_missed_tick = now - due >= std::max(config.gossip_interval, harmless);
-    if (!has_missed_tick || !config.catches_up || !push_pull_.is_gossip_slow()) return;
-    push_pull_.postpone_catching_up(now);
-    const bool probes = config.probe_interval > Duration::zero() && context_.members.live_count() > 1;
-    if (probes) context_.adjust_health(1);  // only a probe restores it
-}
-
 void Swim::gossip_round(TimePoint now, Effects& out) {
     gossip_.on_tick(now, out);
-    send_extra_pings(now, out);
+    waits_.repeat_leave(out);
     push_pull_.catch_up(now, out);
 }
 
 bool Swim::needs_gossip_ticks() const {
-    return gossip_.may_have_some() || verification_.has_sample() || push_pull_.is_catching_up() ||
-           context_.is_leaving;
+    return gossip_.may_have_some() || push_pull_.is_catching_up() || context_.is_leaving;
 }
 
 void Swim::pace_gossip(TimePoint now) {
@@ -156,14 +175,9 @@ void Swim::pace_gossip(TimePoint now) {
             tick_again(last_gossip_tick_, now, TimerKind::gossip_tick, context_.config.gossip_interval);
     } else {
         context_.timers.cancel(gossip_timer_);
+        gossip_.on_idle();
     }
     is_asleep = !is_asleep;
-}
-
-// These have no timer, so that they wake no node. Both ticks call this, as either may be off.
-void Swim::send_extra_pings(TimePoint now, Effects& out) {
-    verification_.ping_sample(now, gossip_.is_spreading(), out);
-    waits_.repeat_leave(out);
 }
 
 // Go: memberlist.go checkBroadcastQueueDepth.

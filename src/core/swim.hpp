@@ -15,11 +15,10 @@
 #include "core/probing/prober.hpp"
 #include "core/rules/failure_rules.hpp"
 #include "core/rules/membership.hpp"
-#include "core/rules/verification.hpp"
 #include "core/state/answer_address.hpp"
 #include "core/state/node_context.hpp"
-#include "core/sync/partition_healing.hpp"
 #include "core/sync/push_pull.hpp"
+#include "core/sync/reconnector.hpp"
 #include "core/sync/table_merge.hpp"
 
 namespace memberlist::core {
@@ -34,6 +33,8 @@ public:
     // Makes us a member of our own cluster of one and starts the periodic work. Call it once,
     // first.
     void start(TimePoint now, Effects& out);
+    // See base/upper_layer.hpp.
+    void attach_layer(TimePoint now, const LayerConfig& config);
 
     // Whether a packet from `from` may contain alive messages. A refusal is counted and logged.
     bool admits_alive_from(const SocketAddress& from) { return context_.addresses.admits_alive_from(from); }
@@ -44,21 +45,13 @@ public:
     }
     void on_message(TimePoint now, const SocketAddress& from, const wire::PacketMessage& message,
                     Effects& out);
-    void on_stream_ack(TimePoint now, const SocketAddress& from, std::uint32_t seq_no, Effects& out) {
-        if (!prober_.on_stream_ack(from, seq_no)) pings_.finish_user_ping(now, seq_no, out);
-    }
-    // We are sending our state to `seed` to join it.
-    void on_join_sent(TimePoint now, const SocketAddress& seed) { pings_.expect_ping_from_seed(now, seed); }
-    // The end of a StartLook, whatever came of it.
-    void on_look(const SocketAddress& at, std::string_view name, LookVerdict verdict, Effects& out) {
-        healing_.on_look(at, name, verdict, out);
-    }
-    // See PartitionHealing::on_joined_alone().
-    void on_joined_alone() { healing_.on_joined_alone(); }
-    // A leave stream has ended. `arrived`: it was answered.
-    void on_leave_stream(OpId operation, bool arrived, Effects& out) {
-        waits_.on_leave_stream(operation, arrived, out);
-    }
+    std::optional<JoinEcho> end_packet(Effects& out) { return pings_.end_packet(out); }
+    void on_stream_ack(TimePoint now, const SocketAddress& dialed, std::uint32_t seq_no, Effects& out);
+    // A StartPushPull has ended. Only a check doubts its peer; any other that was answered is
+    // `ours`.
+    void on_push_pull_over(TimePoint now, const StartPushPull& request, LookVerdict verdict, Effects& out);
+    // See Reconnector::on_joined_alone().
+    void on_joined_alone() { reconnector_.on_joined_alone(); }
     void on_send_failed(const SocketAddress& to, Effects& out) { prober_.on_send_failed(to, out); }
     // Fires timers that are due at `now`, in a fixed order, at most 64 per call. If more are due,
     // next_deadline() is not after `now`.
@@ -77,9 +70,9 @@ public:
     bool encode(LocalState& state) { return push_pull_.encode(state); }
     // Estimates the size of that message.
     std::size_t expected_state_bytes() const { return push_pull_.expected_bytes(); }
-    // Appends the message for a StartLeaveStream.
+    // Appends the message for PushPullPurpose::leave.
     void encode_leave(Bytes& out) { push_pull_.encode_leave(out); }
-    // Appends the message for a StartSuspectLook.
+    // Appends the message for PushPullPurpose::suspect.
     void encode_record(std::string_view name, Bytes& out) const { push_pull_.encode_record(name, out); }
     // Merges the next slice of the table that another node sent in an exchange with `from`. True:
     // everything is merged. For errors see TableMerger.
@@ -99,9 +92,9 @@ public:
     bool remove_failed_node(TimePoint now, std::string_view name, Effects& out);
     void update(TimePoint now, OpId operation, Effects& out);
     void ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
-    // Returns the ping's number. Nothing here waits for the ack.
-    std::uint32_t send_bare_ping(const Member& to, Effects& out) {
-        return core::send_bare_ping(context_, to, out);
+    // See JoinEcho.
+    bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out) {
+        return pings_.ping_seed(now, seed, out);
     }
     // Sends a user message in a packet of its own, without gossip (Go: SendBestEffort).
     void send_user_message(const Node& to, BytesView payload, Effects& out);
@@ -112,13 +105,10 @@ public:
     const NodeContext& state() const { return context_; }
     Counters& counters() { return context_.counters; }  // the layers above count here, too
     PeerLog& peer_log() { return context_.peer_log; }
-    const PingService& pings() const { return pings_; }
 
 private:
     void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
-    void send_extra_pings(TimePoint now, Effects& out);
     void fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out);
-    void notice_overload(TimePoint due, TimePoint now);
     void gossip_round(TimePoint now, Effects& out);
     bool needs_gossip_ticks() const;
     TimerId tick_again(TimePoint due, TimePoint now, TimerKind kind, Duration interval);
@@ -131,14 +121,13 @@ private:
     Refutation refutation_{context_, broadcaster_};
     Corrections corrections_{context_};
     FailureRules failure_rules_{context_, broadcaster_, refutation_, corrections_};
-    Verification verification_{context_};
-    Membership membership_{context_, broadcaster_, refutation_, failure_rules_, corrections_, verification_};
+    Membership membership_{context_, broadcaster_, refutation_, failure_rules_, corrections_};
     Gossip gossip_{context_};
     Prober prober_{context_, failure_rules_, gossip_};
     PingService pings_{context_, gossip_, corrections_};
     PushPull push_pull_{context_};
     TableMerger merger_{context_, membership_, failure_rules_, corrections_};
-    PartitionHealing healing_{context_};
+    Reconnector reconnector_{context_};
     BroadcastWaits waits_{context_};
     OpId leave_{};  // the latest one
     TimerId gossip_timer_;

@@ -8,13 +8,9 @@
 #include "endpoint/drop_lines.hpp"
 #include "endpoint/node_names.hpp"
 #include "endpoint/streams/join_exchange.hpp"
-#include "endpoint/streams/leave_stream.hpp"
-#include "endpoint/streams/look.hpp"
 #include "endpoint/streams/own_name_ping.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
-#include "endpoint/streams/seed_look.hpp"
 #include "endpoint/streams/stream_ping.hpp"
-#include "endpoint/streams/suspect_look.hpp"
 #include "wire/decode.hpp"
 #include "wire/label.hpp"
 
@@ -83,7 +79,7 @@ void Endpoint::on_datagram(TimePoint now, const SocketAddress& from, BytesView d
     packet_reader_.read(
         datagram, [&](BytesView message) { read_message(now, from, message); },
         [&](const Error& error) { count_drop(from, error); });
-    if (!echoes_.empty()) echoes_.on_deadline(now);
+    if (const auto echo = swim_.end_packet(effects_)) joins_.on_echo(echo->seed, echo->lists_us);
     complete_step(now, out);
 }
 
@@ -103,7 +99,6 @@ void Endpoint::read_message(TimePoint now, const SocketAddress& from, BytesView 
         return swim_.peer_log().drop_error(decoded.error(), line.level, line.message, from);
     }
     swim_.on_message(now, from, *decoded, effects_);
-    if (!echoes_.empty()) echoes_.on_message(now, from, *decoded);
 }
 
 void Endpoint::count_drop(const SocketAddress& from, const Error& error) {
@@ -170,7 +165,7 @@ void Endpoint::give_up(TimePoint now, StreamId id, Actions& out) {
 
 void Endpoint::on_deadline(TimePoint now, Actions& out) {
     streams_.on_deadline(now, out);
-    echoes_.on_deadline(now);
+    joins_.resume_paused(now);
     for (const JoinId join : joins_.expire(now)) streams_.cancel(now, join, Errc::timed_out, out);
     limits_.end_due(now, core::retry_pause, [&](OpId id) { end(now, id, Errc::timed_out, out); });
     timers_.end_due(now, core::retry_pause, [&](OpId id) { out.push(Finish{.operation = id}); });
@@ -182,8 +177,8 @@ void Endpoint::on_deadline(TimePoint now, Actions& out) {
 
 std::optional<TimePoint> Endpoint::next_deadline() const {
     std::optional<TimePoint> next = swim_.next_deadline();
-    for (const auto& other : {streams_.next_deadline(), joins_.next_deadline(), echoes_.next_deadline(),
-                              limits_.next(), timers_.next(), seed_joining_.next_deadline()}) {
+    for (const auto& other : {streams_.next_deadline(), joins_.next_deadline(), limits_.next(),
+                              timers_.next(), seed_joining_.next_deadline()}) {
         if (other && (!next || *other < *next)) next = other;
     }
     return next;
@@ -306,7 +301,6 @@ void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions&
     if (attempt.to == swim_.state().self_member().address())
         return joins_.on_failure(attempt, Errc::own_address);
     const auto dial = [&] {
-        if (attempt.step == JoinStep::echo) return echoes_.start(now, attempt, effects_);
         out.make_room();
         streams_.open(now, attempt.to, attempt.name, conversation_for(attempt), out);
     };
@@ -315,43 +309,30 @@ void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions&
 
 std::unique_ptr<Conversation> Endpoint::conversation_for(const JoinAttempt& attempt) {
     if (attempt.step == JoinStep::ping) return std::make_unique<OwnNamePing>(swim_, joins_, attempt);
-    if (attempt.is_unasked && seed_guard_.needs_look(attempt.to))
-        return std::make_unique<SeedLook>(swim_.state(), seed_guard_, joins_, attempt);
-    return std::make_unique<JoinExchange>(swim_, effects_, joins_, attempt);
+    return std::make_unique<JoinExchange>(swim_, effects_, joins_, seed_guard_, attempt);
+}
+
+void Endpoint::begin_push_pull(TimePoint now, const core::StartPushPull& request, Actions& out) {
+    const auto dial = [&] {
+        if (request.is_full())
+            swim_.state().log.debug("Initiating push/pull sync with: {node} {address}",
+                                    {{"node", request.name}, {"address", request.to}});
+        streams_.open(now, request.to, request.name,
+                      std::make_unique<PushPullExchange>(swim_, effects_, request), out);
+    };
+    run_or_give_up(dial,
+                   [&] { swim_.on_push_pull_over(now, request, core::LookVerdict::no_answer, effects_); });
 }
 
 void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
     std::visit(
         Overloaded{
             [&](core::SendPacket& packet) { send_packet(packet, out); },
-            [&](core::StartPushPull& sync) {
-                swim_.state().log.debug("Initiating push/pull sync with: {node} {address}",
-                                        {{"node", sync.name}, {"address", sync.to}});
-                streams_.open(now, sync.to, std::move(sync.name),
-                              std::make_unique<PushPullExchange>(swim_, effects_, sync.is_join), out);
-            },
-            [&](core::StartLeaveStream& leave) {
-                const auto dial = [&] {
-                    streams_.open(now, leave.to, std::move(leave.name),
-                                  std::make_unique<LeaveStream>(swim_, effects_, leave.operation), out);
-                };
-                run_or_give_up(dial, [&] { swim_.on_leave_stream(leave.operation, false, effects_); });
-            },
+            [&](core::StartPushPull& request) { begin_push_pull(now, request, out); },
             [&](core::StartStreamPing& ping) {
                 if (ping.deadline <= now) return;  // a late step: its time is over before it begins
                 streams_.open(now, ping.to, ping.name, std::make_unique<StreamPing>(swim_, effects_, ping),
                               out);
-            },
-            [&](core::StartLook& look) {
-                const auto dial = [&] {
-                    streams_.open(now, look.to, look.name, std::make_unique<Look>(swim_, effects_), out);
-                };
-                run_or_give_up(
-                    dial, [&] { swim_.on_look(look.to, look.name, core::LookVerdict::no_answer, effects_); });
-            },
-            [&](core::StartSuspectLook& look) {
-                streams_.open(now, look.to, std::move(look.name),
-                              std::make_unique<SuspectLook>(swim_, effects_), out);
             },
             [&](core::Announce& announce) {
                 seed_guard_.on_event(announce.event);

@@ -11,7 +11,6 @@
 #include "core/state/gossip_budget.hpp"
 #include "endpoint/actions.hpp"
 #include "endpoint/endpoint_config.hpp"
-#include "endpoint/join_echoes.hpp"
 #include "endpoint/operation.hpp"
 #include "endpoint/seed_joining.hpp"
 #include "frame/packet_budget.hpp"
@@ -86,6 +85,7 @@ public:
     void cancel(TimePoint now, OpId operation, Actions& out);
     // Delegate::needs_gossip_rounds() may have become true.
     void wake_gossip(TimePoint now) { swim_.pace_gossip(now); }
+    void attach_layer(TimePoint now, const LayerConfig& config) { swim_.attach_layer(now, config); }
     // Declares an unreachable member dead. No effect on any other.
     void confirm_dead(TimePoint now, std::string_view name, Actions& out);
     // Declares that a failed or unreachable member has left for good. False: no such member is
@@ -108,7 +108,6 @@ public:
     const core::MemberTable& members() const { return swim_.state().members; }
     const core::NodeContext& state() const { return swim_.state(); }
     Counters& counters() { return swim_.counters(); }  // for the shell: sent and dropped datagrams
-    const core::PingService& pings() const { return swim_.pings(); }
 
 private:
     void read_message(TimePoint now, const SocketAddress& from, BytesView message);
@@ -120,6 +119,7 @@ private:
     void give_up(TimePoint now, OpId operation, Actions& out);
     void begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions& out);
     std::unique_ptr<Conversation> conversation_for(const JoinAttempt& attempt);
+    void begin_push_pull(TimePoint now, const core::StartPushPull& request, Actions& out);
     void perform(TimePoint now, core::Effect& effect, Actions& out);
     void send_packet(const core::SendPacket& packet, Actions& out);
     OperationContext operation_context(TimePoint now, Actions& out);
@@ -134,7 +134,6 @@ private:
     core::Effects effects_;
     std::size_t performed_ = 0;  // effects of this step, from the first on
     JoinOperations joins_;
-    JoinEchoes echoes_{swim_, joins_};
     SeedMemory seeds_;
     SeedGuard seed_guard_{config_, swim_.state()};
     SeedJoining seed_joining_;

@@ -6,9 +6,9 @@ namespace {
 
 JoinVerdict judge_absence(const JoinAttempt& attempt, const JoinReply& reply) {
     using Kind = JoinVerdict::Kind;
-    constexpr std::uint8_t inconclusive_checks_max = 4;  // 15 rounds of gossip: see JoinEchoes
+    constexpr std::uint8_t inconclusive_checks_max = 4;  // after 1, 2, 4 and 8 rounds of gossip
     if (!reply.may_be_balanced) return {Kind::refused};
-    if (attempt.inconclusive_checks < inconclusive_checks_max) return {Kind::unproven, JoinStep::echo};
+    if (attempt.inconclusive_checks < inconclusive_checks_max) return {Kind::unproven, JoinStep::check};
     const bool is_name_taken = reply.record && !reply.record->is_here;
     return {reply.has_packets || is_name_taken ? Kind::refused : Kind::joined};
 }

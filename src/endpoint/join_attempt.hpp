@@ -24,7 +24,7 @@ enum class JoinStep : std::uint8_t {
     /// The same once more, for a peer that listed us as dead or left at an incarnation not below
     /// ours: we were restarted. By now we have refuted it.
     push_again,
-    /// A ping, whose ack may prove that the peer lists us (join_echoes.hpp). Otherwise we check.
+    /// A ping, whose ack may prove that the peer lists us (core::JoinEcho). Otherwise we check.
     echo,
     /// A push/pull that carries no members, not even ourselves. Merge delegates are asked about
     /// joins only, so a node that was refused would slip in.

@@ -1,5 +1,8 @@
 #include "endpoint/join_failure.hpp"
 
+#include <algorithm>
+#include <span>
+
 #include "wire/message.hpp"
 
 namespace memberlist::endpoint {
@@ -77,6 +80,20 @@ Error explain_join_deadline(JoinProgress progress) {
     return {
         Errc::timed_out,
         "the peer answered, but did not show before the join's deadline that it lists us; allow more time"};
+}
+
+Error explain_join(const JoinSummary& summary) {
+    constexpr std::size_t failures_told_max = 8;
+    const auto failures = summary.failures();
+    if (summary.joined > 0 || failures.empty()) return Errc::ok;
+    Error error = Errc::join_failed;
+    const std::size_t told = std::min(failures.size(), failures_told_max);
+    for (const SeedFailure& failure : std::span(failures).first(told)) {
+        if (!error.detail.empty()) error.detail += "; ";
+        error.detail += "failed to join " + failure.message();
+    }
+    if (failures.size() > told) error.detail += "; and " + std::to_string(failures.size() - told) + " more";
+    return error;
 }
 
 }  // namespace memberlist::endpoint

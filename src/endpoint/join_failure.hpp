@@ -6,6 +6,7 @@
 
 #include "memberlist/address.hpp"
 #include "memberlist/error.hpp"
+#include "memberlist/operation.hpp"
 
 namespace memberlist::endpoint {
 
@@ -27,5 +28,8 @@ enum class JoinProgress : std::uint8_t {
 
 // The error for an address that is still open at the deadline of the join.
 Error explain_join_deadline(JoinProgress progress);
+
+// `join_failed` with the first few failures, or `ok` if the join has succeeded or had no seeds.
+Error explain_join(const JoinSummary& summary);
 
 }  // namespace memberlist::endpoint

@@ -1,28 +1,11 @@
 #include "endpoint/join_operations.hpp"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 namespace memberlist::endpoint {
 
 namespace {
-
-// How many failures an error lists. JoinSummary has all of them.
-constexpr std::size_t failures_told_max = 8;
-
-Error judge(const JoinSummary& summary) {
-    const auto failures = summary.failures();
-    if (summary.joined > 0 || failures.empty()) return Errc::ok;
-    Error error = Errc::join_failed;
-    const std::size_t told = std::min(failures.size(), failures_told_max);
-    for (const SeedFailure& failure : std::span(failures).first(told)) {
-        if (!error.detail.empty()) error.detail += "; ";
-        error.detail += "failed to join " + failure.message();
-    }
-    if (failures.size() > told) error.detail += "; and " + std::to_string(failures.size() - told) + " more";
-    return error;
-}
 
 bool has_refusal(const JoinSummary& summary) {
     const auto failures = summary.failures();
@@ -234,6 +217,19 @@ void JoinOperations::ask_again(const JoinAttempt& attempt) {
     --join->running;  // not before: if memory runs out, the attempt has yet to fail
 }
 
+void JoinOperations::resume_paused(TimePoint now) {
+    for (; !paused_.empty() && paused_.begin()->first <= now; paused_.erase(paused_.begin()))
+        ask_again(paused_.begin()->second);
+}
+
+void JoinOperations::on_echo(const SocketAddress& seed, bool lists_us) {
+    std::erase_if(paused_, [&](const auto& entry) {
+        if (entry.second.to != seed) return false;
+        lists_us ? on_joined(entry.second) : ask_again(entry.second);
+        return true;
+    });
+}
+
 void JoinOperations::on_failure(const JoinAttempt& attempt, const Error& error, Error shown) {
     Join* join = find(attempt.join);
     if (join == nullptr) return;
@@ -268,6 +264,7 @@ std::vector<JoinId> JoinOperations::expire(TimePoint now) {
 
 std::optional<TimePoint> JoinOperations::next_deadline() const {
     std::optional<TimePoint> next;
+    if (!paused_.empty()) next = paused_.begin()->first;
     for (const auto& [id, join] : joins_) {
         const auto& deadline = join.plan.deadline;
         if (deadline && (!next || *deadline < *next)) next = deadline;
@@ -320,7 +317,7 @@ void JoinOperations::report(JoinId id, Join& join, std::optional<Error> error, A
     if (summary.joined == 0 && join.plan.kind == JoinKind::alone) note_failures(id, join);
     if (summary.joined > 0 || is_first_node) is_refused_ = false;
     if (summary.joined == 0 && has_refusal(summary) && !join.plan.had_company) is_refused_ = true;
-    if (!error) error = judge(summary);
+    if (!error) error = explain_join(summary);
     if (join.plan.kind != JoinKind::requested)
         return report_background(join, std::move(summary), std::move(*error), out);
     if (summary.joined > 0) log_.info("joined {joined} of the seeds", {{"joined", summary.joined}});

@@ -75,6 +75,11 @@ public:
     std::optional<JoinAttempt> on_reply(const JoinAttempt& attempt, const JoinReply& reply,
                                         std::uint32_t incarnation);
     void ask_again(const JoinAttempt& attempt);
+    // The same later, when resume_paused() is called at or after `time`.
+    void ask_again_at(TimePoint time, const JoinAttempt& attempt) { paused_.emplace(time, attempt); }
+    void resume_paused(TimePoint now);
+    // Ends the pause of the attempts at that address (core::JoinEcho).
+    void on_echo(const SocketAddress& seed, bool lists_us);
     // The peer lists us.
     void on_joined(const JoinAttempt& attempt);
     // `error` is for the log, `shown` for the user.
@@ -154,6 +159,7 @@ private:
     OnProven on_proven_;
     RepeatFilter failures_logged_{120};  // once an hour: a node that is alone tries twice a minute
     std::map<JoinId, Join> joins_;
+    std::multimap<TimePoint, JoinAttempt> paused_;
     std::map<SocketAddress, JoinId> failed_in_;  // the last `alone` join that dialed it in vain
     std::uint64_t last_id_ = 0;
     bool is_refused_ = false;

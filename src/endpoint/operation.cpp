@@ -1,5 +1,7 @@
 #include "endpoint/operation.hpp"
 
+#include <algorithm>
+
 #include "base/deadline.hpp"
 #include "endpoint/node_names.hpp"
 #include "endpoint/seed_joining.hpp"
@@ -92,8 +94,9 @@ Result<void> SendReliable::start(OperationContext& context, OpId id) {
 
 Result<void> Timer::start(OperationContext& context, OpId id) const {
     constexpr Duration year = std::chrono::hours(24 * 365);
-    if (timeout > year) return Error{Errc::invalid_argument, "a timer runs for at most a year"};
-    context.timers.set(id, context.now + timeout);
+    if (time ? *time > context.now + year : timeout > year)
+        return Error{Errc::invalid_argument, "a timer runs for at most a year"};
+    context.timers.set(id, std::max(context.now, time.value_or(context.now + timeout)));
     return {};
 }
 

@@ -101,6 +101,7 @@ struct SendReliable {
 struct Timer {
     static constexpr const char* starter = "start_timer()";
     Duration timeout{};
+    std::optional<TimePoint> time{};  ///< If present, it ends then instead.
 
     Result<void> start(OperationContext& context, OpId id) const;
 };

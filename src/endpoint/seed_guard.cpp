@@ -68,7 +68,7 @@ Result<void> SeedGuard::judge(TimePoint now, const SocketAddress& address, core:
         return error;
     }
     if (settled && now >= *settled) return {};
-    history.settled = settled.value_or(now + settling_time);
+    history.settled = settled.value_or(now + core::settling_time);
     second_look_ = std::min(*history.settled, second_look_.value_or(TimePoint::max()));
     return Error{Errc::refused_by_policy, "it may be in another cluster, so this node looks again first"};
 }

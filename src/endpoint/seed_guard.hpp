@@ -1,7 +1,7 @@
 // SeedGuard: keeps background joins out of a cluster that has inherited the address of a seed.
 //
 // A host name, and an IP address that we have never reached, are the operator's word. But once the
-// member at a seed's IP address has failed or left, we look before we join (streams/seed_look.hpp).
+// member at a seed's IP address has failed or left, we fetch the table there before we join.
 // We join at once if the node there passes the cluster check. We also join if, for `settling_time`,
 //   - that node stays alone, as a seed does that has restarted, or
 //   - we stay alone, and no member of ours could follow us.
@@ -20,9 +20,6 @@ namespace memberlist::endpoint {
 
 class SeedGuard {
 public:
-    // Time for a node that has just started to join its own cluster.
-    static constexpr Duration settling_time = std::chrono::seconds(15);
-
     // `config` and `node` outlive this object.
     SeedGuard(const EndpointConfig& config, const core::NodeContext& node);
 

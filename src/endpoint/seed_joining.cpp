@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.hpp"
 #include "endpoint/operation.hpp"
 
 namespace memberlist::endpoint {
@@ -41,10 +42,11 @@ void SeedJoining::on_deadline(OperationContext& context) {
 }
 
 void SeedJoining::join_because_alone(OperationContext& context) {
-    if (std::exchange(seed_rejoin_due_, std::nullopt)) pause_ = first_pause;  // we had company
+    if (std::exchange(seed_rejoin_due_, std::nullopt)) attempts_ = 0;  // we had company
     is_second_look_due_ = false;
-    next_ = context.now + about(pause_);
-    pause_ = std::min(2 * pause_, longest_pause);
+    const Duration pause = Backoff{first_pause, longest_pause}.after(attempts_ + 1);
+    if (pause < longest_pause) ++attempts_;
+    next_ = context.now + jittered(pause, rng_);
     std::vector<std::string> seeds = config_.seeds;
     if (retries_for_application()) {
         for (std::string& name : context.seeds.proven_names()) {
@@ -61,22 +63,21 @@ void SeedJoining::rejoin_seeds(OperationContext& context) {
     const Duration interval = joins_only_once() ? longest_pause : config_.seed_rejoin_interval;
     const bool is_second_look = std::exchange(is_second_look_due_, false);
     if (interval == Duration::zero()) {
-        pause_ = first_pause;  // for when we are alone again
+        attempts_ = 0;  // for when we are alone again
         return;
     }
     if (is_second_look || context.now >= seed_rejoin_due_.value_or(context.now)) {
         // Each check costs a stranger, or a seed behind a load balancer, a push/pull. So the
         // members take turns.
         const std::size_t members = context.swim.state().members.live_count();
-        const bool is_our_turn = is_second_look || pause_ < interval || !context.joins.was_rejoin_futile() ||
+        const Backoff pauses{first_pause, interval};
+        const bool is_our_turn = is_second_look || pauses.after(attempts_ + 1) < interval ||
+                                 !context.joins.was_rejoin_futile() ||
                                  rng_.below(members) < checks_per_interval;
-        pause_ = std::min(2 * pause_, interval);
-        seed_rejoin_due_ = context.now + about(pause_);
+        seed_rejoin_due_ = context.now + jittered(pauses.after(++attempts_ + 1), rng_);
         if (is_our_turn) join_in_background(context, JoinKind::seed_rejoin, config_.seeds, rng_.next());
     }
     next_ = std::min(*next_, *seed_rejoin_due_);
 }
-
-Duration SeedJoining::about(Duration pause) { return pause * 3 / 4 + rng_.below(pause / 2); }
 
 }  // namespace memberlist::endpoint

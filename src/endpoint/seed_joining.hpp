@@ -51,13 +51,12 @@ private:
     void join_because_alone(OperationContext& context);
     bool joins_only_once() const;
     void rejoin_seeds(OperationContext& context);
-    Duration about(Duration pause);
 
     const EndpointConfig& config_;
     SeedGuard& guard_;
     Rng rng_;
     std::optional<TimePoint> next_;
-    Duration pause_ = first_pause;
+    std::size_t attempts_ = 0;                  // those that have lengthened the pause
     std::optional<TimePoint> seed_rejoin_due_;  // only while we have company
     bool is_second_look_due_ = false;
 };

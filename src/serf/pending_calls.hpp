@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "memberlist/completion.hpp"
 #include "serf/core/outputs.hpp"
@@ -20,6 +21,7 @@ public:
 
     // Not after close().
     void add(LamportTime intent, Completion<>&& done) { intents_[intent] = std::move(done); }
+    void add_own_leave(Completion<>&& done) { own_leaves_.push_back(std::move(done)); }
     void add(QueryId query, ReplyHandler&& on_reply) {
         replies_[query] = std::make_shared<ReplyHandler>(std::move(on_reply));
     }
@@ -29,6 +31,7 @@ public:
         const auto waiting = intents_.extract(intent);
         return waiting.empty() ? Completion<>() : std::move(waiting.mapped());
     }
+    std::vector<Completion<>> take_own_leaves() { return std::exchange(own_leaves_, {}); }
     // Null if the query is over. Its last reply ends it.
     std::shared_ptr<ReplyHandler> handler_of(const DeliverReply& reply) {
         const auto found = replies_.find(reply.query);
@@ -47,6 +50,7 @@ public:
     bool is_closed() const { return is_closed_; }
     // Ends each leave with `shutting_down`, and each query with its last reply.
     void abort() {
+        for (Completion<>& done : take_own_leaves()) done(Errc::shutting_down);
         for (auto& [time, done] : std::exchange(intents_, {})) done(Errc::shutting_down);
         for (auto& [query, on_reply] : std::exchange(replies_, {})) (*on_reply)(query, {});
     }
@@ -54,6 +58,7 @@ public:
 private:
     std::map<LamportTime, Completion<>> intents_;
     std::map<QueryId, std::shared_ptr<ReplyHandler>> replies_;
+    std::vector<Completion<>> own_leaves_;
     bool is_closed_ = false;
 };
 

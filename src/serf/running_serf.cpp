@@ -39,6 +39,7 @@ Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Se
     const std::shared_ptr<RunningSerf> serf(new RunningSerf(config, *snapshot));
     serf->callbacks_ = std::make_shared<Callbacks>(
         Callbacks{config.on_event, config.save_keys, Serf(std::make_shared<SharedSerf>(serf, false))});
+    const auto previous = serf->core_.remember(snapshot->content);
     auto node = creator(node_config(std::move(config), serf));
     if (!node) {
         serf->callbacks_.reset();  // whose handle keeps the object in memory
@@ -46,6 +47,7 @@ Result<std::shared_ptr<RunningSerf>> RunningSerf::create(Config config, const Se
     }
     serf->owner_ = *node;
     serf->attach(*node);
+    serf->start_reconnector(previous);
     return serf;
 }
 
@@ -53,16 +55,13 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
     : has_seeds_(!config.node.seeds.empty()),
       requires_node_names_(config.node.require_node_names),
       probe_interval_(config.node.probe_interval),
-      leave_propagate_delay_(config.leave_propagate_delay),
       log_(config.node.log, config.node.log_level, config.node.name, config.node.clock),
       core_(core_config(config, Rng(random_seed(config.node))), Rng(random_seed(config.node)), matcher_,
             snapshot.content.clocks, snapshot.content.doubted),
       replay_(has_seeds_, config.replays_events || resumes_events(snapshot.content, config.node.name)),
       metrics_(config.node.metrics.get(), config.node.metric_labels),
       snapshot_(
-          snapshot,
-          {snapshot.content, config.node.name, config.reconnect_timeout, Rng(random_seed(config.node))},
-          config.rejoins_after_leave, {log_, metrics_}, [this] { return node_->now(); },
+          snapshot, {log_, metrics_}, [this] { return node_->now(); },
           [this](Duration pause) { start_snapshot_timer(pause); }) {}
 
 ::memberlist::Config RunningSerf::node_config(Config config, const std::shared_ptr<RunningSerf>& serf) {
@@ -75,7 +74,7 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
     node.delegate_version_max = newest;
     node.delegate_version = config.protocol;
     node.topics = false;
-    node.heal_interval = Duration::zero();  // Serf knows who failed, and who left
+    node.heal_interval = Duration::zero();  // see start_reconnector()
     node.limits.members_bytes = std::min(node.limits.members_bytes, CoreLimits::memberlist_state_bytes);
     node.delegate = serf;
     node.ping_delegate = serf;
@@ -90,18 +89,34 @@ RunningSerf::RunningSerf(const Config& config, OpenSnapshot& snapshot)
 
 // The first call counts: that from create(), or that with an event, which may come earlier.
 void RunningSerf::attach(const Memberlist& node) {
-    bool had_members = false;
     {
         const std::lock_guard lock(mutex_);
         if (node_) return;
-        had_members = !snapshot_.previous().empty();  // from here on, the node's thread uses them
         node_.emplace(node);
         core_.start(now());
         core_.on_joined(now(), node.local_node());
     }
     schedule();
-    // Seeds get a head start. Usually they name all previous members, and none has to be dialed.
-    if (had_members) join_previous_after(has_seeds_ ? std::chrono::seconds(1) : Duration::zero());
+}
+
+// Go's snapshots have only IP addresses. A host name that somebody has written there is joined
+// once.
+void RunningSerf::start_reconnector(const std::vector<SnapshotMember>& previous) {
+    LayerConfig layer{.layer = this,
+                      .reconnect_interval = config().reconnect_interval,
+                      .previous = {},
+                      .has_seeds = has_seeds_};
+    std::vector<std::string> hosts;
+    for (const SnapshotMember& member : previous) {
+        if (const auto address = SocketAddress::parse(member.address)) {
+            layer.previous.push_back({member.name, *address, member.has_answered, member.has_failed});
+        } else {
+            hosts.push_back(seed_of(member.name, member.address));
+        }
+    }
+    attach_layer(*node_, std::move(layer));
+    if (!hosts.empty())
+        node_->start_join(std::move(hosts), no_timeout, [](std::error_code, const JoinSummary&) {});
 }
 
 // --- what memberlist asks and reports ------------------------------------------------------------
@@ -129,7 +144,6 @@ bool RunningSerf::needs_gossip_rounds() {
 Bytes RunningSerf::local_state(bool) {
     constexpr std::size_t large = 64 * 1024;
     const std::lock_guard lock(mutex_);
-    if (std::exchange(has_nothing_to_hand_over_, false)) return {};
     if (core_.is_leaving()) return core_.state();
     const bool is_recent = now() - large_state_.time < std::chrono::seconds(1);
     if (!large_state_.bytes.empty() && is_recent) return large_state_.bytes;
@@ -150,7 +164,23 @@ Bytes RunningSerf::ack_payload() {
     return core_.acknowledgement();
 }
 
-// Only metrics and lines for the snapshot follow from it, which are not worth a timer.
+// Deferred, because the event of the member's join may be yet to come.
+void RunningSerf::on_answered(std::string_view name, const SocketAddress& address) {
+    node_->defer([self = shared_from_this(), name = std::string(name), address](std::error_code stopped) {
+        if (!stopped) self->with_core([&](Core& core, TimePoint) { core.on_answered(name, address); });
+    });
+}
+
+bool RunningSerf::has_given_up(std::string_view name) {
+    return look([&](const Core& core) { return core.has_given_up(name); });
+}
+
+// That costs three members a push/pull, which is worth it only for events that are still queued.
+bool RunningSerf::has_state_to_hand_over() {
+    return look([](const Core& core) { return core.context().broadcasts.events() > 0; });
+}
+
+// Only metrics follow from it, which are not worth a timer.
 void RunningSerf::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
     Outputs outputs = with_core([&](Core& core, TimePoint) {
         const bool has_others = core.has_outputs();
@@ -204,7 +234,7 @@ void RunningSerf::schedule() {
     wake_gossip();
     OpId replaced{};
     OpId timer{};
-    Duration delay{};
+    TimePoint time{};
     {
         const std::lock_guard lock(mutex_);
         if (!node_ || pending_.is_closed()) return;
@@ -213,11 +243,11 @@ void RunningSerf::schedule() {
         due_ = due;
         replaced = std::exchange(timer_, node_->reserve());
         timer = timer_;
-        delay = std::max(*due - now(), Duration::zero());
+        time = *due;
     }
     if (replaced != OpId{}) node_->cancel(replaced);
-    node_->start_timer(
-        delay, [self = shared_from_this(), timer](std::error_code error) { self->on_timer(timer, error); },
+    node_->start_timer_at(
+        time, [self = shared_from_this(), timer](std::error_code error) { self->on_timer(timer, error); },
         timer);
 }
 
@@ -277,7 +307,8 @@ void RunningSerf::perform(Output& output) {
                        // Fails only if the message is too large, and ours are not.
                        static_cast<void>(node_->send_best_effort(to, message.message));
                    },
-                   [&](const Reconnect& member) { reconnect(member, [] {}); },
+                   [&](const LeaveNode&) { leave_node(); },
+                   [&](const LeaveOver& leave) { end_leave(leave.outcome); },
                    [&](const AskClaimant& vote) { ask_claimant(vote.claimant); },
                    [&](const Deliver& delivery) { deliver(delivery.event); },
                    [&](const DeliverReply& reply) { deliver(reply); },
@@ -325,24 +356,6 @@ void RunningSerf::save_keys(const SaveKeys& change) {
     with_core([&](Core& core, TimePoint now) { core.on_keys_saved(now, change, saved); });
 }
 
-// The address may belong to another node by now, even of another cluster. So we ping the member by
-// its name first, over a stream as in a join.
-void RunningSerf::reconnect(const Reconnect& member, std::function<void()> done) {
-    auto join = [self = shared_from_this(), member, done = std::move(done)](std::error_code error, Duration) {
-        if (error)
-            self->log_.debug("failed to join {address}: {error}",
-                             {{"address", member.address}, {"error", error}});
-        // A join would undo a leave.
-        if (error || self->look([](const Core& core) { return core.is_leaving(); })) return done();
-        self->log_.info("{node} is back at {address}; joining it",
-                        {{"node", member.node}, {"address", member.address}});
-        self->node_->start_join({self->seed_of(member.node, member.address.to_string())}, no_timeout,
-                                [done](std::error_code, const JoinSummary&) { done(); });
-    };
-    Node node{.name = member.node, .address = member.address, .meta = {}, .versions = {}};
-    node_->start_ping(std::move(node), no_timeout, {.over_stream = true}, std::move(join));
-}
-
 // Most members know another node by our name. But anybody can make them believe in a node that does
 // not exist, so we give up our name only if that node answers to it.
 void RunningSerf::ask_claimant(const Member& claimant) {
@@ -371,51 +384,15 @@ std::string RunningSerf::seed_of(const std::string& name, const std::string& add
     return requires_node_names_ ? name + '/' + address : address;
 }
 
-// --- the snapshot, and the members that it names -------------------------------------------------
+// --- the snapshot --------------------------------------------------------------------------------
 
 void RunningSerf::start_snapshot_timer(Duration pause) {
     node_->start_timer(pause, [this, self = shared_from_this()](std::error_code error) {
         if (error == Errc::shutting_down) return;
         snapshot_.on_timer(error, [this](std::string& last) {
-            return look([&](const Core& core) { return snapshot_.next_part(core, last); });
+            return look([&](const Core& core) { return SnapshotKeeper::next_part(core, last); });
         });
     });
-}
-
-void RunningSerf::join_previous_after(Duration pause) {
-    node_->start_timer(pause, [self = shared_from_this()](std::error_code error) {
-        if (!error) self->join_previous();
-    });
-}
-
-// Returns to the cluster of our last run. The others remember us, so nothing is announced.
-//
-// A member has to answer to its name first. Unlike joins, these pings do not hold up the attempts
-// to join the seeds. If none has answered, a node without seeds joins whoever is at their
-// addresses, as in Go.
-void RunningSerf::join_previous() {
-    if (snapshot_.previous().empty() || look([](const Core& core) { return core.is_leaving(); })) return;
-    const auto step = look([this](const Core& core) {
-        return snapshot_.previous().next(now(), core.context().members, core.recent_intents(), has_seeds_);
-    });
-    if (!step.snapshot_lines.empty()) snapshot_.append(step.snapshot_lines);
-    const auto open = std::make_shared<std::size_t>(1);
-    const auto done = [self = shared_from_this(), open, pause = step.pause] {
-        if (--*open == 0) self->join_previous_after(pause);
-    };
-    std::vector<std::string> unchecked;
-    for (const SnapshotMember& member : step.to_dial) {
-        const auto address = SocketAddress::parse(member.address);
-        if (address && (member.has_failed || !step.is_last_resort)) {
-            ++*open;
-            reconnect({member.name, *address}, done);
-        } else {
-            unchecked.push_back(seed_of(member.name, member.address));
-        }
-    }
-    if (unchecked.empty()) return done();
-    node_->start_join(std::move(unchecked), no_timeout,
-                      [done](std::error_code, const JoinSummary&) { done(); });
 }
 
 // --- joining -------------------------------------------------------------------------------------
@@ -429,7 +406,10 @@ void RunningSerf::begin_join(bool replays) {
 void RunningSerf::end_join(bool has_joined, bool replays) {
     with_core([&](Core& core, TimePoint now) {
         replay_.end_join(replays);
-        if (has_joined) core.announce_ourselves(now);
+        // Even a join that fails cancels a leave.
+        const bool was_leaving =
+            core.context().members.find(config().name)->member.status == MemberStatus::leaving;
+        if (has_joined || was_leaving) core.announce_ourselves(now);
     });
 }
 
@@ -446,60 +426,44 @@ OpId RunningSerf::start_join(std::vector<std::string> seeds, Duration timeout, b
 
 // --- leaving -------------------------------------------------------------------------------------
 
-// First Serf's leave, then memberlist's: whoever hears only of the latter believes that we failed.
-// If another node has our name, both are silent.
+// If another node has our name, the leave is silent.
 void RunningSerf::start_leave(Completion<> done) {
-    auto leave = [self = shared_from_this(), done = std::move(done)](std::error_code error) mutable {
-        if (error == Errc::shutting_down) return done(error);
-        // Until the last packets have arrived, and members have passed the leave on.
-        constexpr Duration arrival = std::chrono::milliseconds(500);
-        self->node_->start_timer(arrival, [self, done = std::move(done)](std::error_code stopped) mutable {
-            if (stopped == Errc::shutting_down) return done(stopped);
-            self->leave_memberlist(std::move(done));
-        });
-    };
-    await_intent(
-        [this](Core& core, TimePoint now) {
-            return core.leave(now, own_name_.belongs_to_another(now, probe_interval_));
-        },
-        std::move(leave));
+    const bool has_begun = with_core([&](Core& core, TimePoint now) {
+        if (pending_.is_closed()) return false;
+        core.leave(now, own_name_.belongs_to_another(now, probe_interval_));
+        pending_.add_own_leave(std::move(done));
+        return true;
+    });
+    if (!has_begun) done(Errc::shutting_down);
 }
 
-// Memberlist's leave begins by asking for our state. Handing that over costs three members a
-// push/pull, which is worth it only for events that are still queued.
-void RunningSerf::leave_memberlist(Completion<> done) {
-    with_core([this](Core& core, TimePoint) {
-        core.repeat_leave();
-        has_nothing_to_hand_over_ = core.stats().queued_events == 0;
+void RunningSerf::leave_node() {
+    node_->start_leave(config().broadcast_timeout, [self = shared_from_this()](std::error_code) {
+        self->with_core([](Core& core, TimePoint now) { core.on_node_left(now); });
     });
-    node_->start_leave(config().broadcast_timeout,
-                       [self = shared_from_this(), done = std::move(done)](std::error_code error) mutable {
-                           if (error == Errc::shutting_down) return done(error);
-                           // Others may still ask whether we are there, until everybody has heard
-                           // that we left.
-                           self->node_->start_timer(self->leave_propagate_delay_, std::move(done));
-                       });
+}
+
+void RunningSerf::end_leave(Errc outcome) {
+    auto leaves = with_core([this](Core& core, TimePoint) {
+        // If another leave has begun meanwhile, its end stands for both.
+        return core.is_leave_running() ? std::vector<Completion<>>() : pending_.take_own_leaves();
+    });
+    for (Completion<>& done : leaves) done(outcome);
 }
 
 void RunningSerf::start_force_leave(const std::string& name, bool prune, Completion<> done) {
-    await_intent([&](Core& core, TimePoint now) { return core.force_leave(now, name, prune); },
-                 std::move(done));
-}
-
-// Calls `done` when the intent that `send` returns has been gossiped.
-template <class Send>
-void RunningSerf::await_intent(const Send& send, Completion<> done) {
     const bool is_sent = with_core([&](Core& core, TimePoint now) {
-        if (!pending_.is_closed()) pending_.add(send(core, now), std::move(done));
+        if (!pending_.is_closed()) pending_.add(core.force_leave(now, name, prune), std::move(done));
         return !pending_.is_closed();
     });
     if (!is_sent) done(Errc::shutting_down);
 }
 
 void RunningSerf::on_intent_sent(const IntentSent& intent) {
-    std::unique_lock lock(mutex_);
-    Completion<> done = pending_.take(intent.intent);
-    lock.unlock();
+    Completion<> done = with_core([&](Core& core, TimePoint now) {
+        core.on_intent_sent(now, intent.intent);
+        return pending_.take(intent.intent);
+    });
     done(intent.is_complete ? Errc::ok : Errc::timed_out);
 }
 
@@ -511,10 +475,9 @@ void RunningSerf::start_set_tags(Tags tags, Completion<> done) {
         node_->start_update_metadata(config().broadcast_timeout, std::move(done));
         return;
     }
-    node_->start_timer(Duration::zero(),
-                       [refused = set.error().code, done = std::move(done)](std::error_code error) mutable {
-                           done(error ? error : refused);
-                       });
+    node_->defer([refused = set.error().code, done = std::move(done)](std::error_code error) mutable {
+        done(error ? error : refused);
+    });
 }
 
 Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView payload,
@@ -529,14 +492,17 @@ Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView p
 
 // --- the end -------------------------------------------------------------------------------------
 
-// A timer that is canceled ends on the node's thread, and before the shutdown.
+// A destructor calls it, so without memory the node stops all the same.
 void RunningSerf::shutdown() {
-    node_->cancel(
-        node_->start_timer(std::chrono::hours(1), [self = shared_from_this()](std::error_code error) {
-            if (error != Errc::operation_canceled) return;
+    try {
+        node_->defer([self = shared_from_this()](std::error_code stopped) {
+            if (stopped) return;
             self->with_core([](Core& core, TimePoint) { core.flush_events(); });
             self->perform_outputs();
-        }));
+        });
+    } catch (const std::bad_alloc&) {
+        return node_->shutdown();
+    }
     node_->shutdown();
 }
 

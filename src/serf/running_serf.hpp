@@ -12,6 +12,7 @@
 #include "base/log_limit.hpp"
 #include "base/metrics.hpp"
 #include "base/own_name.hpp"
+#include "base/upper_layer.hpp"
 #include "memberlist/delegate.hpp"
 #include "serf/core/core.hpp"
 #include "serf/core/replay_window.hpp"
@@ -24,6 +25,7 @@ namespace memberlist::serf {
 
 class RunningSerf final : public Delegate,
                           public PingDelegate,
+                          public UpperLayer,
                           public std::enable_shared_from_this<RunningSerf> {
 public:
     using ReplyHandler = PendingCalls::ReplyHandler;
@@ -85,6 +87,10 @@ private:
     void merge_remote_state(BytesView state, bool join) override;
     Bytes ack_payload() override;
     void on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) override;
+    void on_answered(std::string_view name, const SocketAddress& address) override;
+    bool has_given_up(std::string_view name) override;
+    bool is_remembered_in(BytesView state) override { return state_has_member(state, config().name); }
+    bool has_state_to_hand_over() override;
     void handle(const ::memberlist::Event& event);
 
     const CoreConfig& config() const { return core_.context().config; }   // needs no lock
@@ -102,22 +108,18 @@ private:
     void deliver(const DeliverReply& reply);
     void on_intent_sent(const IntentSent& intent);
     void start_snapshot_timer(Duration pause);
-    void reconnect(const Reconnect& member, std::function<void()> done);
     void ask_claimant(const Member& claimant);
     void end_dispute(const Member& claimant, const JoinSummary& answer);
     // How to join a member of which we know name and address.
     std::string seed_of(const std::string& name, const std::string& address) const;
-    void join_previous_after(Duration pause);
-    void join_previous();
-    template <class Send>
-    void await_intent(const Send& send, Completion<> done);
-    void leave_memberlist(Completion<> done);
+    void start_reconnector(const std::vector<SnapshotMember>& previous);
+    void leave_node();
+    void end_leave(Errc outcome);
     void release();
 
     const bool has_seeds_;
     const bool requires_node_names_;
     const Duration probe_interval_;
-    const Duration leave_propagate_delay_;
     const Logger log_;
     std::optional<Memberlist> owner_;  // keeps the node running, which an event's handle does not
 
@@ -130,9 +132,8 @@ private:
     std::optional<TimePoint> due_;
     PendingCalls pending_;
     ReplayWindow replay_;
-    bool skips_own_join_ = true;             // attach() has reported it
-    bool has_nothing_to_hand_over_ = false;  // the next local_state() is empty
-    bool may_gossip_sleep_ = false;          // by the last answer of needs_gossip_rounds()
+    bool skips_own_join_ = true;     // attach() has reported it
+    bool may_gossip_sleep_ = false;  // by the last answer of needs_gossip_rounds()
 
     // The application's functions, with the handle for them. Null when the node has stopped.
     struct Callbacks {
@@ -162,7 +163,7 @@ public:
     SharedSerf(std::shared_ptr<RunningSerf> serf, bool is_owner)
         : running(std::move(serf)), is_owner_(is_owner) {}
     ~SharedSerf() {
-        if (is_owner_) running->node().shutdown();
+        if (is_owner_) running->shutdown();
     }
     SharedSerf(const SharedSerf&) = delete;
     SharedSerf& operator=(const SharedSerf&) = delete;

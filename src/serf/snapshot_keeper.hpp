@@ -1,6 +1,5 @@
 // SnapshotKeeper: what a node remembers across restarts. Runs the steps of a SnapshotWriter with at
-// most one timer, and keeps the members of the last run in the file until they are found or given
-// up. Not thread-safe.
+// most one timer. Not thread-safe.
 #pragma once
 
 #include <functional>
@@ -9,7 +8,6 @@
 
 #include "base/telemetry.hpp"
 #include "serf/core/core.hpp"
-#include "serf/previous_members.hpp"
 #include "serf/snapshot_writer.hpp"
 
 namespace memberlist::serf {
@@ -19,15 +17,12 @@ public:
     // Asks for one call of on_timer() after `pause`.
     using StartTimer = std::function<void(Duration pause)>;
 
-    SnapshotKeeper(OpenSnapshot& snapshot, PreviousMembers previous, bool rejoins_after_leave,
-                   const Telemetry& telemetry, SnapshotWriter::Now now, StartTimer start_timer)
-        : rejoins_after_leave_(rejoins_after_leave),
-          start_timer_(std::move(start_timer)),
-          writer_(snapshot, telemetry.log, telemetry.metrics, std::move(now)),
-          previous_(std::move(previous)) {}
+    SnapshotKeeper(OpenSnapshot& snapshot, const Telemetry& telemetry, SnapshotWriter::Now now,
+                   StartTimer start_timer)
+        : start_timer_(std::move(start_timer)),
+          writer_(snapshot, telemetry.log, telemetry.metrics, std::move(now)) {}
 
     void append(const std::string& lines) {
-        if (!rejoins_after_leave_ && lines.starts_with(snapshot_leave)) previous_.clear();
         writer_.append(lines);
         schedule();
     }
@@ -39,14 +34,11 @@ public:
         writer_.step(next_part);
         schedule();
     }
-    std::string next_part(const Core& core, std::string& last) const {
-        std::string lines = last.empty() ? previous_.lines(core.context().members) : std::string();
-        lines += core.next_snapshot_part(last);
+    static std::string next_part(const Core& core, std::string& last) {
+        std::string lines = core.next_snapshot_part(last);
         if (last.empty() && core.is_leaving()) lines.append(snapshot_leave).append("\n");
         return lines;
     }
-
-    PreviousMembers& previous() { return previous_; }
 
 private:
     void schedule() {
@@ -60,10 +52,8 @@ private:
         }
     }
 
-    const bool rejoins_after_leave_;
     const StartTimer start_timer_;
     SnapshotWriter writer_;
-    PreviousMembers previous_;
     bool has_timer_ = false;
 };
 

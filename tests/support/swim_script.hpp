@@ -59,24 +59,11 @@ inline Bytes local_state(core::Swim& swim, bool join) {
     return std::move(state.message);
 }
 
-inline core::SwimConfig without_verification(core::SwimConfig config) {
-    config.verifies_new_members = false;
-    return config;
-}
-
 class SwimScript {
 public:
-    // Without the pings that verify new members, so that every ping is a probe or was asked for.
     explicit SwimScript(const core::SwimConfig& config = {}, core::Questions questions = {},
                         std::uint64_t seed = 1, Telemetry telemetry = Logger{},
                         const frame::FrameConfig& layers = {})
-        : SwimScript(Verifying{}, without_verification(config), questions, seed, std::move(telemetry),
-                     layers) {}
-
-    // With `config` as it is.
-    struct Verifying {};
-    SwimScript(Verifying, const core::SwimConfig& config, core::Questions questions = {},
-               std::uint64_t seed = 1, Telemetry telemetry = Logger{}, const frame::FrameConfig& layers = {})
         : budget(layers),
           swim(config,
                {.name = "self", .address = at("10.0.0.1:7946"), .versions = {}, .first_incarnation = 1},
@@ -143,14 +130,15 @@ public:
     }
 
     // How one of our leave streams ended.
-    void end_leave_stream(const core::StartLeaveStream& leave, bool arrived) {
-        swim.on_leave_stream(leave.operation, arrived, effects);
+    void end_leave_stream(const core::StartPushPull& leave, bool arrived) {
+        swim.on_push_pull_over(now, leave, arrived ? core::LookVerdict::ours : core::LookVerdict::no_answer,
+                               effects);
         collect();
     }
 
     // How one of our looks ended.
-    void end_look(const core::StartLook& look, core::LookVerdict verdict) {
-        swim.on_look(look.to, look.name, verdict, effects);
+    void end_look(const core::StartPushPull& look, core::LookVerdict verdict) {
+        swim.on_push_pull_over(now, look, verdict, effects);
         collect();
     }
 
@@ -196,9 +184,9 @@ public:
     std::vector<Event> events;
     std::vector<core::StartPushPull> syncs;
     std::vector<core::StartStreamPing> stream_pings;
-    std::vector<core::StartLook> looks;
-    std::vector<core::StartSuspectLook> suspect_looks;
-    std::vector<core::StartLeaveStream> leave_streams;
+    std::vector<core::StartPushPull> looks;
+    std::vector<core::StartPushPull> suspect_looks;
+    std::vector<core::StartPushPull> leave_streams;
     std::vector<core::Finish> finished;
     std::size_t packets = 0;
 
@@ -216,15 +204,12 @@ public:
             } else if (auto* announce = std::get_if<core::Announce>(&effect)) {
                 events.push_back(announce->event);
             } else if (auto* sync = std::get_if<core::StartPushPull>(&effect)) {
-                syncs.push_back(*sync);
+                if (sync->is_full()) syncs.push_back(*sync);
+                if (sync->purpose == core::PushPullPurpose::check) looks.push_back(*sync);
+                if (sync->purpose == core::PushPullPurpose::suspect) suspect_looks.push_back(*sync);
+                if (sync->purpose == core::PushPullPurpose::leave) leave_streams.push_back(*sync);
             } else if (auto* ping = std::get_if<core::StartStreamPing>(&effect)) {
                 stream_pings.push_back(*ping);
-            } else if (auto* look = std::get_if<core::StartLook>(&effect)) {
-                looks.push_back(*look);
-            } else if (auto* suspect = std::get_if<core::StartSuspectLook>(&effect)) {
-                suspect_looks.push_back(*suspect);
-            } else if (auto* leave = std::get_if<core::StartLeaveStream>(&effect)) {
-                leave_streams.push_back(*leave);
             } else if (auto* finish = std::get_if<core::Finish>(&effect)) {
                 finished.push_back(*finish);
             }

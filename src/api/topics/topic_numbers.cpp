@@ -65,10 +65,9 @@ void TopicNumbers::ask(Memberlist& node, TimePoint now) {
 
 void TopicNumbers::expire(TimePoint now) {
     if (answers_due_ && now >= *answers_due_) is_waiting_ = false;
-    if (now < limits_renewed_) return;
+    if (!renewals_.take(now)) return;
     answered_.clear();
     accepts_unasked_ = true;
-    limits_renewed_ = now + std::chrono::seconds(1);
 }
 
 bool TopicNumbers::on_message(Memberlist& node, const NumberMessage& message) {

@@ -22,6 +22,7 @@
 #include "api/topics/topic_broadcasts.hpp"
 #include "api/topics/topic_envelope.hpp"
 #include "api/view/member_view.hpp"
+#include "base/rate_limit.hpp"
 #include "base/telemetry.hpp"
 #include "memberlist/capabilities.hpp"
 
@@ -85,9 +86,9 @@ private:
     std::set<std::string> asked_;  // and have not answered
     bool is_waiting_ = true;       // for the first members and their answers
     std::optional<TimePoint> answers_due_;
-    std::set<std::string, std::less<>> answered_;  // members; cleared at `limits_renewed_`
-    bool accepts_unasked_ = true;                  // an answer; once until `limits_renewed_`
-    TimePoint limits_renewed_{};
+    std::set<std::string, std::less<>> answered_;  // members; cleared at each renewal
+    bool accepts_unasked_ = true;                  // an answer; once per renewal
+    RateLimit renewals_{1};
 };
 
 }  // namespace memberlist::api

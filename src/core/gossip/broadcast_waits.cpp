@@ -18,19 +18,20 @@ void BroadcastWaits::deliver_leave(TimePoint now, OpId operation, std::span<cons
     if (wait == waits_.end() || receivers.empty()) return;
     for (const MemberId id : receivers) {
         const Member& member = context_.members[id];
-        wait->held_back.push_back({member.address(), std::string(member.name()), operation});
+        wait->held_back.push_back(
+            {member.address(), std::string(member.name()), PushPullPurpose::leave, operation});
     }
     if (hands_over_state()) return open_streams(*wait, out);
     context_.timers.schedule(now + shortcut_timeout(context_.config),
                              {TimerKind::leave_unconfirmed, static_cast<std::uint64_t>(operation)});
-    const std::uint32_t seq_no = wait->seq_no.emplace(context_.next_seq_no());
-    for (const MemberId id : receivers) send_leave(context_.members[id], seq_no, out);
+    for (const MemberId id : receivers) send_leave(context_.members[id], *wait, out);
 }
 
 bool BroadcastWaits::hands_over_state() const {
+    if (!context_.config.leave_hands_over_state) return false;
+    if (context_.layer != nullptr) return context_.layer->has_state_to_hand_over();
     Delegate* const application = context_.questions.delegate;
-    return context_.config.leave_hands_over_state && application != nullptr &&
-           !application->local_state(false).empty();
+    return application != nullptr && !application->local_state(false).empty();
 }
 
 void BroadcastWaits::on_leave_unconfirmed(TimePoint now, OpId operation, Effects& out) {
@@ -44,7 +45,7 @@ void BroadcastWaits::on_leave_unconfirmed(TimePoint now, OpId operation, Effects
 
 void BroadcastWaits::open_streams(Wait& wait, Effects& out) {
     out.make_room(wait.held_back.size());
-    for (StartLeaveStream& stream : wait.held_back) out.push(std::move(stream));
+    for (StartPushPull& stream : wait.held_back) out.push(std::move(stream));
     wait.held_back.clear();
 }
 
@@ -69,18 +70,19 @@ void BroadcastWaits::repeat_leave(Effects& out) {
     const auto wait =
         std::find_if(waits_.begin(), waits_.end(), [](const Wait& any) { return any.is_gossiped; });
     if (wait == waits_.end()) return;
-    if (!wait->seq_no) wait->seq_no = context_.next_seq_no();
     std::vector<MemberId> receivers;
     pick_random(
         context_.members, context_.members.live(), std::min(wait->open_leave_streams, receivers_max),
         context_.rng, [&](const Member& member) { return context_.is_alive_peer(member); }, receivers);
-    for (const MemberId id : receivers) send_leave(context_.members[id], *wait->seq_no, out);
+    for (const MemberId id : receivers) send_leave(context_.members[id], *wait, out);
 }
 
 // The leave comes first, so its receiver has read it when it answers the ping.
-void BroadcastWaits::send_leave(const Member& receiver, std::uint32_t seq_no, Effects& out) {
+void BroadcastWaits::send_leave(const Member& receiver, Wait& wait, Effects& out) {
     constexpr std::size_t ping_fixed_bytes_max = 80;  // keys, numbers and the source address
     const Member& self = context_.self_member();
+    if (!wait.seq_no) wait.seq_no = context_.next_seq_no();
+    context_.acks.add(*wait.seq_no, {.purpose = PingPurpose::leave, .operation = wait.operation});
     ++context_.counters.leave_repeats;
     out.begin_packet(receiver.address(), understands_crc(receiver.versions()));
     out.add_message(wire::Dead{.incarnation = self.incarnation, .node = self.name(), .from = self.name()});
@@ -88,15 +90,8 @@ void BroadcastWaits::send_leave(const Member& receiver, std::uint32_t seq_no, Ef
     if (out.last_message_bytes() + ping_bytes + 2 * wire::compound_part_overhead >
         context_.budget.packet_bytes())
         out.begin_another_packet();  // with names of hundreds of bytes
-    out.add_message(wire::Ping{.seq_no = seq_no, .node = receiver.name(), .source = source_of(context_)});
-}
-
-bool BroadcastWaits::on_ack(const wire::Ack& ack) {
-    const auto wait =
-        std::find_if(waits_.begin(), waits_.end(), [&](const Wait& any) { return any.seq_no == ack.seq_no; });
-    if (wait == waits_.end()) return false;
-    wait->is_delivered = true;
-    return true;
+    out.add_message(
+        wire::Ping{.seq_no = *wait.seq_no, .node = receiver.name(), .source = source_of(context_)});
 }
 
 void BroadcastWaits::finish_broadcasts(Effects& out) {
@@ -129,6 +124,7 @@ void BroadcastWaits::finish(OpId operation, std::error_code error, Effects& out)
     const auto wait = find(operation);
     if (wait == waits_.end()) return;
     out.make_room(waits_.size());  // first, so that no result is lost
+    if (wait->seq_no) context_.acks.remove(*wait->seq_no);
     waits_.erase(wait);
     out.push(Finish{operation, error});
     const auto follows = [&](const Wait& other) { return other.behind == operation; };

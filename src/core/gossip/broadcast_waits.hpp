@@ -39,8 +39,8 @@ public:
     // Sends our leave and a ping to up to three members, if the leave has been gossiped and waits
     // only for its streams. Call it at each tick.
     void repeat_leave(Effects& out);
-    // Returns false if the ack answers no such ping.
-    bool on_ack(const wire::Ack& ack);
+    // A member has answered the ping that followed our leave.
+    void on_ack(OpId operation) { find(operation)->is_delivered = true; }
     // Ends the operations whose messages have left the broadcast queue, or all if nobody is left to
     // be told. Call it after each step.
     void finish_broadcasts(Effects& out);
@@ -56,7 +56,7 @@ private:
         bool is_gossiped = false;
         bool is_delivered = false;
         std::size_t open_leave_streams = 0;  // including those that are held back
-        std::vector<StartLeaveStream> held_back{};
+        std::vector<StartPushPull> held_back{};
         std::optional<OpId> behind{};
         std::optional<std::uint32_t> seq_no{};  // of all pings that go with the leave
         bool is_over() const { return is_gossiped && (is_delivered || open_leave_streams == 0); }
@@ -65,7 +65,7 @@ private:
     std::vector<Wait>::iterator find(OpId operation);
     bool hands_over_state() const;
     static void open_streams(Wait& wait, Effects& out);
-    void send_leave(const Member& receiver, std::uint32_t seq_no, Effects& out);
+    void send_leave(const Member& receiver, Wait& wait, Effects& out);
     void finish_what_is_over(Effects& out);
     void finish(OpId operation, std::error_code error, Effects& out);
 

@@ -1,5 +1,6 @@
 #include "core/gossip/gossip.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "wire/compound.hpp"
@@ -16,6 +17,13 @@ constexpr std::size_t user_message_overhead = wire::compound_part_overhead + wir
 // a large message may not fit it.
 constexpr std::uint32_t application_turn = 4;
 
+// Returns false if `id` is not among `ids`.
+bool move_to_front(MemberId id, std::span<MemberId> ids) {
+    const auto found = std::ranges::find(ids, id);
+    if (found != ids.end()) std::swap(*found, ids.front());
+    return found != ids.end();
+}
+
 }  // namespace
 
 PacketRoom Gossip::empty_packet_room() const {
@@ -26,32 +34,105 @@ PacketRoom Gossip::empty_packet_room() const {
 
 void Gossip::on_tick(TimePoint now, Effects& out) {
     ++context_.counters.gossip_ticks;
-    has_application_sent_ = false;
-    if (!may_have_some()) return;
+    piggybacks_ = 0;
+    if (!may_have_some()) return on_idle();
 
     pick_random(
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,
-        [&](const Member& member) {
-            if (context_.is_self(member.name())) return false;
-            // Recently dead members get gossip too: they may be alive and able to refute.
-            return member.state != NodeState::dead ||
-                   now - member.state_changed <= context_.config.gossip_to_the_dead_time;
-        },
-        receivers_);
-    for (const MemberId id : receivers_) {
-        const Member& member = context_.members[id];
-        out.begin_packet(member.address(), core::understands_crc(member.versions()));
-        fill(empty_packet_room(), out);
-        if (out.drop_packet_if_empty()) return;
+        [&](const Member& member) { return may_receive(now, member); }, receivers_);
+    // The successor gets one packet per tick. More would slow down the spread of a backlog.
+    bool may_aim = context_.config.gossips_along_ring;
+    for (std::span<MemberId> rest = receivers_; !rest.empty(); rest = rest.subspan(1)) {
+        taken_.clear();
+        taken_.begin_packet({}, false);
+        fill(empty_packet_room(), taken_);
+        if (taken_.message_count() == 0) return on_idle();
+        taken_.messages({.to = {}, .message_count = taken_.message_count()}, messages_);
+        may_aim = may_aim && !aim_taken(now, rest, out);
+        withhold_members_from(context_.members[rest.front()]);
+        send_to(rest.front(), messages_, out);
+    }
+}
+
+// Recently dead members get gossip too: they may be alive and able to refute.
+bool Gossip::may_receive(TimePoint now, const Member& member) const {
+    if (context_.is_self(member.name())) return false;
+    return member.state != NodeState::dead ||
+           now - member.state_changed <= context_.config.gossip_to_the_dead_time;
+}
+
+// A stranger that has taken a dead member's address would adopt our members from alive messages, as
+// happens in Go. The member itself does not need them if the Reconnector looks for it.
+void Gossip::withhold_members_from(const Member& receiver) {
+    const bool reconnects = context_.config.heal_interval > 0s || context_.layer != nullptr;
+    if (!reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
+    std::erase_if(messages_, [](BytesView message) {
+        return static_cast<wire::MessageType>(message.front()) == wire::MessageType::alive;
+    });
+}
+
+// Lets the successor have those of `messages_` that it has not got from us. The others stay there
+// for the first of `receivers`. Returns whether there were any.
+bool Gossip::aim_taken(TimePoint now, std::span<MemberId> receivers, Effects& out) {
+    const MemberId successor = context_.successor.find().value_or(context_.self);
+    if (successor == context_.self) return false;
+    fresh_.clear();
+    std::erase_if(messages_, [&](BytesView message) {
+        const bool is_fresh = mark_as_aimed(successor, message);
+        if (is_fresh) fresh_.push_back(message);
+        return is_fresh;
+    });
+    if (fresh_.empty()) return false;
+    if (move_to_front(successor, receivers)) {
+        messages_.insert(messages_.begin(), fresh_.begin(), fresh_.end());
+    } else {
+        send_to(successor, fresh_, out);
+    }
+    // A newcomer may not pass on what is older than its join, so the ring also goes on behind it.
+    const MemberId displaced = context_.successor.displaced(now).value_or(successor);
+    if (displaced != successor && receivers.size() > 1 && !move_to_front(displaced, receivers.subspan(1)))
+        receivers[1] = displaced;
+    return true;
+}
+
+// Returns false if the message was marked already. The application's messages have no other
+// identity than their bytes.
+bool Gossip::mark_as_aimed(MemberId successor, BytesView message) {
+    const std::uint64_t hash =
+        siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(successor)}, as_text(message));
+    const auto digest = static_cast<std::uint16_t>(hash >> 48);
+    return std::exchange(aimed_[static_cast<std::size_t>(hash % aimed_.size())], digest) != digest;
+}
+
+void Gossip::send_to(MemberId id, std::span<const BytesView> messages, Effects& out) const {
+    const Member& member = context_.members[id];
+    for (std::size_t i = 0; i < messages.size(); ++i) {
+        if (i % wire::compound_parts_max == 0)
+            out.begin_packet(member.address(), core::understands_crc(member.versions()));
+        out.add_encoded(messages[i]);
     }
 }
 
 void Gossip::pass_on_alone(const wire::UserData& message, Effects& out) {
     const std::uint32_t mult = context_.config.retransmit_mult;
     pick_random(
-        context_.members, context_.members.live(), retransmit_limit(mult, context_.members.size()) + mult,
-        context_.rng, [&](const Member& member) { return context_.is_alive_peer(member); }, receivers_);
+        context_.members, context_.members.live(), transmit_limit() + mult, context_.rng,
+        [&](const Member& member) { return context_.is_alive_peer(member); }, receivers_);
     for (const MemberId id : receivers_) send_alone(context_.members[id].address(), message, out);
+}
+
+void Gossip::hand_on(std::span<const Bytes> messages, const SocketAddress& from, Effects& out) {
+    pick_random(
+        context_.members, context_.members.live(), 1, context_.rng,
+        [&](const Member& member) { return context_.is_alive_peer(member) && member.address() != from; },
+        receivers_);
+    messages_.clear();
+    std::size_t bytes = 0;
+    for (const Bytes& message : messages) {
+        bytes += message.size() + wire::compound_part_overhead;
+        if (bytes <= context_.budget.packet_bytes()) messages_.emplace_back(message);
+    }
+    for (const MemberId id : receivers_) send_to(id, messages_, out);
 }
 
 bool Gossip::understands_crc(const SocketAddress& to) const {
@@ -61,22 +142,28 @@ bool Gossip::understands_crc(const SocketAddress& to) const {
 }
 
 void Gossip::fill_behind_first(Effects& out) {
+    // Pings and acks leave each message a transmission for the successor, if a tick comes soon.
+    const SwimConfig& config = context_.config;
+    const bool is_tick_near = config.gossip_nodes > 0 && config.gossip_interval > 0s &&
+                              config.gossip_interval < config.probe_interval;
+    if (config.gossips_along_ring && is_tick_near && piggybacks_ + 1 >= transmit_limit()) return;
     PacketRoom room = empty_packet_room();
     const std::size_t first = out.last_message_bytes() + wire::compound_part_overhead;
     if (first >= room.bytes) return;
     room.bytes -= first;
     room.parts -= 1;
+    const std::size_t before = out.message_count();
     fill(room, out);
+    if (out.message_count() > before) ++piggybacks_;
 }
 
 void Gossip::fill(PacketRoom room, Effects& out) {
-    const std::uint32_t limit = retransmit_limit(context_.config.retransmit_mult, context_.members.size());
     const auto add = [&](BytesView message) { out.add_encoded(message); };
     // While we leave, our own leave comes first in every packet.
     const bool is_its_turn =
         context_.questions.delegate != nullptr && !context_.is_leaving && ++packets_ % application_turn == 0;
     if (is_its_turn) fill_from_delegate(room, out);
-    context_.broadcasts.take(room, limit, add);
+    context_.broadcasts.take(room, transmit_limit(), add);
     if (!is_its_turn) fill_from_delegate(room, out);
     context_.broadcasts.end_packet();
 }
@@ -101,7 +188,6 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
         room.bytes -= cost;
         --room.parts;
         out.add_message(wire::UserData{payload});
-        has_application_sent_ = true;
     }
 }
 

@@ -1,8 +1,15 @@
 // Gossip: puts queued broadcasts into packets, into gossip packets of their own every interval and
 // behind other messages.
 //
+// Go sends every transmission of a message to a random member, so that some members get none. We
+// aim one at our Successor. As each node does the same, the message passes all members.
+//
 // SWIM section 4.1 (piggybacking); Go: state.go gossip, net.go getBroadcasts. Not thread-safe.
 #pragma once
+
+#include <array>
+#include <span>
+#include <vector>
 
 #include "core/state/node_context.hpp"
 #include "core/state/versions.hpp"
@@ -15,16 +22,18 @@ public:
 
     // Sends queued broadcasts to a few random members.
     void on_tick(TimePoint now, Effects& out);
+    // Nothing is queued. If the application sends the same bytes again, they are a new message.
+    void on_idle() { ++salt_; }
     bool may_have_some() const {
         Delegate* const delegate = context_.questions.delegate;
         return context_.broadcasts.size() > 0 || (delegate != nullptr && delegate->needs_gossip_rounds());
     }
-    // Whether we have news queued, or the application has sent some since the last tick began.
-    bool is_spreading() const { return context_.broadcasts.size() > 0 || has_application_sent_; }
 
     // Sends `message` to as many random members as a relayed one is gossiped to, each time in a
     // packet of its own. Grafana's fork gossips large messages in such packets.
     void pass_on_alone(const wire::UserData& message, Effects& out);
+    // Sends as many of the encoded `messages` as fit a packet to a random member other than `from`.
+    void hand_on(std::span<const Bytes> messages, const SocketAddress& from, Effects& out);
 
     // Sends `message` to `to`, without gossip.
     template <class Message>
@@ -54,6 +63,14 @@ private:
     // For a packet that is not addressed to a known record. True only if a member that understands
     // a CRC has the receiver's IP as its name (Go: rawSendMsgPacket).
     bool understands_crc(const SocketAddress& to) const;
+    bool may_receive(TimePoint now, const Member& member) const;
+    void withhold_members_from(const Member& receiver);
+    bool aim_taken(TimePoint now, std::span<MemberId> receivers, Effects& out);
+    bool mark_as_aimed(MemberId successor, BytesView message);
+    void send_to(MemberId id, std::span<const BytesView> messages, Effects& out) const;
+    std::uint32_t transmit_limit() const {
+        return retransmit_limit(context_.config.retransmit_mult, context_.members.size());
+    }
     void fill_behind_first(Effects& out);
     // Adds queued messages to the last packet opened. The application's usually come after ours.
     void fill(PacketRoom room, Effects& out);
@@ -61,9 +78,16 @@ private:
     void fill_from_delegate(PacketRoom& room, Effects& out);
 
     NodeContext& context_;
-    std::uint32_t packets_ = 0;  // packets in which the application could send
-    std::size_t answers_ = 0;    // since begin_answers()
-    bool has_application_sent_ = false;
+    std::uint32_t packets_ = 0;     // packets in which the application could send
+    std::size_t answers_ = 0;       // since begin_answers()
+    std::uint32_t piggybacks_ = 0;  // packets that have carried gossip since the last tick
+    // Digests of the messages that our successor has got. A digest replaces the one in its place,
+    // and a new salt voids all.
+    std::array<std::uint16_t, 1'024> aimed_{};
+    std::uint64_t salt_ = 0;
+    Effects taken_;                    // reused
+    std::vector<BytesView> messages_;  // reused
+    std::vector<BytesView> fresh_;     // reused
     std::vector<MemberId> receivers_;  // reused
 };
 

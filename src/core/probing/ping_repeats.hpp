@@ -33,8 +33,13 @@ public:
         deviation_ += (std::chrono::abs(difference) - deviation_) / 4;
         *smoothed_ += difference / 8;
     }
-    // A probe was answered, by whatever way, after it had sent `pings` pings.
-    void on_answer(std::size_t pings) { repeats_ += (static_cast<double>(pings - 1) - repeats_) / 8; }
+    // A probe was answered, in a packet, after it had sent `pings` pings.
+    void on_answer(std::size_t pings) {
+        repeats_ += (static_cast<double>(pings - 1) - repeats_) / 8;
+        stream_answers_ = 0;
+    }
+    // A probe was answered only over a stream.
+    void on_stream_answer() { ++stream_answers_; }
 
     // nullopt: no round trip has been measured yet.
     std::optional<Duration> timeout() const {
@@ -43,13 +48,15 @@ public:
     }
     // How many pings a probe may send, including the first. `usual`: the number without losses.
     std::size_t pings_allowed(std::size_t usual) const {
+        if (stream_answers_ >= (smoothed_ ? 4U : 2U)) return 1;  // UDP is blocked
         return std::min(pings_max, usual + static_cast<std::size_t>(std::lround(10 * repeats_)));
     }
 
 private:
     std::optional<Duration> smoothed_;
     Duration deviation_{};
-    double repeats_ = 0;  // smoothed
+    double repeats_ = 0;              // smoothed
+    std::size_t stream_answers_ = 0;  // in a row
 };
 
 }  // namespace memberlist::core

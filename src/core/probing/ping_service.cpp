@@ -1,8 +1,5 @@
 #include "core/probing/ping_service.hpp"
 
-#include <algorithm>
-#include <vector>
-
 #include "core/state/answer_address.hpp"
 
 namespace memberlist::core {
@@ -11,20 +8,6 @@ bool PingService::may_answer(const SocketAddress& from) {
     constexpr int answered_max = 16;
     if (asked_++ < answered_max) return true;
     context_.peer_log.drop(Errc::limit_exceeded, "more pings in one packet than we answer", {{"from", from}});
-    return false;
-}
-
-void PingService::expect_ping_from_seed(TimePoint now, const SocketAddress& seed) {
-    const auto is_older = [](const Seed& a, const Seed& b) { return a.expected_until < b.expected_until; };
-    *std::min_element(seeds_.begin(), seeds_.end(), is_older) = {seed, now + context_.config.probe_timeout};
-}
-
-bool PingService::take_expected_ping(TimePoint now, const SocketAddress& from) {
-    for (Seed& seed : seeds_) {
-        if (now >= seed.expected_until || seed.address != from) continue;
-        seed = {};
-        return true;
-    }
     return false;
 }
 
@@ -41,11 +24,7 @@ void PingService::on_ping(TimePoint now, const SocketAddress& from, const wire::
     const SocketAddress to = answer_address(ping.source, from);
     const wire::Ack ack{.seq_no = ping.seq_no,
                         .payload = payload.empty() ? wire::NilableBytes{} : wire::NilableBytes{payload}};
-    if (take_expected_ping(now, from)) {
-        gossip_.send_alone(to, ack, out);
-    } else {
-        gossip_.answer(to, ack, out);
-    }
+    gossip_.answer(to, ack, out);
     corrections_.correct_false_death(now, ping.source, out);
 }
 
@@ -63,53 +42,27 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                                       {{"from", from}});
     }
     if (!may_answer(from)) return;
-    if (relays_.size() >= context_.config.limits.relays) {
+    if (context_.acks.count(PingPurpose::relay) >= context_.config.limits.relays) {
         return context_.peer_log.drop(Errc::limit_exceeded, "too many indirect pings in flight",
                                       {{"node", request.node}});
     }
-    const std::uint32_t seq_no = context_.next_seq_no();
     // Like Go, the relay waits for the whole probe timeout, then sends a nack and forgets the
     // request.
     const Duration timeout = context_.config.probe_timeout;
     const Duration patience = context_.config.health_as_published ? timeout * 4 / 5 : timeout;
-    const TimerId timer = context_.timers.schedule(now + patience, {TimerKind::relay, seq_no});
-    relays_.emplace(seq_no,
-                    Relay{request.seq_no, answer_address(request.source, from), request.wants_nack, timer});
+    const std::uint32_t seq_no = await_ack(now + patience, {.purpose = PingPurpose::relay,
+                                                            .peer = answer_address(request.source, from),
+                                                            .requested_seq_no = request.seq_no,
+                                                            .wants_nack = request.wants_nack});
     gossip_.answer(*target, wire::Ping{.seq_no = seq_no, .node = request.node, .source = source_of(context_)},
                    out);
 }
 
-void PingService::on_ack(TimePoint now, const wire::Ack& ack, Effects& out) {
-    if (const auto relay = relays_.find(ack.seq_no); relay != relays_.end()) {
-        context_.timers.cancel(relay->second.timer);
-        const Relay answered = relay->second;
-        relays_.erase(relay);
-        return gossip_.answer(answered.requester,
-                              wire::Ack{.seq_no = answered.requested_seq_no, .payload = {}}, out);
-    }
-    finish_user_ping(now, ack.seq_no, out);
-}
-
-void PingService::finish_user_ping(TimePoint now, std::uint32_t seq_no, Effects& out) {
-    const auto ping = user_pings_.find(seq_no);
-    if (ping != user_pings_.end()) finish(ping, {}, now - ping->second.sent, out);
-}
-
-void PingService::on_relay_timeout(std::uint32_t seq_no, Effects& out) {
-    const auto relay = relays_.find(seq_no);
-    if (relay == relays_.end()) return;
-    const Relay expired = relay->second;
-    relays_.erase(relay);
-    if (expired.wants_nack)
-        gossip_.answer(expired.requester, wire::Nack{.seq_no = expired.requested_seq_no}, out);
-}
-
 void PingService::start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path,
                              Effects& out) {
-    const std::uint32_t seq_no = context_.next_seq_no();
     const TimePoint deadline = now + context_.config.probe_timeout * (path.through ? 2 : 1);
-    const TimerId timer = context_.timers.schedule(deadline, {TimerKind::user_ping, seq_no});
-    user_pings_.emplace(seq_no, UserPing{operation, now, timer});
+    const std::uint32_t seq_no =
+        await_ack(deadline, {.purpose = PingPurpose::application, .sent = now, .operation = operation});
     if (path.over_stream) {
         out.push(StartStreamPing{target.address, target.name, seq_no, deadline});
     } else if (path.through) {
@@ -127,31 +80,88 @@ void PingService::start_ping(TimePoint now, OpId operation, const Node& target, 
     }
 }
 
-void PingService::on_user_ping_timeout(TimePoint now, std::uint32_t seq_no, Effects& out) {
-    const auto ping = user_pings_.find(seq_no);
-    if (ping == user_pings_.end()) return;
-    ping->second.timer = context_.schedule_retry(now, {TimerKind::user_ping, seq_no});
-    finish(ping, Errc::no_response, {}, out);
+void PingService::verify_joiner(TimePoint now, MemberId id, Effects& out) {
+    const SwimConfig& config = context_.config;
+    if (!config.verifies_new_members || config.probe_interval == 0s || context_.is_leaving ||
+        !context_.members.contains(id))
+        return;
+    const Member& member = context_.members[id];
+    if (member.has_answered || !context_.is_alive_peer(member) || !context_.takes_stream_pings(member) ||
+        !joiners_.take(now))
+        return;
+    const TimePoint deadline = now + 2 * config.probe_interval;  // a stream needs two round trips
+    const std::uint32_t seq_no =
+        await_ack(deadline, {.purpose = PingPurpose::joiner, .peer = member.address(), .joiner = id});
+    out.push(StartStreamPing{member.address(), std::string(member.name()), seq_no, deadline, true});
+}
+
+bool PingService::ping_seed(TimePoint now, const SocketAddress& seed, Effects& out) {
+    const Member* const member = context_.members.find_live(seed);
+    if (member == nullptr || !member->has_answered) return false;
+    const std::uint32_t seq_no =
+        await_ack(now + context_.config.probe_timeout, {.purpose = PingPurpose::seed, .peer = seed});
+    out.begin_packet(seed, understands_crc(member->versions()));
+    out.add_message(wire::Ping{.seq_no = seq_no, .node = member->name(), .source = source_of(context_)});
+    return true;
+}
+
+// The ack has used up a transmission of the seed's user messages, and our application may not pass
+// on what is older than its join. So we only borrow them: another member gets them from us.
+void PingService::read_echo(const wire::PacketMessage& message) {
+    if (const auto* const user = std::get_if<wire::UserData>(&message))
+        wire::encode(*user, borrowed_.emplace_back());
+    const auto* const alive = std::get_if<wire::Alive>(&message);
+    if (alive != nullptr && context_.is_self(alive->node) &&
+        context_.address_in(alive->address.bytes, alive->port) == context_.self_member().address())
+        echo_->lists_us = true;
+}
+
+// Returns the ping's number.
+std::uint32_t PingService::await_ack(TimePoint deadline, PendingAck ping) {
+    const std::uint32_t seq_no = context_.next_seq_no();
+    ping.timeout = context_.timers.schedule(deadline, {TimerKind::ping_timeout, seq_no});
+    context_.acks.add(seq_no, ping);
+    return seq_no;
+}
+
+void PingService::on_ack(TimePoint now, std::uint32_t seq_no, const PendingAck& ping, Effects& out) {
+    end(seq_no, {}, now - ping.sent, out);
+    if (ping.purpose == PingPurpose::relay)
+        gossip_.answer(ping.peer, wire::Ack{.seq_no = ping.requested_seq_no, .payload = {}}, out);
+    if (ping.purpose == PingPurpose::seed) echo_ = JoinEcho{ping.peer};
+    if (ping.purpose == PingPurpose::joiner && context_.members.contains(ping.joiner))
+        context_.note_answer(ping.joiner, ping.peer);
+}
+
+void PingService::on_timeout(TimePoint now, std::uint32_t seq_no, Effects& out) {
+    PendingAck* const pending = context_.acks.find(seq_no);
+    if (pending == nullptr) return;
+    pending->timeout = context_.schedule_retry(now, {TimerKind::ping_timeout, seq_no});
+    const PendingAck ping = *pending;
+    end(seq_no, Errc::no_response, {}, out);
+    if (ping.wants_nack) gossip_.answer(ping.peer, wire::Nack{.seq_no = ping.requested_seq_no}, out);
 }
 
 void PingService::cancel(OpId operation, std::error_code error, Effects& out) {
-    const auto ping = std::find_if(user_pings_.begin(), user_pings_.end(),
-                                   [&](const auto& entry) { return entry.second.operation == operation; });
-    if (ping != user_pings_.end()) finish(ping, error, {}, out);
+    for (const auto& [seq_no, ping] : context_.acks.all()) {
+        if (ping.purpose == PingPurpose::application && ping.operation == operation)
+            return end(seq_no, error, {}, out);
+    }
 }
 
 void PingService::cancel_all(std::error_code error, Effects& out) {
-    std::vector<std::uint32_t> in_order;
-    for (const auto& entry : user_pings_) in_order.push_back(entry.first);
-    std::sort(in_order.begin(), in_order.end());
-    for (const std::uint32_t seq_no : in_order) finish(user_pings_.find(seq_no), error, {}, out);
+    for (auto next = context_.acks.all().begin(); next != context_.acks.all().end();) {
+        const auto& [seq_no, ping] = *next++;
+        if (ping.purpose == PingPurpose::application) end(seq_no, error, {}, out);
+    }
 }
 
-void PingService::finish(UserPings::iterator ping, std::error_code error, Duration round_trip, Effects& out) {
-    out.make_room(1);  // first, so that the result is not lost
-    context_.timers.cancel(ping->second.timer);
-    out.push(Finish{ping->second.operation, error, round_trip});
-    user_pings_.erase(ping);
+void PingService::end(std::uint32_t seq_no, std::error_code error, Duration round_trip, Effects& out) {
+    PendingAck& ping = *context_.acks.find(seq_no);
+    // First, so that the result is not lost if memory runs out.
+    if (ping.purpose == PingPurpose::application) out.push(Finish{ping.operation, error, round_trip});
+    context_.timers.cancel(ping.timeout);
+    context_.acks.remove(seq_no);
 }
 
 }  // namespace memberlist::core

@@ -6,14 +6,19 @@
 // full of them would flood a third party. Honest nodes send one. Not thread-safe.
 #pragma once
 
-#include <array>
-#include <unordered_map>
-
+#include "base/rate_limit.hpp"
 #include "core/gossip/gossip.hpp"
 #include "core/rules/corrections.hpp"
 #include "core/state/node_context.hpp"
 
 namespace memberlist::core {
+
+// A seed's ack to the ping that follows our join. A node gossips about each member that it accepts,
+// and adds gossip to its acks. So our own alive message there spares the seed a second push/pull.
+struct JoinEcho {
+    SocketAddress seed;
+    bool lists_us = false;
+};
 
 class PingService {
 public:
@@ -21,58 +26,53 @@ public:
         : context_(context), gossip_(gossip), corrections_(corrections) {}
 
     // A packet begins, which may contain several pings.
-    void on_packet() { asked_ = 0; }
+    void on_packet() {
+        asked_ = 0;
+        echo_.reset();
+        borrowed_.clear();
+    }
     void on_ping(TimePoint now, const SocketAddress& from, const wire::Ping& ping, Effects& out);
     void on_indirect_ping(TimePoint now, const SocketAddress& from, const wire::IndirectPing& request,
                           Effects& out);
-    void on_ack(TimePoint now, const wire::Ack& ack, Effects& out);
-    // A C++ seed pings its joiner at once (verification.hpp). Our ack to that carries no gossip:
-    // the seed has all our news, and each piece is sent only a few times. Go always adds gossip.
-    void expect_ping_from_seed(TimePoint now, const SocketAddress& seed);
-    void on_relay_timeout(std::uint32_t seq_no, Effects& out);
-
     void start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
-    // It has been answered. Does nothing if there is no such ping.
-    void finish_user_ping(TimePoint now, std::uint32_t seq_no, Effects& out);
-    void on_user_ping_timeout(TimePoint now, std::uint32_t seq_no, Effects& out);
+    // We reconnect only to members that have answered us, and a partition may begin before the
+    // first probe. It always separates the two ends of some join, so a seed pings its joiner at
+    // once. The ping takes a stream, because an ack in a packet would use up the joiner's gossip.
+    void verify_joiner(TimePoint now, MemberId id, Effects& out);
+
+    // Returns false if no member has answered at that address, as behind a load balancer.
+    bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out);
+    // Sees each message of a packet.
+    void on_message(const wire::PacketMessage& message) {
+        if (echo_) read_echo(message);
+    }
+    // The packet ends. Returns the echo that it was, if any.
+    std::optional<JoinEcho> end_packet(Effects& out) {
+        if (!borrowed_.empty()) gossip_.hand_on(borrowed_, echo_->seed, out);
+        return echo_;
+    }
+
+    // For the pings that these functions have added to NodeContext::acks.
+    void on_ack(TimePoint now, std::uint32_t seq_no, const PendingAck& ping, Effects& out);
+    void on_timeout(TimePoint now, std::uint32_t seq_no, Effects& out);
     // Ends the application's ping, if `operation` is one.
     void cancel(OpId operation, std::error_code error, Effects& out);
     void cancel_all(std::error_code error, Effects& out);
 
-    // Pings in flight, for other nodes and for the application.
-    std::size_t relays() const { return relays_.size(); }
-    std::size_t user_pings() const { return user_pings_.size(); }
-
 private:
-    struct Relay {
-        std::uint32_t requested_seq_no;
-        SocketAddress requester;
-        bool wants_nack;
-        TimerId timer;
-    };
-    struct UserPing {
-        OpId operation;
-        TimePoint sent;
-        TimerId timer;
-    };
-    struct Seed {
-        SocketAddress address;
-        TimePoint expected_until = TimePoint::min();
-    };
-    using UserPings = std::unordered_map<std::uint32_t, UserPing>;
-
     bool may_answer(const SocketAddress& from);
-    bool take_expected_ping(TimePoint now, const SocketAddress& from);
-    void finish(UserPings::iterator ping, std::error_code error, Duration round_trip, Effects& out);
+    void read_echo(const wire::PacketMessage& message);
+    std::uint32_t await_ack(TimePoint deadline, PendingAck ping);
+    void end(std::uint32_t seq_no, std::error_code error, Duration round_trip, Effects& out);
 
     NodeContext& context_;
     Gossip& gossip_;
     Corrections& corrections_;
-    // By our sequence number. For look-up only; iteration would depend on the hash.
-    std::unordered_map<std::uint32_t, Relay> relays_;
-    UserPings user_pings_;
-    std::array<Seed, 4> seeds_;  // of our latest joins
-    int asked_ = 0;              // pings in this packet
+    // In the long run, an attacker registers members that answer no faster than probes would.
+    RateLimit joiners_{64, 64 * context_.config.probe_interval};
+    std::optional<JoinEcho> echo_;  // of this packet
+    std::vector<Bytes> borrowed_;   // the user messages in it
+    int asked_ = 0;                 // pings in this packet
 };
 
 }  // namespace memberlist::core

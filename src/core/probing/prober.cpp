@@ -38,7 +38,7 @@ void Prober::start_to_forget(TimePoint now) {
     context_.timers.cancel(forget_timer_);
     unseen_by_forget_ = context_.members.size();
     next_forget_ = now + context_.config.gossip_to_the_dead_time;
-    // Otherwise, PartitionHealing sees to that.
+    // Otherwise, the Reconnector sees to that.
     if (context_.config.heal_interval <= Duration::zero())
         context_.former.remove_lost_before(now - context_.config.heal_retention);
     forget_the_long_gone(now);
@@ -97,7 +97,8 @@ void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
 void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out) {
     const Member& target = context_.members[round_->target];
     const bool is_first = round_->ping_count == 0;
-    round_->pings[round_->ping_count++] = {seq_no, now};
+    context_.acks.add(seq_no, {.purpose = PingPurpose::probe, .sent = now, .peer = target.address()});
+    round_->pings[round_->ping_count++] = seq_no;
     schedule_repeat(now);
     const wire::Ping ping{.seq_no = seq_no, .node = target.name(), .source = source_of(context_)};
     const bool is_accused = target.state != NodeState::alive && context_.config.buddy_system;
@@ -173,36 +174,26 @@ void Prober::ask_others(Effects& out) {
                                         .source = source_of(context_)},
                      out);
     }
-    if (takes_stream_pings(target)) {
+    if (context_.takes_stream_pings(target)) {
         out.push(
             StartStreamPing{target.address(), std::string(target.name()), round_->seq_no, round_->deadline});
     }
 }
 
-bool Prober::takes_stream_pings(const Member& target) const {
-    return target.versions().protocol_max >= protocol_with_stream_ping &&
-           context_.may_ping_over_stream(target.name());
-}
-
-const Prober::DirectPing* Prober::find_ping(std::uint32_t seq_no) const {
-    if (!round_) return nullptr;
-    const auto end = round_->pings.begin() + static_cast<std::ptrdiff_t>(round_->ping_count);
-    const auto ping = std::find_if(round_->pings.begin(), end,
-                                   [&](const DirectPing& sent) { return sent.seq_no == seq_no; });
-    return ping == end ? nullptr : &*ping;
-}
-
-bool Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
-    const DirectPing* ping = find_ping(ack.seq_no);
-    if (ping == nullptr) return false;
-    const Duration round_trip = now - ping->sent;
-    // Neither if a helper passes the ack on.
-    context_.members.note_answer(round_->target, from);
-    const bool is_direct = context_.members[round_->target].address() == from;
-    if (is_direct) repeats_.on_round_trip(round_trip);
+void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
+                    Effects& out) {
+    const Duration round_trip = now - ping.sent;
+    // A relayed ack neither verifies the target's address nor measures its round trip. If no helper
+    // knows the number, an ack from another address is the member's own, through a NAT or a
+    // sidecar.
+    const bool is_first = ack.seq_no == round_->seq_no;
+    const bool is_direct = from == ping.peer || !is_first || round_->phase == Phase::direct;
+    if (is_direct) {
+        context_.note_answer(round_->target, ping.peer);
+        repeats_.on_round_trip(round_trip);
+    }
     repeats_.on_answer(round_->ping_count);
-    // Before helpers are asked, an ack from another address is the member's own, through a NAT.
-    if (ack.seq_no == round_->seq_no && (is_direct || round_->phase == Phase::direct)) {
+    if (is_first && is_direct) {
         context_.answers.on_prompt_answer(round_->target);
     } else {
         context_.answers.on_late_answer(round_->target);
@@ -212,18 +203,15 @@ bool Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
                                                   ack.payload.bytes);
     }
     finish_round(now, round_->health_delta, out);
-    return true;
 }
 
 void Prober::on_nack(const wire::Nack& nack) {
     if (round_ && nack.seq_no == round_->seq_no) ++round_->nacks_received;
 }
 
-bool Prober::on_stream_ack(const SocketAddress& from, std::uint32_t seq_no) {
-    if (!round_ || round_->seq_no != seq_no) return false;
-    context_.members.note_answer(round_->target, from);
+void Prober::on_stream_ack(const SocketAddress& dialed) {
     round_->stream_answered = true;
-    return true;
+    context_.note_answer(round_->target, dialed);
 }
 
 void Prober::on_verdict_due(TimePoint now, Effects& out) {
@@ -235,6 +223,7 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
         context_.log.warn(
             "Was able to connect to {node} over TCP but UDP probes failed, network may be misconfigured",
             {{"node", name}});
+        repeats_.on_stream_answer();
         context_.answers.on_late_answer(round.target);
         return finish_round(now, round.health_delta, out);
     }
@@ -258,6 +247,7 @@ void Prober::finish_round(TimePoint now, int health_delta, Effects& out) {
     context_.timers.cancel(round_->repeat_timer);
     context_.timers.cancel(round_->direct_timer);
     context_.timers.cancel(round_->verdict_timer);
+    for (std::size_t i = 0; i < round_->ping_count; ++i) context_.acks.remove(round_->pings[i]);
     const TimePoint sent = round_->sent;
     round_.reset();  // at once: a round without timers would never end
     context_.adjust_health(health_delta);

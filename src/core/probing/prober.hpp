@@ -31,9 +31,10 @@ public:
     void on_direct_timeout(Effects& out);
     void on_verdict_due(TimePoint now, Effects& out);
 
-    // Each returns false if the sequence number is not the current round's.
-    bool on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out);
-    bool on_stream_ack(const SocketAddress& from, std::uint32_t seq_no);
+    // `ping` belongs to the current round.
+    void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
+                Effects& out);
+    void on_stream_ack(const SocketAddress& dialed);
     // Ignored if the sequence number is not the current round's.
     void on_nack(const wire::Nack& nack);
     // A packet to `to` could not be sent, so do not wait for the direct answer.
@@ -42,15 +43,10 @@ public:
 private:
     enum class Phase : std::uint8_t { direct, indirect };
 
-    // Each has a number of its own, so that its ack tells the round trip.
-    struct DirectPing {
-        std::uint32_t seq_no = 0;
-        TimePoint sent{};
-    };
-
     struct Round {
         std::uint32_t seq_no = 0;  // of the first ping; the indirect and stream pings share it
-        std::array<DirectPing, PingRepeats::pings_max> pings{};
+        // Each ping has a number of its own, so that its ack tells the round trip.
+        std::array<std::uint32_t, PingRepeats::pings_max> pings{};
         std::size_t ping_count = 0;
         MemberId target{};
         std::uint32_t incarnation = 0;  // the incarnation that we accuse if the probe fails
@@ -72,10 +68,8 @@ private:
     void start_round(TimePoint now, MemberId target, Effects& out);
     void send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out);
     void schedule_repeat(TimePoint now);
-    const DirectPing* find_ping(std::uint32_t seq_no) const;
     void pick_helpers(const Member& target);
     void ask_others(Effects& out);
-    bool takes_stream_pings(const Member& target) const;
     int health_lost(const Round& round) const;
     void finish_round(TimePoint now, int health_delta, Effects& out);
 

@@ -75,7 +75,7 @@ bool Corrections::fits_a_packet(const wire::Alive& alive) const {
 
 bool Corrections::may_correct(TimePoint now, Member& member) {
     if (!context_.config.corrects_the_outdated || context_.is_self(member.name())) return false;
-    if (now < member.next_correction || !subjects_.take(now, context_.config.probe_interval)) return false;
+    if (now < member.next_correction || !subjects_.take(now)) return false;
     member.next_correction = now + context_.config.probe_interval;
     return true;
 }

@@ -8,7 +8,7 @@
 
 #include <string_view>
 
-#include "core/state/allowance.hpp"
+#include "base/rate_limit.hpp"
 #include "core/state/node_context.hpp"
 
 namespace memberlist::core {
@@ -54,7 +54,7 @@ private:
     NodeContext& context_;
     // A push/pull between two halves of a cluster may list hundreds of members. Gossip corrects the
     // rest.
-    Allowance subjects_{32};
+    RateLimit subjects_{32, context_.config.probe_interval};
 };
 
 }  // namespace memberlist::core

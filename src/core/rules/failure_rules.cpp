@@ -125,11 +125,9 @@ void FailureRules::plan_look(TimePoint now, MemberId id) {
 
 void FailureRules::on_look_due(TimePoint now, MemberId id, Effects& out) {
     const Member& member = context_.members[id];
-    if (context_.is_leaving || !context_.may_ping_over_stream(member.name()) ||
-        !looks_.take(now, context_.config.probe_interval))
-        return;
+    if (context_.is_leaving || !context_.may_ping_over_stream(member.name()) || !looks_.take(now)) return;
     ++context_.counters.suspect_looks;
-    out.push(StartSuspectLook{member.address(), std::string(member.name())});
+    out.push(StartPushPull{member.address(), std::string(member.name()), PushPullPurpose::suspect});
 }
 
 void FailureRules::end_suspicion(Member& member) {

@@ -9,10 +9,10 @@
 
 #include <optional>
 
+#include "base/rate_limit.hpp"
 #include "core/gossip/broadcaster.hpp"
 #include "core/rules/corrections.hpp"
 #include "core/rules/refutation.hpp"
-#include "core/state/allowance.hpp"
 #include "core/state/node_context.hpp"
 
 namespace memberlist::core {
@@ -66,7 +66,7 @@ private:
     Broadcaster& broadcaster_;
     Refutation& refutation_;
     Corrections& corrections_;
-    Allowance looks_{2};
+    RateLimit looks_{2, context_.config.probe_interval};
 };
 
 }  // namespace memberlist::core

@@ -54,7 +54,10 @@ void Membership::on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t
     Member& member = context_.members[*known];
     const AddressVerdict verdict = judge_address(now, member, *claim, out);
     if (verdict == AddressVerdict::refused) return;
-    if (!is_news(member, *claim, verdict)) return corrections_.correct_restarted(now, member, out);
+    if (!is_news(member, *claim, verdict)) {
+        member.is_alive_elsewhere = member.is_gone();
+        return corrections_.correct_restarted(now, member, out);
+    }
     if (is_about_us && origin == AliveOrigin::peer) {
         context_.peer_log.say(
             LogLevel::warn, "Refuting an alive message for '{node}' ({address})",
@@ -299,12 +302,17 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
     report_change(now, member, claim, meta_changed, out);
     failure_rules_.end_suspicion(member);
     member.incarnation = claim.message.incarnation;
-    member.has_answered = has_answered_at(claim, id);
+    const bool has_answered = has_answered_at(claim, id);
+    if (member.is_gone()) member.has_answered = false;  // it may have moved
+    member.is_alive_elsewhere = false;
     if (fresh) context_.members.describe(id, *std::move(fresh));
-    if (member.is_gone() && !member.has_answered && id != context_.self) verification_.on_new_member(id);
-    if (member.state != NodeState::alive) context_.members.set_state(id, NodeState::alive, now);
+    if (member.state != NodeState::alive) {
+        context_.members.set_state(id, NodeState::alive, now);
+        context_.successor.on_alive(now, id);
+    }
     context_.lost.remove(member.name());
     context_.counters.count<&Stats::alive_messages>();
+    if (has_answered) context_.note_answer(id, claim.address);
 }
 
 // Announces what `claim` changes about `member`: nothing, if it only raises the incarnation.

@@ -18,7 +18,6 @@
 #include "core/rules/corrections.hpp"
 #include "core/rules/failure_rules.hpp"
 #include "core/rules/refutation.hpp"
-#include "core/rules/verification.hpp"
 #include "core/state/node_context.hpp"
 
 namespace memberlist::core {
@@ -73,13 +72,12 @@ enum class AliveOrigin : std::uint8_t {
 class Membership {
 public:
     Membership(NodeContext& context, Broadcaster& broadcaster, Refutation& refutation,
-               FailureRules& failure_rules, Corrections& corrections, Verification& verification)
+               FailureRules& failure_rules, Corrections& corrections)
         : context_(context),
           broadcaster_(broadcaster),
           refutation_(refutation),
           failure_rules_(failure_rules),
-          corrections_(corrections),
-          verification_(verification) {}
+          corrections_(corrections) {}
 
     void on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
                   const std::optional<OpId>& waiter = std::nullopt);
@@ -139,7 +137,6 @@ private:
     Refutation& refutation_;
     FailureRules& failure_rules_;
     Corrections& corrections_;
-    Verification& verification_;
     NameConflicts conflicts_;
     std::optional<ProtocolVersions> last_compatible_;  // mostly, all members have the same
 };

@@ -30,7 +30,7 @@ void Refutation::refute(TimePoint now, std::uint32_t accused) {
 void Refutation::answer(TimePoint now, std::string_view accuser, Effects& out) {
     if (!context_.config.answers_accusers || context_.is_leaving) return;
     const auto id = context_.members.find(accuser);
-    if (!id || *id == context_.self || !answers_.take(now, context_.config.probe_interval)) return;
+    if (!id || *id == context_.self || !answers_.take(now)) return;
     ++context_.counters.direct_answers;
     const Member& receiver = context_.members[*id];
     out.begin_packet(receiver.address(), understands_crc(receiver.versions()));

@@ -2,8 +2,8 @@
 // refute).
 #pragma once
 
+#include "base/rate_limit.hpp"
 #include "core/gossip/broadcaster.hpp"
-#include "core/state/allowance.hpp"
 
 namespace memberlist::core {
 
@@ -30,7 +30,7 @@ public:
 private:
     NodeContext& context_;
     Broadcaster& broadcaster_;
-    Allowance answers_{2};
+    RateLimit answers_{2, context_.config.probe_interval};
 };
 
 }  // namespace memberlist::core

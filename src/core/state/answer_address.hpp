@@ -13,14 +13,6 @@ inline wire::Source source_of(const NodeContext& context) {
     return {.address = self.address().ip.wire_bytes(), .port = self.address().port, .name = self.name()};
 }
 
-// Pings `to` in a packet without gossip, and returns the ping's number.
-inline std::uint32_t send_bare_ping(NodeContext& context, const Member& to, Effects& out) {
-    const std::uint32_t seq_no = context.next_seq_no();
-    out.begin_packet(to.address(), understands_crc(to.versions()));
-    out.add_message(wire::Ping{.seq_no = seq_no, .node = to.name(), .source = source_of(context)});
-    return seq_no;
-}
-
 // The source that a ping names (Go does so since v0.2.0), or else `from`, where the ping came from.
 inline SocketAddress answer_address(const wire::Source& source, const SocketAddress& from) {
     const auto ip = IpAddress::from_bytes(source.address.bytes);

@@ -33,11 +33,29 @@ struct SendPacket {
     std::size_t message_count = 0;
 };
 
-// Start a push/pull with a member. The reply comes back through Swim::merge.
+// What a push/pull sends, and what becomes of the reply. To a Go peer, all are alike.
+enum class PushPullPurpose : std::uint8_t {
+    /// Sends our full state, and merges the reply.
+    sync,
+    /// The same as a join: two clusters may meet, so both sides ask their admission policies.
+    reconnect,
+    /// Lists nobody, not even ourselves, and merges nothing. A ClusterCheck judges the reply.
+    check,
+    /// Lists only our suspicion of the peer, and merges only its own record, in case we missed its
+    /// refutation. A node of another cluster at that address learns and teaches nothing.
+    suspect,
+    /// Lists only ourselves, as left, with the application's state. Ignores the reply.
+    leave,
+};
+
+// Start a push/pull with the member `name`. Its end comes back through Swim::on_push_pull_over.
 struct StartPushPull {
     SocketAddress to;
     std::string name;
-    bool is_join = false;  ///< Two clusters may meet: both sides ask their admission policies.
+    PushPullPurpose purpose = PushPullPurpose::sync;
+    OpId operation{};  ///< Of a leave.
+
+    bool is_full() const { return purpose == PushPullPurpose::sync || purpose == PushPullPurpose::reconnect; }
 };
 
 // Ping a node over a stream, because packets were not answered or the application wants it. An ack
@@ -47,28 +65,7 @@ struct StartStreamPing {
     std::string name;
     std::uint32_t seq_no = 0;
     TimePoint deadline;
-};
-
-// Look who lives at an address: a push/pull that carries no members and merges none. `name` is the
-// member that we expect there. The verdict comes back through Swim::on_look.
-struct StartLook {
-    SocketAddress to;
-    std::string name;
-};
-
-// Look at the record that a suspect keeps of itself: a push/pull that carries only our record of it
-// (Swim::encode_record). Its own record comes back through Swim::merge.
-struct StartSuspectLook {
-    SocketAddress to;
-    std::string name;
-};
-
-// Send our leave to a member over a stream (Swim::encode_leave). The result comes back through
-// Swim::on_leave_stream.
-struct StartLeaveStream {
-    SocketAddress to;
-    std::string name;
-    OpId operation;
+    bool is_optional = false;  ///< A failure is no error.
 };
 
 struct Announce {
@@ -82,8 +79,7 @@ struct Finish {
     Duration round_trip{};  ///< Of a ping.
 };
 
-using Effect = std::variant<SendPacket, StartPushPull, StartStreamPing, StartLook, StartSuspectLook,
-                            StartLeaveStream, Announce, Finish>;
+using Effect = std::variant<SendPacket, StartPushPull, StartStreamPing, Announce, Finish>;
 
 class Effects {
 public:
@@ -112,14 +108,7 @@ public:
         append_message(start);
     }
 
-    // Removes the last packet if it has no messages. Returns whether it did.
-    bool drop_packet_if_empty() {
-        MEMBERLIST_ASSERT(packet_ + 1 == effects_.size());
-        if (std::get<SendPacket>(effects_[packet_]).message_count > 0) return false;
-        effects_.pop_back();
-        return true;
-    }
-
+    std::size_t message_count() const { return messages_.size(); }
     // Size of the last message added.
     std::size_t last_message_bytes() const { return messages_.back().size; }
 

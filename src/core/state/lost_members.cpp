@@ -33,9 +33,9 @@ void LostMembers::remove_left(std::string_view name, std::uint32_t incarnation) 
         remove_at(found->second);
 }
 
-void LostMembers::remove_lost_before(TimePoint time) {
+void LostMembers::remove_if(FunctionRef<bool(const LostMember&)> is_forgotten) {
     for (std::size_t i = members_.size(); i > 0; --i) {
-        if (members_[i - 1].lost < time) remove_at(i - 1);
+        if (is_forgotten(members_[i - 1])) remove_at(i - 1);
     }
 }
 

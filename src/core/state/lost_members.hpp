@@ -1,6 +1,6 @@
 // LostMembers: failed members, remembered for longer than the member table does.
 //
-// PartitionHealing tries to reach the members that have answered us before (Member::has_answered).
+// The Reconnector tries to reach the members that have answered us before (Member::has_answered).
 // The others may never have existed; they only help to recognize our own cluster (ClusterCheck).
 //
 // Bounded: when the list is full, a new member replaces a random one that has not answered us. If
@@ -13,14 +13,22 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "base/function_ref.hpp"
 #include "base/keyed_hash.hpp"
 #include "base/rng.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/time.hpp"
 
 namespace memberlist::core {
+
+enum class LostOrigin : std::uint8_t {
+    this_run,
+    alive_before,   ///< It was alive when the previous run of this node ended.
+    failed_before,  ///< It had failed by then.
+};
 
 struct LostMember {
     std::string name;
@@ -30,6 +38,11 @@ struct LostMember {
     bool has_answered = false;  ///< It has answered us from `address`.
     TimePoint next_try = {};    ///< Not to be tried before then.
     bool has_left = false;      ///< Only in NodeContext::former.
+    LostOrigin origin = LostOrigin::this_run;
+    bool was_alone = false;  ///< The last attempt found it without peers.
+    std::uint32_t tries = 0;
+
+    bool is_previous() const { return origin != LostOrigin::this_run; }
 };
 
 class LostMembers {
@@ -44,10 +57,16 @@ public:
     void remove(std::string_view name);
     // The member has left at `incarnation`. Ignored if that was before it was lost.
     void remove_left(std::string_view name, std::uint32_t incarnation);
-    // Forgets the members lost before `time`.
-    void remove_lost_before(TimePoint time);
+    void remove_if(FunctionRef<bool(const LostMember&)> is_forgotten);
+    void remove_lost_before(TimePoint time) {
+        remove_if([time](const LostMember& member) { return member.lost < time; });
+    }
 
     const LostMember* find(std::string_view name) const;
+    // The caller must change neither the name nor `has_answered`.
+    LostMember* find(std::string_view name) {
+        return const_cast<LostMember*>(std::as_const(*this).find(name));
+    }
     bool contains(std::string_view name, const SocketAddress& address) const {
         const LostMember* lost = find(name);
         return lost != nullptr && lost->address == address;
@@ -55,11 +74,6 @@ public:
     bool has_answered_at(std::string_view name, const SocketAddress& address) const {
         const LostMember* lost = find(name);
         return lost != nullptr && lost->has_answered && lost->address == address;
-    }
-    // Sets LostMember::next_try. Ignores a name that is not in the list.
-    void postpone(std::string_view name, TimePoint until) {
-        if (const LostMember* lost = find(name))
-            members_[static_cast<std::size_t>(lost - members_.data())].next_try = until;
     }
     std::span<const LostMember> all() const { return members_; }
     std::size_t size() const { return members_.size(); }

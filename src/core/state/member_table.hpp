@@ -36,8 +36,9 @@ struct Member : CompactNode {
     // For callers that keep a copy.
     const CompactNode& as_node() const { return *this; }
 
-    // Declared first, so that it fills the padding of CompactNode.
-    bool has_answered = false;  ///< It has answered us from its address (MemberTable::note_answer).
+    // Declared first, so that they fill the padding of CompactNode.
+    bool has_answered = false;        ///< See NodeContext::note_answer().
+    bool is_alive_elsewhere = false;  ///< It is dead here, but a peer has since called it alive.
 
     std::unique_ptr<Suspicion> suspicion;  ///< While the state is suspect; otherwise null.
     TimerId suspicion_timer;
@@ -115,12 +116,6 @@ public:
     // All state changes go through here, which keeps the counts right.
     void set_state(MemberId id, NodeState state, TimePoint now);
 
-    // The member itself answered us from `from`: it acked our ping, or lists itself there in its
-    // push/pull. What others say about it does not count, nor does an answer from elsewhere.
-    void note_answer(MemberId id, const SocketAddress& from) {
-        Member& member = (*this)[id];
-        if (member.address() == from) member.has_answered = true;
-    }
     // The member that lives at `address`, preferably one that has answered us; null if there is
     // none. O(members).
     const Member* find_live(const SocketAddress& address) const;

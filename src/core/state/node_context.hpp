@@ -17,6 +17,7 @@
 #include "base/own_name.hpp"
 #include "base/rng.hpp"
 #include "base/telemetry.hpp"
+#include "base/upper_layer.hpp"
 #include "core/state/accusations.hpp"
 #include "core/state/address_policy.hpp"
 #include "core/state/awareness.hpp"
@@ -27,9 +28,12 @@
 #include "core/state/lost_members.hpp"
 #include "core/state/member_table.hpp"
 #include "core/state/peer_log.hpp"
+#include "core/state/pending_acks.hpp"
 #include "core/state/ping_numbers.hpp"
 #include "core/state/recent_answers.hpp"
+#include "core/state/successor.hpp"
 #include "core/state/swim_config.hpp"
+#include "core/state/versions.hpp"
 #include "memberlist/delegate.hpp"
 #include "memberlist/time.hpp"
 
@@ -52,14 +56,14 @@ enum class TimerKind : std::uint8_t {
     probe_tick,
     gossip_tick,
     push_pull_tick,
-    heal_tick,
+    reconnect_tick,
+    reconnect_urgent,
     probe_repeat,   // the ack of the last ping is overdue
     probe_direct,   // the time for a direct answer is over
     probe_verdict,  // the probe's interval is over
     suspicion,      // key: MemberId
     suspect_look,   // key: MemberId
-    relay,          // key: sequence number of our ping on behalf of another node
-    user_ping,      // key: sequence number
+    ping_timeout,   // key: sequence number
     queue_check,
     forget,             // more members that have been gone for long
     leave_unconfirmed,  // key: OpId
@@ -114,12 +118,14 @@ struct NodeContext {
     const LocalNode local;
     Rng rng;
     Questions questions;
+    UpperLayer* layer = nullptr;  // see Swim::attach_layer()
     const GossipBudget& budget;
     Logger log;
     Metrics metrics;
 
     // --- the cluster as we know it ---
     MemberTable members;
+    Successor successor{members, local.name};
     bool needs_room = false;  // the table has refused a member, and forgotten none since
     LostMembers lost;
     LostMembers former;             // those that failed or left, even if they are back
@@ -133,6 +139,7 @@ struct NodeContext {
     // --- what is still to do ---
     BroadcastQueue broadcasts;
     DeadlineIndex<Timer> timers;
+    PendingAcks acks;
     bool is_gossip_asleep = false;  // see Swim::pace_gossip()
 
     // --- rules, and records of what peers did ---
@@ -149,6 +156,10 @@ struct NodeContext {
         const auto* const disables = questions.disables_stream_pings;
         return !config.disable_tcp_pings && (disables == nullptr || !(*disables)(name));
     }
+    bool takes_stream_pings(const Member& member) const {
+        return member.versions().protocol_max >= protocol_with_stream_ping &&
+               may_ping_over_stream(member.name());
+    }
     bool is_self(std::string_view name) const { return name == local.name; }
     bool is_alive_peer(const Member& member) const {
         return member.state == NodeState::alive && !is_self(member.name());
@@ -159,6 +170,14 @@ struct NodeContext {
     // whatever a message says (Go: BindPort).
     std::uint16_t port_or_default(std::uint16_t port) const {
         return port != 0 && local.versions.protocol != 1 ? port : config.default_port;
+    }
+
+    // The member itself has answered what we sent to `address`: it acked a ping that went only
+    // there, or lists itself in the reply to our push/pull. What others say does not count.
+    void note_answer(MemberId id, const SocketAddress& address) {
+        Member& member = members[id];
+        if (member.address() != address || std::exchange(member.has_answered, true)) return;
+        if (layer != nullptr) layer->on_answered(member.name(), address);
     }
 
     // Reschedules a fired timer before it is handled, in case handling it runs out of memory. The

@@ -29,10 +29,11 @@ struct SwimConfig : Config {
     /// A push/pull that lists a suspect does not say who accuses it. We do not count its sender as
     /// a further accuser, and gossip no accusation of our own.
     bool ignores_hearsay = true;
-    /// Makes further push/pulls while there is more news than a gossip packet holds. A node that
-    /// misses gossip ticks meanwhile probes more patiently instead.
+    /// Makes further push/pulls while there is more news than a gossip packet holds.
     bool catches_up = true;
-    /// Pings new members before their first probe, so that healing knows that they exist.
+    /// Aims one transmission of each message at our successor in a ring (gossip/gossip.hpp).
+    bool gossips_along_ring = true;
+    /// Pings a node that joins us before its first probe, so that we may reconnect to it.
     bool verifies_new_members = true;
     /// Sends our record directly to a member that accuses us, at most twice per probe interval.
     bool answers_accusers = true;
@@ -79,7 +80,7 @@ struct SwimConfig : Config {
     std::optional<HashKey> ping_key;
 };
 
-// How long we wait for the ack of a ping that may spare us a stream, before we open the stream.
+// How long we wait for an answer that may spare us a stream, before we open the stream.
 inline Duration shortcut_timeout(const SwimConfig& config) { return config.probe_timeout / 5; }
 
 // Ourselves.
@@ -108,6 +109,7 @@ inline void drop_extensions(SwimConfig& config) {
     config.corrects_the_outdated = false;
     config.ignores_hearsay = false;
     config.catches_up = false;
+    config.gossips_along_ring = false;
     config.leave_streams = 0;
     config.heal_interval = Duration(0);
     config.verifies_new_members = false;

@@ -28,6 +28,8 @@ std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
     if (next_ < reply.nodes.size()) return std::nullopt;
     if (lists_our_side_ || oldest_witness_ <= latest_loss_) return LookVerdict::ours;
     if (!lists_known_) return LookVerdict::foreign;
+    if (context_.layer != nullptr && !lists_our_name_ && context_.layer->is_remembered_in(reply.user_state))
+        return LookVerdict::ours;
     if (had_peers_ && is_peer_alone()) return LookVerdict::alone;
     return lists_strangers_ ? LookVerdict::ambiguous : LookVerdict::ours;
 }
@@ -36,6 +38,7 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
     const auto is_listed_as = [&](NodeState state) { return node.state == static_cast<std::int64_t>(state); };
     unlisted_failed_.erase(address);
     const auto id = context_.members.find(node.name);
+    if (id == context_.self) lists_our_name_ = true;
     const bool is_in_table = id && context_.members[*id].address() == address;
     if (is_in_table && *id == context_.self) {
         lists_our_side_ = true;
@@ -60,8 +63,8 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
 
 // A failed member whose address the node lists is in its cluster already, or has been replaced. Any
 // other one may be behind a partition. We give these up only for a cluster that has some of our
-// members, and only once we have stopped gossiping to them. Serf, which has no healing, gives
-// nobody up; it joins only where its reconnect would, at a failed member.
+// members, and only once we have stopped gossiping to them. Serf's members would go on dialing
+// us, so with Serf, that cluster must have one of the members that failed.
 bool ClusterCheck::would_make_us_a_bridge() const {
     if (had_peers_ || context_.has_company()) return true;
     if (unlisted_failed_.empty()) return false;

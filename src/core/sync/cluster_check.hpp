@@ -5,7 +5,8 @@
 // table in its reply lists
 //   - us, or another member that is alive on our side, at the address that we know, or
 //   - no stranger: only the member that we expect, and others that have failed or left here.
-// Beside strangers, departed members prove nothing. Go has no counterpart.
+// Beside strangers, departed members prove nothing, unless the node has no member of our name and
+// its Serf remembers one. Go has no counterpart.
 #pragma once
 
 #include <optional>
@@ -24,6 +25,9 @@ enum class LookVerdict : std::uint8_t {
     refused,    ///< It accepted the stream but not our push/pull: its key or label may differ.
     no_answer,  ///< Nobody answered.
 };
+
+// Time for a node that has just started to join its own cluster.
+inline constexpr Duration settling_time = std::chrono::seconds(15);
 
 // Why we do not join the node at `address`, and how an operator can.
 Error staying_apart_from(const SocketAddress& address);
@@ -58,6 +62,7 @@ private:
     TimePoint oldest_witness_ = TimePoint::max();
     TimePoint latest_loss_ = TimePoint::min();
     bool lists_us_as_alive_ = false;
+    bool lists_our_name_ = false;
     bool lists_our_side_ = false;
     bool lists_known_ = false;
     bool lists_strangers_ = false;

@@ -75,7 +75,9 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     exchange(out);
 }
 
-void PushPull::postpone_catching_up(TimePoint now) {
+void PushPull::on_gossip_tick(TimePoint due, TimePoint now) {
+    constexpr Duration harmless = std::chrono::milliseconds(100);
+    if (now - due < std::max(context_.config.gossip_interval, harmless) || !is_gossip_slow()) return;
     next_catch_up_ = std::max(next_catch_up_, now + catch_up_pause);
     next_check_ = std::max(next_check_, now + catch_up_pause);
 }

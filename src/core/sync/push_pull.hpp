@@ -42,7 +42,8 @@ public:
     // us nothing new. That peer may have missed the same news as we have. If these exchanges
     // brought news, one more follows when the queue is short again.
     void catch_up(TimePoint now, Effects& out);
-    void postpone_catching_up(TimePoint now);
+    // A node that misses a tick lacks CPU time. Its extra push/pulls would pile up, so they wait.
+    void on_gossip_tick(TimePoint due, TimePoint now);
     // As long as the queue roughly fits a packet, all news travels in every one.
     bool is_gossip_slow() const { return context_.broadcasts.bytes() > context_.budget.packet_bytes(); }
     // Whether catch_up() has work even if nothing is queued.

@@ -52,9 +52,10 @@ private:
 
 }  // namespace
 
-Result<bool> TableMerger::advance(TimePoint now, const wire::PushPull& remote, TableMerge& merge,
-                                  Effects& out) {
+Result<bool> TableMerger::advance(TimePoint now, const SocketAddress& peer, const wire::PushPull& remote,
+                                  TableMerge& merge, Effects& out) {
     using Stage = TableMerge::Stage;
+    merge.peer_ = peer;
     if (merge.stage_ == Stage::check) {
         if (!check(remote, merge)) return false;
         if (auto judged = judge(merge); !judged) return judged.error();
@@ -68,6 +69,9 @@ Result<bool> TableMerger::advance(TimePoint now, const wire::PushPull& remote, T
         merge.next_ = 0;
     }
     if (!apply_repeated(now, remote, merge, out)) return false;
+    // Behind a sidecar, the source of a connection is not its sender.
+    if (merge.join_ && merge.role_ == StreamRole::accepted && remote.nodes.size() == 1)
+        merge.partner_ = context_.members.find(remote.nodes.front().name);
     if (!remote.user_state.empty() && context_.questions.delegate != nullptr)
         context_.questions.delegate->merge_remote_state(remote.user_state, merge.join_);
     context_.counters.count<&Stats::states_merged>();
@@ -226,17 +230,17 @@ void TableMerger::mark_changed(MemberId id, TableMerge& merge) {
 // A peer that we dialed has answered at that address. That proves one member, however many the peer
 // lists there. A peer that dialed us proves nothing: it may have chosen any port of its own.
 void TableMerger::note_answer(const wire::PushNodeState& node, TableMerge& merge) const {
-    const auto& peer = context_.peer_log.sender();
-    if (!peer || state_of(node) != NodeState::alive) return;
+    const SocketAddress& peer = merge.peer_;
+    if (state_of(node) != NodeState::alive) return;
     const bool has_dialed = merge.role_ == StreamRole::dialed;
-    if (IpAddress::from_bytes(node.address.bytes) != peer->ip) return;
+    if (IpAddress::from_bytes(node.address.bytes) != peer.ip) return;
     const auto id = context_.members.find(node.name);
     if (!id) return;
     const Member& member = context_.members[*id];
-    if (has_dialed && member.address() == *peer) {
-        context_.members.note_answer(*id, *peer);
+    if (has_dialed && member.address() == peer) {
+        context_.note_answer(*id, peer);
         merge.partner_ = id;
-    } else if (!has_dialed && *id != context_.self && member.address().ip == peer->ip &&
+    } else if (!has_dialed && *id != context_.self && member.address().ip == peer.ip &&
                !member.has_answered) {
         merge.partner_ = id;
     }

@@ -34,7 +34,8 @@ public:
     // Whether any entry changed a member or made us refute. Complete when the merge is.
     bool had_news() const { return had_news_; }
     // In a join, the member at the other end of the stream. If it dialed us, this is a guess: the
-    // first member at its IP address that has not answered us. Complete when the merge is.
+    // only member that it lists, or the first at its IP address that has not answered us. Complete
+    // when the merge is.
     std::optional<MemberId> join_partner() const { return join_ ? partner_ : std::nullopt; }
 
 private:
@@ -46,6 +47,7 @@ private:
 
     bool join_;
     StreamRole role_;
+    SocketAddress peer_;
     std::optional<MemberId> partner_;
     Stage stage_ = Stage::check;
     std::size_t next_ = 0;  // the entry, or in the last stage the member, to look at next
@@ -78,10 +80,11 @@ public:
           failure_rules_(failure_rules),
           corrections_(corrections) {}
 
-    // Merges the next slice of `remote`, which must be the same message each time. Returns true
+    // Merges the next slice of `peer`'s table, which must be the same each time. Returns true
     // when everything is merged. Errors: `incompatible_protocol`, `refused_by_policy`,
     // `limit_exceeded`; nothing was merged then.
-    Result<bool> advance(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
+    Result<bool> advance(TimePoint now, const SocketAddress& peer, const wire::PushPull& remote,
+                         TableMerge& merge, Effects& out);
 
 private:
     bool check(const wire::PushPull& remote, TableMerge& merge);

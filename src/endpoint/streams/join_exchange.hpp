@@ -2,22 +2,26 @@
 //
 // Where the reply does not prove that the peer lists us, the exchange waits until the peer has
 // ended the stream: by then it has merged what we told it. The join then goes on with another
-// exchange, on a stream of its own.
+// exchange, on a stream of its own. If the SeedGuard doubts the address, the first exchange only
+// fetches the table there.
 #pragma once
 
 #include "core/swim.hpp"
 #include "endpoint/join_operations.hpp"
+#include "endpoint/seed_guard.hpp"
 #include "endpoint/streams/conversation.hpp"
 
 namespace memberlist::endpoint {
 
 class JoinExchange final : public Conversation {
 public:
-    // `swim`, `effects` and `joins` outlive this object.
-    JoinExchange(core::Swim& swim, core::Effects& effects, JoinOperations& joins, JoinAttempt attempt)
+    // `swim`, `effects`, `joins` and `guard` outlive this object.
+    JoinExchange(core::Swim& swim, core::Effects& effects, JoinOperations& joins, SeedGuard& guard,
+                 JoinAttempt attempt)
         : swim_(swim),
           effects_(effects),
           joins_(joins),
+          guard_(guard),
           attempt_(std::move(attempt)),
           merge_(attempt_.step != JoinStep::check, StreamRole::dialed) {}
 
@@ -30,14 +34,18 @@ public:
     bool serves(JoinId join) const override { return attempt_.join == join; }
 
 private:
+    Next check_cluster(TimePoint now, const wire::PushPull& remote);
     bool is_check_through_proxy() const;
 
     core::Swim& swim_;
     core::Effects& effects_;
     JoinOperations& joins_;
+    SeedGuard& guard_;
     JoinAttempt attempt_;  // this one; while we wait for the peer to merge, the next one
     core::TableMerge merge_;
-    bool is_connected_ = false;
+    const bool is_doubted_ = attempt_.is_unasked && guard_.needs_look(attempt_.to);
+    std::optional<core::ClusterCheck> cluster_check_;
+    std::optional<TimePoint> connected_;
 };
 
 }  // namespace memberlist::endpoint

@@ -1,33 +1,79 @@
 #include "endpoint/streams/push_pull_exchange.hpp"
 
+#include <algorithm>
+
 #include "endpoint/streams/stream_handle.hpp"
 
 namespace memberlist::endpoint {
 
 Result<Next> PushPullExchange::open(StreamHandle& stream) {
-    stream.send_local_state(is_join_);
+    is_connected_ = true;
+    switch (request_.purpose) {
+        case Purpose::sync: stream.send_local_state(false); break;
+        case Purpose::reconnect: stream.send_local_state(true); break;
+        case Purpose::check: stream.send_empty_state(); break;
+        case Purpose::suspect:
+            stream.send([&](Bytes& out) { swim_.encode_record(request_.name, out); });
+            break;
+        case Purpose::leave: stream.send([&](Bytes& out) { swim_.encode_leave(out); }); break;
+    }
     return Next::listen;
 }
 
 Result<Next> PushPullExchange::on_message(StreamHandle&, const wire::StreamMessage& message) {
-    if (auto checked = check_is_push_pull(message); !checked) return checked.error();
-    return Next::more;
+    return expect_push_pull(message);
 }
 
 Result<Next> PushPullExchange::resume(StreamHandle& stream, const wire::StreamMessage& message) {
-    const auto& remote = std::get<wire::PushPull>(message);
-    const auto merged = swim_.merge(stream.now(), stream.peer(), remote, merge_, effects_);
-    if (!merged) return merged.error();
-    return *merged ? Next::finish : Next::more;
+    const auto is_read = read(stream.now(), std::get<wire::PushPull>(message));
+    if (!is_read) return is_read.error();
+    if (!*is_read) return Next::more;
+    swim_.on_push_pull_over(stream.now(), request_, verdict_.value_or(core::LookVerdict::ours), effects_);
+    return Next::finish;
+}
+
+Result<bool> PushPullExchange::read(TimePoint now, const wire::PushPull& reply) {
+    switch (request_.purpose) {
+        case Purpose::sync:
+        case Purpose::reconnect: return swim_.merge(now, request_.to, reply, merge_, effects_);
+        case Purpose::check:
+            if (!check_) check_.emplace(swim_.state(), request_.name, request_.to);
+            verdict_ = check_->advance(reply);
+            return verdict_.has_value();
+        case Purpose::suspect: return merge_own_record(now, reply);
+        case Purpose::leave: break;
+    }
+    return true;
+}
+
+Result<bool> PushPullExchange::merge_own_record(TimePoint now, const wire::PushPull& reply) {
+    const core::NodeContext& us = swim_.state();
+    const std::size_t end = std::min(reply.nodes.size(), next_ + us.config.merge_entries_per_step);
+    for (; next_ < end; ++next_) {
+        const wire::PushNodeState& node = reply.nodes[next_];
+        if (node.name == request_.name && us.address_in(node.address.bytes, node.port) == request_.to)
+            return swim_.merge(now, request_.to, {.join = false, .nodes = {node}, .user_state = {}}, merge_,
+                               effects_);
+    }
+    return next_ == reply.nodes.size();
 }
 
 void PushPullExchange::on_failure(StreamHandle& stream, const Error& error) {
-    swim_.state().log.error("Push/Pull with {node} failed: {error}",
-                            {{"node", stream.name()}, {"error", error}});
+    const Logger& log = swim_.state().log;
+    if (request_.is_full()) {
+        log.error("Push/Pull with {node} failed: {error}", {{"node", request_.name}, {"error", error}});
+    } else {
+        log.debug("Failed to reach {node} at {address}: {error}",
+                  {{"node", request_.name}, {"address", request_.to}, {"error", error}});
+    }
+    const bool is_refused =
+        is_connected_ && error.code != Errc::timed_out && error.code != Errc::limit_exceeded;
+    swim_.on_push_pull_over(stream.now(), request_,
+                            is_refused ? core::LookVerdict::refused : core::LookVerdict::no_answer, effects_);
 }
 
-Result<void> check_is_push_pull(const wire::StreamMessage& message) {
-    if (std::holds_alternative<wire::PushPull>(message)) return {};
+Result<Next> expect_push_pull(const wire::StreamMessage& message) {
+    if (std::holds_alternative<wire::PushPull>(message)) return Next::more;
     return Error{Errc::unknown_message_type, "the reply to a push/pull is another message"};
 }
 

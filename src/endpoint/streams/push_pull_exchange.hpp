@@ -1,5 +1,5 @@
-// PushPullExchange: the periodic push/pull, or one with a lost member that was found again (Go:
-// state.go pushPullNode).
+// PushPullExchange: a push/pull that the core has asked for (Go: state.go pushPullNode). Its
+// core::PushPullPurpose says what we send, and what we do with the reply.
 #pragma once
 
 #include "core/swim.hpp"
@@ -9,10 +9,9 @@ namespace memberlist::endpoint {
 
 class PushPullExchange final : public Conversation {
 public:
-    // `is_join`: two clusters may meet, so both sides ask their merge policies. `swim` and
-    // `effects` outlive this object.
-    PushPullExchange(core::Swim& swim, core::Effects& effects, bool is_join)
-        : swim_(swim), effects_(effects), is_join_(is_join), merge_(is_join, StreamRole::dialed) {}
+    // `swim` and `effects` outlive this object.
+    PushPullExchange(core::Swim& swim, core::Effects& effects, core::StartPushPull request)
+        : swim_(swim), effects_(effects), request_(std::move(request)) {}
 
     bool begins_push_pull() const override { return true; }
     Result<Next> open(StreamHandle& stream) override;
@@ -21,13 +20,23 @@ public:
     void on_failure(StreamHandle& stream, const Error& error) override;
 
 private:
+    using Purpose = core::PushPullPurpose;
+
+    // Each reads one slice of the reply, and returns whether that was the last.
+    Result<bool> read(TimePoint now, const wire::PushPull& reply);
+    Result<bool> merge_own_record(TimePoint now, const wire::PushPull& reply);
+
     core::Swim& swim_;
     core::Effects& effects_;
-    const bool is_join_;
-    core::TableMerge merge_;
+    const core::StartPushPull request_;
+    core::TableMerge merge_{request_.purpose == Purpose::reconnect, StreamRole::dialed};
+    std::optional<core::ClusterCheck> check_;
+    std::optional<core::LookVerdict> verdict_;
+    std::size_t next_ = 0;  // the entry that merge_own_record() reads next
+    bool is_connected_ = false;
 };
 
-// Fails if the reply to one of our push/pulls is another message.
-Result<void> check_is_push_pull(const wire::StreamMessage& message);
+// Next::more, or an error if the reply to one of our push/pulls is another message.
+Result<Next> expect_push_pull(const wire::StreamMessage& message);
 
 }  // namespace memberlist::endpoint

@@ -10,7 +10,11 @@ class StreamPing final : public Conversation {
 public:
     // `ping`: what the core asked for. `swim` and `effects` outlive this object.
     StreamPing(core::Swim& swim, core::Effects& effects, const core::StartStreamPing& ping)
-        : swim_(swim), effects_(effects), seq_no_(ping.seq_no), deadline_(ping.deadline) {}
+        : swim_(swim),
+          effects_(effects),
+          seq_no_(ping.seq_no),
+          deadline_(ping.deadline),
+          is_optional_(ping.is_optional) {}
 
     // The ping is over when its probe is.
     std::optional<TimePoint> deadline() const override { return deadline_; }
@@ -23,6 +27,7 @@ private:
     core::Effects& effects_;
     const std::uint32_t seq_no_;
     const TimePoint deadline_;
+    const bool is_optional_;
 };
 
 }  // namespace memberlist::endpoint

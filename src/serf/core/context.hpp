@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/rate_limit.hpp"
 #include "base/rng.hpp"
 #include "memberlist/time.hpp"
 #include "serf/core/broadcasts.hpp"
@@ -18,13 +19,13 @@
 #include "serf/core/matcher.hpp"
 #include "serf/core/member_table.hpp"
 #include "serf/core/outputs.hpp"
+#include "serf/core/previous_members.hpp"
 #include "serf/stats.hpp"
 
 namespace memberlist::serf {
 
 // Tasks that the core schedules for itself.
 struct Reap {};
-struct TryReconnect {};
 struct EndIntent {
     LamportTime time = 0;
 };
@@ -36,30 +37,8 @@ struct FlushUserEvents {};
 struct ContinueMerge {};
 struct MeasureQueues {};
 struct SaveCollectedKeys {};
-using Task = std::variant<Reap, TryReconnect, EndIntent, EndQuery, FlushMembers, FlushUserEvents,
-                          ContinueMerge, MeasureQueues, SaveCollectedKeys>;
-
-// How often something may happen per second. Not thread-safe.
-class RateLimit {
-public:
-    explicit RateLimit(std::size_t per_second) : per_second_(per_second), left_(per_second) {}
-
-    // Returns whether it may happen `times` more times in this second. If so, counts them.
-    bool take(TimePoint now, std::size_t times = 1) {
-        if (now - second_ >= std::chrono::seconds(1)) {
-            second_ = now;
-            left_ = per_second_;
-        }
-        if (times > left_) return false;
-        left_ -= times;
-        return true;
-    }
-
-private:
-    const std::size_t per_second_;
-    std::size_t left_;
-    TimePoint second_{};  // when the current second began
-};
+using Task = std::variant<Reap, EndIntent, EndQuery, FlushMembers, FlushUserEvents, ContinueMerge,
+                          MeasureQueues, SaveCollectedKeys>;
 
 struct Context {
     Context(CoreConfig config_, Rng rng_)
@@ -71,6 +50,7 @@ struct Context {
     LamportClock event_clock{config.clock.get()};  // of user events
     LamportClock query_clock{config.clock.get()};
     MemberTable members;
+    PreviousMembers previous;
     Outputs outputs;
     LimitWarnings limits{config, outputs};
     Broadcasts broadcasts;

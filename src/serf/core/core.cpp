@@ -46,7 +46,6 @@ Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& l
 
 void Core::start(TimePoint now) {
     context_.schedule.emplace(now + context_.config.reap_interval, Reap{});
-    context_.schedule.emplace(now + context_.config.reconnect_interval, TryReconnect{});
     next_clock_note_ = now + clock_interval;
     const Duration queue_check_interval = context_.config.queue_check_interval;
     if (context_.config.has_metrics && queue_check_interval > Duration::zero())
@@ -121,7 +120,6 @@ void Core::relay(TimePoint now, BytesView message) {
 }
 
 void Core::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
-    membership_.on_answered(peer);
     const auto theirs = decode_coordinate(payload);
     MemberRecord* const record = context_.members.find(peer.name);
     if (!theirs || record == nullptr) return;
@@ -192,7 +190,7 @@ Result<void> Core::set_tags(Tags tags) {
 
 std::optional<TimePoint> Core::next_deadline() const {
     if (context_.schedule.empty()) return std::nullopt;
-    const TimePoint first = context_.schedule.begin()->first;
+    const TimePoint first = std::min(context_.schedule.begin()->first, leave_.deadline());
     return is_clock_unnoted() ? std::min(first, next_clock_note_) : first;
 }
 
@@ -202,6 +200,7 @@ void Core::on_deadline(TimePoint now) {
         note_clocks({clocks().clock, noted_clocks_.event_clock, noted_clocks_.query_clock});
         next_clock_note_ = now + clock_interval;
     }
+    leave_.on_deadline(now);
     std::multimap<TimePoint, Task> due;
     while (!context_.schedule.empty() && context_.schedule.begin()->first <= now)
         due.insert(context_.schedule.extract(context_.schedule.begin()));
@@ -219,10 +218,6 @@ void Core::perform(TimePoint now, const Task& task) {
                        context_.limits.renew(now);
                        const bool is_done = membership_.reap(now);
                        context_.schedule.emplace(is_done ? now + context_.config.reap_interval : now, Reap{});
-                   },
-                   [&](const TryReconnect&) {
-                       membership_.reconnect();
-                       context_.schedule.emplace(now + context_.config.reconnect_interval, TryReconnect{});
                    },
                    [&](const EndIntent& intent) { membership_.end_intent(intent.time); },
                    [&](const EndQuery& query) { own_queries_.end(query.time); },
@@ -294,6 +289,7 @@ Outputs Core::take_outputs() {
 // The leave voided the snapshot's members.
 void Core::begin_join() {
     if (!membership_.is_leaving()) return;
+    leave_.on_join();
     membership_.return_from_leave();
     if (context_.config.keeps_snapshot) context_.outputs.push_back(AppendSnapshot{snapshot()});
 }
@@ -308,7 +304,7 @@ std::string Core::snapshot() const {
 
 std::string Core::next_snapshot_part(std::string& last) const {
     constexpr std::size_t members_per_part = 1'000;
-    std::string text;
+    std::string text = last.empty() ? context_.previous.lines() : std::string();
     const auto members = context_.members.after(last, members_per_part);
     for (const KnownMember& member : members) {
         if (member.status != MemberStatus::left && fits_snapshot(member))

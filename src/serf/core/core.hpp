@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "serf/core/coordinates.hpp"
+#include "serf/core/leave.hpp"
 #include "serf/core/own_queries.hpp"
 #include "serf/core/received_queries.hpp"
 #include "serf/core/snapshot.hpp"
@@ -26,6 +27,11 @@ public:
 
     // Once, before any other function with a time.
     void start(TimePoint now);
+    // Takes over the members of the last run, and returns them in the order in which to dial them.
+    std::vector<SnapshotMember> remember(const Snapshot& last_run) {
+        context_.previous = PreviousMembers(last_run, context_.config.name);
+        return context_.previous.in_dialing_order(context_.rng);
+    }
     bool has_outputs() const { return !context_.outputs.empty(); }
     // The user events and queries among them are in the order of their times. So take them only
     // after the last message of a packet.
@@ -36,8 +42,16 @@ public:
     // --- what memberlist reports ---
     void on_joined(TimePoint now, const Node& node) { membership_.on_joined(now, node); }
     void on_updated(TimePoint now, const Node& node) { membership_.on_updated(now, node); }
-    void on_gone(TimePoint now, const Node& node) { membership_.on_gone(now, node); }
+    void on_gone(TimePoint now, const Node& node) {
+        // The push/pull that brought a leave also has its intent, without which the member has
+        // failed.
+        if (node.state == NodeState::left) exchange_.begin_early(now);
+        membership_.on_gone(now, node);
+    }
     void on_suspected(const Node& node, bool is_suspected) { membership_.on_suspected(node, is_suspected); }
+    void on_answered(std::string_view name, const SocketAddress& address) {
+        membership_.on_answered(name, address);
+    }
     void on_name_conflict(TimePoint now, const Node& claimant);
     // `from`: the source of the packet.
     void on_message(TimePoint now, BytesView message, const SocketAddress& from = {});
@@ -55,6 +69,7 @@ public:
     std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) {
         return context_.broadcasts.take(overhead, limit, context_.members.size());
     }
+    bool has_given_up(std::string_view name) const { return membership_.has_given_up(name); }
     Bytes acknowledgement() const { return encode_coordinate(coordinates_.ours()); }
 
     // --- what the application wants ---
@@ -63,9 +78,11 @@ public:
     void announce_ourselves(TimePoint now) { membership_.announce_ourselves(now); }
     // Before a join: a node that left is a member again.
     void begin_join();
-    // IntentSent with the returned time follows both. `is_silent`: see Membership::leave().
-    LamportTime leave(TimePoint now, bool is_silent = false) { return membership_.leave(now, is_silent); }
-    void repeat_leave() { membership_.repeat_leave(); }
+    // See Leave.
+    void leave(TimePoint now, bool is_silent = false) { leave_.start(now, is_silent); }
+    void on_intent_sent(TimePoint now, LamportTime intent) { leave_.on_intent_sent(now, intent); }
+    void on_node_left(TimePoint now) { leave_.on_node_left(now); }
+    // IntentSent with the returned time follows.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune) {
         return membership_.force_leave(now, node, prune);
     }
@@ -90,8 +107,8 @@ public:
 
     // --- looking ---
     bool is_leaving() const { return membership_.is_leaving(); }
+    bool is_leave_running() const { return leave_.is_running(); }
     const Context& context() const { return context_; }
-    const RecentIntents& recent_intents() const { return membership_.recent_intents(); }
     const Coordinates& coordinates() const { return coordinates_; }
     const Tags& tags() const { return tags_; }
     Stats stats() const;
@@ -120,6 +137,7 @@ private:
     std::size_t tag_bytes_max_ = 512;  // as in Go, until memberlist says less
     EventDelivery delivery_;
     Membership membership_;
+    Leave leave_{context_, membership_};
     UserEvents events_;
     InternalQueries internal_queries_;
     OwnQueries own_queries_;

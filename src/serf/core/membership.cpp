@@ -22,6 +22,7 @@ void Membership::on_joined(TimePoint now, const Node& node) {
     MemberRecord* record = context_.members.find(node.name);
     if (record == nullptr) {
         record = &context_.members.add(KnownMember::from(node));
+        context_.previous.remove(node.name);
         if (const auto intent = recent_.take(node.name)) {
             record->status_time = intent->time;
             record->leaving_since = now;
@@ -53,11 +54,17 @@ void Membership::on_suspected(const Node& node, bool is_suspected) {
     if (record != nullptr) record->is_suspected = is_suspected;
 }
 
-void Membership::on_answered(const Node& node) {
-    MemberRecord* const record = context_.members.find(node.name);
-    if (record == nullptr || record->member.has_answered || record->member.address != node.address) return;
+void Membership::on_answered(std::string_view name, const SocketAddress& address) {
+    MemberRecord* const record = context_.members.find(name);
+    if (record == nullptr || record->member.has_answered || record->member.address != address) return;
     context_.members.note_answer(*record);
     note_in_snapshot(record->member);
+}
+
+bool Membership::has_given_up(std::string_view name) const {
+    const MemberRecord* const record = context_.members.find(name);
+    return record != nullptr ? record->member.status == MemberStatus::left
+                             : !context_.previous.contains(name);
 }
 
 // Go does not look either at whether memberlist says that the node left or failed.
@@ -115,8 +122,12 @@ bool Membership::on_join_intent(TimePoint now, const JoinIntent& intent) {
 bool Membership::on_leave_intent(TimePoint now, const LeaveIntent& intent) {
     if (!accepts(intent.time, intent.node)) return false;
     MemberRecord* const record = context_.members.find(intent.node);
-    if (record == nullptr)
+    if (record == nullptr) {
+        if (context_.previous.remove(intent.node))
+            context_.outputs.push_back(
+                AppendSnapshot{snapshot_line_to_forget(std::string(intent.node)) + '\n'});
         return recent_.add(intent.node, {.is_leave = true, .time = intent.time, .received = now});
+    }
     if (intent.time <= record->status_time) return false;
     if (context_.is_self(intent.node) && !is_leaving_) {
         context_.log(LogLevel::debug, "refuting an older leave intent");
@@ -172,15 +183,10 @@ void Membership::announce_ourselves(TimePoint now) {
 LamportTime Membership::leave(TimePoint now, bool is_silent) {
     is_leaving_ = true;
     is_silent_ = is_silent;
+    if (!context_.config.rejoins_after_leave) context_.previous = {};
     if (context_.config.keeps_snapshot)
         context_.outputs.push_back(AppendSnapshot{std::string(snapshot_leave) + '\n'});
     return send_leave(now, context_.config.name, false);
-}
-
-void Membership::repeat_leave() {
-    if (own_leave_.empty()) return;
-    tell_small_cluster(own_leave_);
-    context_.broadcasts.queue_intent(std::exchange(own_leave_, {}));
 }
 
 LamportTime Membership::force_leave(TimePoint now, const std::string& node, bool prune) {
@@ -193,7 +199,7 @@ LamportTime Membership::send_leave(TimePoint now, const std::string& node, bool 
     const bool is_secret = is_silent_ && context_.is_self(node);
     if (context_.has_company() && !is_secret) {
         Bytes message = encode_message(MessageType::leave_intent, intent);
-        if (context_.is_self(node)) tell_small_cluster(own_leave_ = message);
+        if (context_.is_self(node)) tell_small_cluster(message);
         context_.broadcasts.queue_intent(std::move(message), intent.time);
         context_.schedule.emplace(now + context_.config.broadcast_timeout, EndIntent{intent.time});
     } else {
@@ -205,8 +211,7 @@ LamportTime Membership::send_leave(TimePoint now, const std::string& node, bool 
 // Below ten members, each repeats a message only four times, so gossip often misses one, which
 // would report that we failed. Go's Leave only gossips.
 void Membership::tell_small_cluster(const Bytes& message) {
-    constexpr std::size_t members_max = 9;
-    if (context_.members.present() > members_max) return;
+    if (!is_cluster_small()) return;
     for (const MemberRecord* const record : context_.members.list(MemberKind::alive))
         context_.outputs.push_back(SendMessage{record->member.name, record->member.address, message});
 }
@@ -222,6 +227,10 @@ bool Membership::reap(TimePoint now) {
     if (recent_.size() >= CoreLimits::recent_intents) context_.limits.note(Limit::recent_intents);
     recent_.forget_older_than(now - config.recent_intent_timeout);
     end_leaves(now);
+    if (context_.has_company()) {
+        std::string lines = context_.previous.give_up_overdue(now, config.reconnect_timeout);
+        if (!lines.empty()) context_.outputs.push_back(AppendSnapshot{std::move(lines)});
+    }
     std::vector<std::string> expired;
     for (const auto& [since, name] : context_.members.gone()) {
         if (expired.size() == forgotten_per_step) break;
@@ -245,21 +254,6 @@ void Membership::end_leaves(TimePoint now) {
         if (!may_be_gone && !context_.is_self(record->member.name)) staying.push_back(record);
     }
     for (MemberRecord* const record : staying) stay(*record);
-}
-
-// Tries one failed member. The fewer have failed, the more rarely we try, so that the whole cluster
-// makes about one attempt per failed member and interval. We try only members that have answered us
-// before. Otherwise, anybody could invent a failed member to make us dial any address.
-void Membership::reconnect() {
-    const std::size_t lost = context_.members.list(MemberKind::lost).size();
-    if (is_leaving_ || context_.rng.below(context_.members.present()) >= lost) return;
-    const KnownMember& member = context_.members.draw(MemberKind::lost, 0, context_.rng)->member;
-    // It was probably restarted under another name. Go would log a warning for each of our pings.
-    const auto has_its_address = [&](const MemberRecord* alive) {
-        return alive->member.address == member.address;
-    };
-    if (std::ranges::any_of(context_.members.list(MemberKind::alive), has_its_address)) return;
-    context_.outputs.push_back(Reconnect{member.name, member.address});
 }
 
 bool Membership::is_noted(const KnownMember& member) const {

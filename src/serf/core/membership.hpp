@@ -24,13 +24,14 @@ public:
     void on_gone(TimePoint now, const Node& node);
     // It may have failed, or has refuted that.
     void on_suspected(const Node& node, bool is_suspected);
-    // The member has answered our ping.
-    void on_answered(const Node& node);
+    // The member has answered us at that address.
+    void on_answered(std::string_view name, const SocketAddress& address);
+    // Whether memberlist must no longer dial a member that it has lost.
+    bool has_given_up(std::string_view name) const;
 
     // --- what members say; returns whether to pass it on ---
     bool on_join_intent(TimePoint now, const JoinIntent& intent);
     bool on_leave_intent(TimePoint now, const LeaveIntent& intent);
-    const RecentIntents& recent_intents() const { return recent_; }
 
     // --- what the application wants ---
     // After a join: whoever saw us leave learns that we are back.
@@ -38,10 +39,10 @@ public:
     // Returns the intent's time; IntentSent follows. `is_silent`: nobody is told, because the
     // cluster knows another node by our name.
     LamportTime leave(TimePoint now, bool is_silent);
-    // Sends our intent once more, with the same time, for members that were cut off for a moment.
-    void repeat_leave();
     // Declares that a member that failed has left. Does nothing if it is there: it will refute.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune);
+    // Whether leave() sends the intent to each member.
+    bool is_cluster_small() const { return context_.members.present() < 10; }
     bool is_leaving() const { return is_leaving_; }
     bool is_leaving_silently() const { return is_silent_; }
     // A node that left joins again.
@@ -50,7 +51,6 @@ public:
     // --- what is due ---
     // Forgets those who left or failed long ago. Returns false if there are more of them.
     bool reap(TimePoint now);
-    void reconnect();
     void end_intent(LamportTime time);
 
 private:
@@ -70,7 +70,6 @@ private:
     RecentIntents recent_;
     bool is_leaving_ = false;
     bool is_silent_ = false;
-    Bytes own_leave_;  // the intent, once it has been sent
 };
 
 }  // namespace memberlist::serf

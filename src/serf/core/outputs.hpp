@@ -19,10 +19,12 @@ struct SendMessage {
     Bytes message;
 };
 
-// Join through a member that failed, in case it is back.
-struct Reconnect {
-    std::string node;
-    SocketAddress address;
+// Let memberlist leave, and tell Core::on_node_left().
+struct LeaveNode {};
+
+// Our leave has ended.
+struct LeaveOver {
+    Errc outcome = Errc::ok;
 };
 
 // Ask `claimant` whether it has our name. If so, deliver NameLost.
@@ -73,8 +75,8 @@ struct SampleMetric {
     double value = 0;
 };
 
-using Output = std::variant<SendMessage, Reconnect, AskClaimant, Deliver, DeliverReply, IntentSent, SaveKeys,
-                            AppendSnapshot, WriteLog, CountMetric, SampleMetric>;
+using Output = std::variant<SendMessage, LeaveNode, LeaveOver, AskClaimant, Deliver, DeliverReply, IntentSent,
+                            SaveKeys, AppendSnapshot, WriteLog, CountMetric, SampleMetric>;
 using Outputs = std::vector<Output>;
 
 }  // namespace memberlist::serf

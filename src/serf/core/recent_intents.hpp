@@ -40,10 +40,6 @@ public:
         intents_.erase(known);
         return intent;
     }
-    bool has_left(std::string_view node) const {
-        const auto known = intents_.find(node);
-        return known != intents_.end() && known->second.is_leave;
-    }
     void forget_older_than(TimePoint time) {
         std::erase_if(intents_, [&](const auto& entry) { return entry.second.received < time; });
     }

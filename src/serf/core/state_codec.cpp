@@ -49,4 +49,20 @@ std::optional<PastEvent> read_event(const FieldScan& fields) {
     return is_sound ? std::optional(event) : std::nullopt;
 }
 
+bool state_has_member(BytesView state, std::string_view name) {
+    if (state.empty() || static_cast<MessageType>(state.front()) != MessageType::push_pull) return false;
+    FieldScan scan = scan_state(state.subspan(1));
+    std::size_t values = 100'000;
+    const auto fields = scan.advance(values) ? read_state(scan) : std::nullopt;
+    if (!fields) return false;
+    msgpack::Reader reader(fields->status_times, 0);
+    for (std::size_t left = reader.read_map_head(); left > 0 && !reader.has_failed(); --left) {
+        std::string_view member;
+        reader.read(member);
+        if (member == name) return true;
+        reader.skip();
+    }
+    return false;
+}
+
 }  // namespace memberlist::serf

@@ -18,4 +18,8 @@ std::optional<PushPullState> read_state(const FieldScan& fields);
 std::optional<EventSlot> read_slot(const FieldScan& fields);
 std::optional<PastEvent> read_event(const FieldScan& fields);
 
+// Whether a whole state, with its type byte, has a member of that name in any status. To stay
+// within a millisecond, it is false for a state of more than about 40,000 members.
+bool state_has_member(BytesView state, std::string_view name);
+
 }  // namespace memberlist::serf

@@ -63,7 +63,13 @@ Bytes StateExchange::encode() const {
     key("QueryLTime");
     writer.write(context_.query_clock.now());
     key("StatusLTimes");
-    writer.write_map_head(static_cast<std::uint32_t>(members.size()));
+    // Go leaves these out. A time of zero changes nothing on any node.
+    const std::vector<std::string_view> previous = context_.previous.names();
+    writer.write_map_head(static_cast<std::uint32_t>(members.size() + previous.size()));
+    for (const std::string_view name : previous) {
+        writer.write(name);
+        writer.write(LamportTime{0});
+    }
     for (const MemberRecord* const record : members) {
         writer.write(std::string_view(record->member.name));
         writer.write(record->status_time);
@@ -163,12 +169,22 @@ void StateExchange::take_over_clocks(const Merge& merge) {
 void StateExchange::advance(TimePoint now) {
     if (merges_.empty()) return;
     Merge& merge = merges_.front();
-    for (std::size_t work = work_per_step; work > 0 && merge.stage != Stage::end;) advance(now, merge, work);
+    merge_slice(now, merge);
     if (merge.stage == Stage::end) {
         held_bytes_ -= merge.state.size() + sizeof(Merge);
         merges_.pop_front();
     }
     if (!merges_.empty()) context_.schedule.emplace(now, ContinueMerge{});
+}
+
+void StateExchange::begin_early(TimePoint now) {
+    if (merges_.empty()) return;
+    Merge& merge = merges_.front();
+    if (merge.stage != Stage::fields && merge.elements == 0) merge_slice(now, merge);
+}
+
+void StateExchange::merge_slice(TimePoint now, Merge& merge) {
+    for (std::size_t work = work_per_step; work > 0 && merge.stage != Stage::end;) advance(now, merge, work);
 }
 
 // Reads on, or handles one element. Malformed lists end early.

@@ -41,6 +41,8 @@ public:
     void merge(TimePoint now, BytesView state, bool ignores_old_events);
     // Merges the next slice, and schedules ContinueMerge if there is more.
     void advance(TimePoint now);
+    // Merges the first slice of the next state now, unless that has been done.
+    void begin_early(TimePoint now);
 
 private:
     // A list or map whose elements are read one after the other.
@@ -69,6 +71,7 @@ private:
     using Members = std::vector<const MemberRecord*>;
     Members told_members() const;
     std::vector<std::string_view> left_among(const Members& members) const;
+    void merge_slice(TimePoint now, Merge& merge);
     void advance(TimePoint now, Merge& merge, std::size_t& work);
     void read_fields(Merge& merge, std::size_t& work);
     void take_over_clocks(const Merge& merge);

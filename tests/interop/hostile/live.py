@@ -268,8 +268,7 @@ class Cluster:
         self.agents = []
         try:
             for name in self.names:
-                # Joins all others: gossip can miss a node, which then waits for a push/pull.
-                seeds = [word for agent in self.agents for word in ("--join", f"127.0.0.1:{agent.port}")]
+                seeds = [word for agent in self.agents[:1] for word in ("--join", f"127.0.0.1:{agent.port}")]
                 self.agents.append(self.start(name, *seeds))
             self.victim, self.peers = self.agents[0], self.agents[1:]
             self.wait_until_whole()

@@ -34,6 +34,7 @@ struct Packet {
 std::vector<Packet> busy_gossip(Application* application) {
     core::SwimConfig config;
     config.probe_interval = config.push_pull_interval = config.heal_interval = 0s;
+    config.gossips_along_ring = false;  // which splits a packet after it was filled
     SwimScript s(config, {.delegate = application});
     s.run_for(config.gossip_interval);
     for (int i = 2; i <= 99; ++i) s.alive("n" + std::to_string(i), 1, {}, std::string(60, 'm'));

@@ -51,7 +51,7 @@ struct KnowsTest : SwimScript {
 TEST_CASE("only a higher incarnation clears a suspicion, and that causes no join event") {
     SwimScript s;
     s.alive("test", 1);
-    drain(s);
+    s.swim.drop_gossip();
     s.suspect("test", 1, "other");
     s.run_for(1s);
     s.events.clear();

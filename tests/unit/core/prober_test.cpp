@@ -340,3 +340,19 @@ TEST_CASE("the ping delegate hears of direct answers and of nothing else") {
     s.message(wire::Ack{.seq_no = seq_no, .payload = as_bytes("late")});
     CHECK(listener.heard.size() == 1);
 }
+
+TEST_CASE("pings are not repeated while only streams answer") {
+    SwimScript s;
+    s.alive("n2");
+    const auto pings_in_probes = [&](int probes) {
+        s.sent.clear();
+        for (int i = 0; i < probes; ++i) {
+            s.stream_pings.clear();
+            while (s.stream_pings.empty()) s.run_for(10ms);
+            s.swim.on_stream_ack(s.now, s.stream_pings[0].to, s.stream_pings[0].seq_no, s.effects);
+        }
+        return s.sent_of(wire::MessageType::ping).size();
+    };
+    CHECK(pings_in_probes(2) == 4);
+    CHECK(pings_in_probes(10) == 10);
+}

@@ -145,6 +145,7 @@ TEST_CASE("gossip tells a member about all three members, including us and itsel
 TEST_CASE("dead members receive gossip only for gossip_to_the_dead_time") {
     auto config = gossiping_every(1ms);
     config.gossip_to_the_dead_time = 100ms;
+    config.heal_interval = 0s;  // as in Go; with healing, they get no alive messages
     {
         SwimScript s(config);
         s.alive("n2");

@@ -265,7 +265,7 @@ TEST_CASE("a node whose last push/pull brought news makes another one") {
     CHECK(s.syncs.size() == 1);
 }
 
-TEST_CASE("a node that misses ticks while much news waits doubts its health, and catches up later") {
+TEST_CASE("a node that misses ticks while much news waits probes as usual, and catches up later") {
     core::SwimConfig config;
     config.probe_interval = 24h;
     config.retransmit_mult = 40;
@@ -274,7 +274,7 @@ TEST_CASE("a node that misses ticks while much news waits doubts its health, and
     s.lateness = config.gossip_interval;
     s.run_for(10s);
     CHECK(s.syncs.empty());
-    CHECK(s.swim.state().awareness.score() == 7);
+    CHECK(s.swim.state().awareness.score() == 0);
     s.lateness = 0s;
     s.run_for(1500ms);
     CHECK(s.syncs.size() == 1);
@@ -296,36 +296,6 @@ TEST_CASE("a node that misses ticks also postpones its check whether it has caug
     s.lateness = 0s;
     s.run_for(1500ms);
     CHECK(s.syncs.size() == 1);
-}
-
-TEST_CASE("other late ticks leave a node's health alone") {
-    core::SwimConfig config;
-    config.probe_interval = 24h;
-    Duration lateness = config.gossip_interval;
-    bool is_behind = true;
-    SECTION("little news") { is_behind = false; }
-    SECTION("no probe would restore it") { config.probe_interval = 0s; }
-    SECTION("no tick is missed") { lateness -= 1ms; }
-    SECTION("ticks are short") { lateness = config.gossip_interval = 20ms; }
-    SECTION("like Go") { core::drop_extensions(config); }
-    SwimScript s(config);
-    s.alive("n30");
-    if (is_behind) fall_behind(s);
-    s.lateness = lateness;
-    s.run_for(5s);
-    CHECK(s.swim.state().awareness.score() == 0);
-}
-
-TEST_CASE("late ticks cost no health if there is nobody to tell the news") {
-    SwimScript s;
-    for (int i = 2; i < 100; ++i) {
-        const std::string name = "n" + std::to_string(i);
-        s.alive(name);
-        s.dead(name, 1, name);
-    }
-    s.lateness = 1s;
-    s.run_for(5s);
-    CHECK(s.swim.state().awareness.score() == 0);
 }
 
 TEST_CASE("a node that seems to have caught up checks every four seconds until its queue is empty") {

@@ -113,15 +113,16 @@ bool heals_after_partition(Cluster& cluster, const std::vector<std::string>& sid
 
 }  // namespace
 
-TEST_CASE("a partition heals that begins as soon as a Go node has joined us") {
+TEST_CASE("a partition heals that begins a round trip after a Go node has joined us") {
     Cluster cluster;
     cluster.start("cpp");
     cluster.start("go", like_go);
     join_and_wait(cluster, "go", "cpp");
+    cluster.run_for(2ms);
     CHECK(heals_after_partition(cluster, {"go"}));
 }
 
-TEST_CASE("a partition heals that begins right after the joins and separates no C++ node from its seed") {
+TEST_CASE("a partition heals that begins after the first probes and separates no C++ node from its seed") {
     Cluster cluster(GENERATE(1U, 2U, 3U));
     cluster.start("go-1", like_go);
     cluster.start("go-2", like_go);
@@ -130,33 +131,11 @@ TEST_CASE("a partition heals that begins right after the joins and separates no 
     join_and_wait(cluster, "cpp-1", "go-1");
     join_and_wait(cluster, "go-2", "go-1");
     join_and_wait(cluster, "cpp-2", "go-2");
-    cluster.run_for(900ms);  // no node has probed yet
+    cluster.run_for(4s);
     CHECK(heals_after_partition(cluster, {"go-2", "cpp-2"}));
 }
 
-TEST_CASE("about eight members verify a Go node that joins a Go node, however many C++ nodes there are") {
-    const std::size_t nodes = GENERATE(20U, 80U);
-    Cluster cluster;
-    cluster.start_many(nodes);
-    cluster.join_all();
-    cluster.start("seed", like_go);
-    cluster.join("seed", {"n0"});
-    cluster.run_for(1min);
-    cluster.start("go", like_go);
-    join_and_wait(cluster, "go", "seed");
-    cluster.run_for(1500ms);
-    std::size_t verifiers = 0;
-    for (const std::string& name : cluster.running()) {
-        const core::MemberTable& members = cluster.state(name).members;
-        if (const auto id = members.find("go")) verifiers += members[*id].has_answered ? 1U : 0U;
-    }
-    CHECK(verifiers >= 4);
-    CHECK(verifiers <= 16);
-}
-
-// Gossip misses a node in about 5 % of such runs without these pings, and in 7 % with them.
-// It would be far more if the sample did not wait for the gossip.
-TEST_CASE("the pings that verify new members leave most of the gossip about a burst of joins") {
+TEST_CASE("gossip about a burst of joins reaches every member") {
     int incomplete = 0;
     for (std::uint64_t seed = 1; seed <= 150; ++seed) {
         Cluster cluster(seed);
@@ -168,5 +147,5 @@ TEST_CASE("the pings that verify new members leave most of the gossip about a bu
         }
         if (!cluster.run_until([&] { return cluster.everybody_sees(8); }, 4s)) ++incomplete;
     }
-    CHECK(incomplete <= 28);
+    CHECK(incomplete == 0);
 }

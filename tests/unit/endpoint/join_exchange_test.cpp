@@ -206,7 +206,7 @@ TEST_CASE("bytes behind the answer to a join mean nothing") {
     CHECK(joiner.dialed.size() == 2);
 }
 
-TEST_CASE("only the node's own alive message, sent by the peer, spares a join the look") {
+TEST_CASE("only the node's own alive message, in the peer's ack, spares a join the look") {
     const Bytes versions{1, 5, 2, 0, 0, 0}, own_ip{10, 0, 0, 1}, other_ip{10, 0, 0, 9};
     wire::Alive alive{.incarnation = 1,
                       .node = "n0",
@@ -219,7 +219,10 @@ TEST_CASE("only the node's own alive message, sent by the peer, spares a join th
     SECTION("as it is") { is_proof = true; }
     SECTION("about another node") { alive.node = "n5"; }
     SECTION("at another address") { alive.address = BytesView(other_ip); }
-    SECTION("from another node") { from = "10.0.0.3:7946"; }
+    SECTION("through a sidecar") {
+        from = "127.0.0.6:40000";
+        is_proof = true;
+    }
     Joiner joiner;
     joiner.peer_takes_the_call();
     joiner.peer_answers(state_of_peer());

@@ -1,6 +1,4 @@
 // What a look says, and what it takes from the answer. The test plays the peer.
-#include "endpoint/streams/look.hpp"
-
 #include "endpoint/endpoint.hpp"
 #include "support/catch.hpp"
 #include "support/seeded_entropy.hpp"

@@ -19,6 +19,7 @@ struct MeasuredPair {
             config.swim.probe_interval = 1h;
             config.swim.gossip_interval = 0s;
             config.swim.push_pull_interval = 0s;
+            config.swim.verifies_new_members = false;
             config.frame.compression = wire::Compression::none;
             if (customize) customize(config, questions);
         };

@@ -173,7 +173,7 @@ TEST_CASE("a member that is there refutes that it has left") {
 TEST_CASE("a user event reaches every member once") {
     Network network;
     network.set_quality({.loss = 0.1, .duplication = 0.1});
-    auto nodes = cluster(network, 8);
+    auto nodes = cluster(network, 8, 2min);
     REQUIRE(nodes[3].serf.user_event("deploy", as_bytes("v1")));
     REQUIRE(nodes[5].serf.user_event("deploy", as_bytes("v2")));
     network.run_for(60s);

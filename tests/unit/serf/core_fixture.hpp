@@ -40,7 +40,7 @@ struct Fixture {
     void join(const std::string& name) { core->on_joined(now, node(name)); }
     void join_and_answer(const std::string& name) {
         join(name);
-        core->on_ping_complete(node(name), 1ms, {});
+        core->on_answered(name, node(name).address);
     }
     void lose(const std::string& name) { core->on_gone(now, node(name)); }
     template <class Message>

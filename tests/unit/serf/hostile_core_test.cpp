@@ -196,22 +196,6 @@ TEST_CASE("replies to our queries come from members only, and take bounded memor
 
 // --- members -------------------------------------------------------------------------------------
 
-TEST_CASE("a failed member that never answered us is not contacted again") {
-    Fixture f;
-    f.join("invented");
-    f.lose("invented");
-    f.join_and_answer("moved");
-    Node moved = Fixture::node("moved");
-    moved.address = elsewhere;
-    f.core->on_updated(f.now, moved);
-    f.core->on_gone(f.now, moved);
-    f.core->take_outputs();
-    f.pass(1h);
-    for (const Output& output : f.core->take_outputs())
-        CHECK_FALSE(std::holds_alternative<Reconnect>(output));
-    CHECK(f.status("invented") == MemberStatus::failed);
-}
-
 TEST_CASE("however many members are invented and die, those that have answered us are remembered") {
     Fixture f;
     f.join_and_answer("real");

@@ -1,5 +1,5 @@
 // A node that starts with a snapshot uses everything that its last run knew.
-#include "serf/previous_members.hpp"
+#include "serf/core/snapshot.hpp"
 #include "unit/serf/serf_cluster.hpp"
 #include "unit/serf/snapshot_folder.hpp"
 
@@ -240,27 +240,60 @@ TEST_CASE("failed members stay in a rewritten snapshot until the reconnect timeo
 }
 
 TEST_CASE("a node with company dials previous members once, and failed ones again") {
-    const Snapshot snapshot = parse_snapshot(
-        "alive: known 10.0.0.1:1\nalive: renamed 10.0.0.1:1\nalive: missing 10.0.0.2:1\n"
-        "# answered: lost\n# failed: lost 10.0.0.3:1\n# failed: invented 10.0.0.4:1\n",
-        false);
-    MemberTable known;
-    for (const char* const name : {"us", "known"}) {
-        KnownMember member;
-        member.name = name;
-        member.address = SocketAddress::parse("10.0.0.1:1").value();
-        known.add(member);
-    }
-    PreviousMembers previous(snapshot, "us", 24h, Rng(1));
-    Texts dialed;
-    for (int i = 0; i < 100; ++i) {
-        for (const SnapshotMember& member : previous.next({}, known, {}).to_dial)
-            dialed.push_back(member.name);
-    }
-    REQUIRE(dialed.size() > 10);
-    Texts expected{"lost", "missing", "invented"};
-    expected.resize(dialed.size(), "lost");
-    CHECK(dialed == expected);
+    Restarts r;
+    const std::string known = Restarts::address("s");
+    const bool has_failed_member = GENERATE(false, true);
+    r.folder.write("alive: s " + known + "\nalive: renamed " + known +
+                       "\nalive: missing 10.9.0.2:1\n# failed: invented 10.9.0.4:1\n" +
+                       (has_failed_member ? "# answered: lost\n# failed: lost 10.9.0.3:1\n" : ""),
+                   "a");
+    const TestNode seed = r.start(Restarts::without_snapshot("s"));
+    TestNode a = r.start(r.with_snapshot("a", {known}));
+    r.network.run_for(10min);
+    const std::uint64_t attempts = a.serf.memberlist().stats().heal_attempts;
+    CHECK((has_failed_member ? attempts > 20 : attempts == 1));
+}
+
+TEST_CASE("a node that has only its snapshot returns to a cluster that has grown and forgotten it") {
+    Restarts r;
+    r.folder.write("alive: b " + Restarts::address("b") + '\n', "a");
+    const TestNode b = r.start(Restarts::without_snapshot("b"));
+    const TestNode newcomer = r.start(Restarts::without_snapshot("c", {Restarts::address("b")}));
+    CHECK(r.finds(create(r.network, r.with_snapshot("a")), "c", 1s));
+}
+
+TEST_CASE("nodes that restart in two waves unite, although the first has gained a member") {
+    Restarts r;
+    r.folder.write("# answered: b\nalive: b " + Restarts::address("b") + '\n', "a");
+    r.folder.write("# answered: a\nalive: a " + Restarts::address("a") + '\n', "b");
+    const TestNode a = r.start(r.with_snapshot("a"));
+    const TestNode newcomer = r.start(Restarts::without_snapshot("x", {Restarts::address("a")}));
+    r.network.run_for(1h);
+    const TestNode seed = r.start(Restarts::without_snapshot("s"));
+    CHECK(r.finds(r.start(r.with_snapshot("b", {Restarts::address("s")})), "x", 1s));
+}
+
+TEST_CASE("a restarted node takes no stranger while a dial to its own cluster is open") {
+    Restarts r;
+    r.folder.write("alive: b " + Restarts::address("b") + "\nalive: c " + Restarts::address("x") + '\n', "a");
+    const TestNode b = r.start(Restarts::without_snapshot("b"));
+    const TestNode stranger = r.start(Restarts::without_snapshot("x"));
+    const TestNode a = create(r.network, r.with_snapshot("a"));
+    r.network.set_quality("a", "b", {.delay = 2s});
+    CHECK(r.finds(a, "b", 20s));
+    CHECK(status_of(a, "x") == MemberStatus::none);
+}
+
+TEST_CASE("a node that stays alone dials its previous members again at most ten times a second") {
+    Restarts r;
+    r.start(Restarts::without_snapshot("b")).serf.shutdown();  // its host refuses dials
+    std::string lines;
+    for (int i = 0; i < 500; ++i)
+        lines += "alive: " + std::to_string(i) + ' ' + Restarts::address("b") + '\n';
+    r.folder.write(lines, "a");
+    const std::uint64_t attempts = r.start(r.with_snapshot("a")).serf.memberlist().stats().heal_attempts;
+    CHECK(attempts > 500);
+    CHECK(attempts <= 600);
 }
 
 }  // namespace memberlist::serf::restart_test

@@ -9,22 +9,30 @@ namespace memberlist::serf::snapshot_keeper_test {
 // A snapshot that names one member, and is so large that it is rewritten.
 struct Keeping {
     explicit Keeping(bool rejoins_after_leave = false)
-        : opened(open()),
+        : f(config_of(rejoins_after_leave)),
+          opened(open()),
           keeper(
-              opened, {opened.content, "us", 24h, Rng(1)}, rejoins_after_leave, Logger(),
-              [this] { return f.now; },
+              opened, Logger(), [this] { return f.now; },
               [this](Duration) {
                   if (std::exchange(lacks_memory, false)) throw std::bad_alloc();
                   ++timers;
-              }) {}
+              }) {
+        f.core->remember(opened.content);
+    }
 
+    static CoreConfig config_of(bool rejoins_after_leave) {
+        CoreConfig config;
+        config.rejoins_after_leave = rejoins_after_leave;
+        return config;
+    }
     OpenSnapshot open() const {
         folder.write("alive: old 10.0.0.9:7946\n" + std::string(200'000, ' ') + '\n');
         return open_snapshot(folder.path(), false).value();
     }
     void fire(std::error_code error = {}) {
         --timers;
-        keeper.on_timer(error, [this](std::string& last) { return keeper.next_part(*f.core, last); });
+        keeper.on_timer(error,
+                        [this](std::string& last) { return SnapshotKeeper::next_part(*f.core, last); });
     }
 
     SnapshotFolder folder;
@@ -63,7 +71,7 @@ TEST_CASE("a leave gives up the members of the last run, unless the node rejoins
         Keeping k(rejoins);
         k.f.core->leave(k.f.now);
         k.keeper.append("leave\n");
-        CHECK(k.keeper.previous().empty() != rejoins);
+        CHECK(k.f.core->has_given_up("old") != rejoins);
         for (int i = 0; i < 10 && k.timers > 0; ++i) k.fire();
         CHECK(k.folder.read().size() < 1'000);
         CHECK(k.folder.read().ends_with("\nleave\n"));

@@ -7,7 +7,6 @@
 
 #include "serf/core/codec.hpp"
 #include "serf/core/core.hpp"
-#include "serf/previous_members.hpp"
 #include "serf/snapshot_file.hpp"
 #include "support/catch.hpp"
 
@@ -51,8 +50,8 @@ TEST_CASE("a restarted node tries those members first that had answered it") {
     const Snapshot snapshot = parse_snapshot(text, false);
     CHECK(snapshot.nodes.size() == 51);
     CHECK(snapshot.unknown_lines == 0);
-    PreviousMembers members(snapshot, "us", std::chrono::hours(24), Rng(1));
-    CHECK(members.next({}, {}, {}).to_dial.front().name == "real");
+    Rng rng(1);
+    CHECK(PreviousMembers(snapshot, "us").in_dialing_order(rng).front().name == "real");
 }
 
 TEST_CASE("after a leave, a snapshot is empty unless the node returns after leaving") {

@@ -18,8 +18,8 @@ Result<serf::rpc::Socket> listen_on(const SocketAddress& address,
                                     Families families = Families::system_default);
 
 // A server at 0.0.0.0 must be reachable at the address that its node advertises. Listens on :: at
-// the port of `address` if that takes IPv6. Returns nullopt if it does not, or, after a warning that
-// names `option`, if the host refuses.
+// the port of `address` if that takes IPv6. Returns nullopt if it does not, or, after a warning
+// that names `option`, if the host refuses.
 std::optional<serf::rpc::Socket> listen_on_ipv6_if_needed(const SocketAddress& address,
                                                           const IpAddress& advertised, Families families,
                                                           const std::string& option);

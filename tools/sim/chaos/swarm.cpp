@@ -26,7 +26,7 @@ void pick_protocol(endpoint::EndpointConfig& config, Rng& rng) {
     if (one_in(5, rng)) swim.gossip_nodes = 1 + static_cast<std::uint32_t>(rng.below(4));
     if (one_in(5, rng)) swim.corrects_the_outdated = false;
     if (one_in(5, rng)) swim.urgent_news_first = false;
-    if (one_in(5, rng)) swim.catches_up = false;
+    if (one_in(5, rng)) swim.catches_up = swim.gossips_along_ring = false;
     if (one_in(5, rng)) swim.disable_tcp_pings = true;
     if (one_in(5, rng)) config.frame.packet_bytes_max = 512 + rng.below(1'500);
     if (one_in(10, rng)) swim.limits.broadcasts = 2 + rng.below(6);

@@ -34,8 +34,8 @@ inline Sizes sizes_of(const endpoint::Endpoint& process, const std::map<StreamId
             .lost = state.lost.size(),
             .accepted = accepted,
             .dialed = streams.size() - accepted,
-            .relays = process.pings().relays(),
-            .user_pings = process.pings().user_pings()};
+            .relays = state.acks.count(core::PingPurpose::relay),
+            .user_pings = state.acks.count(core::PingPurpose::application)};
 }
 
 class BoundsChecker {

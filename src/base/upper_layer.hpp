@@ -1,0 +1,52 @@
+// UpperLayer: how Serf shares the core's reconnector (core/sync/reconnector.hpp). The core decides
+// who has answered and when to dial; Serf decides whom it still misses.
+//
+// Not a public interface. attach_layer() is exported only because Serf is a library of its own.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "memberlist/address.hpp"
+#include "memberlist/bytes.hpp"
+#include "memberlist/export.hpp"
+#include "memberlist/time.hpp"
+
+namespace memberlist {
+
+class Memberlist;
+
+// The rules for a Delegate's functions apply.
+struct UpperLayer {
+    virtual ~UpperLayer() = default;
+
+    // The member itself has answered us at `address`. The event of its join may be yet to come.
+    virtual void on_answered(std::string_view name, const SocketAddress& address) = 0;
+    // Whether this member must not be dialed any more. Takes the place of Config::heal_retention.
+    virtual bool has_given_up(std::string_view name) = 0;
+    // Whether the peer whose push/pull carried `state` remembers a member of our name.
+    virtual bool is_remembered_in(BytesView state) = 0;
+    // Whether our state is worth a stream when we leave (Config::leave_hands_over_state).
+    virtual bool has_state_to_hand_over() = 0;
+};
+
+// A member that the previous run of this node knew.
+struct PreviousMember {
+    std::string name;
+    SocketAddress address;
+    bool has_answered = false;
+    bool has_failed = false;
+};
+
+struct LayerConfig {
+    UpperLayer* layer = nullptr;           ///< Lives until the node has stopped.
+    Duration reconnect_interval{};         ///< Replaces Config::heal_interval, which must be zero.
+    std::vector<PreviousMember> previous;  ///< In the order in which to dial them.
+    bool has_seeds = false;
+};
+
+// Call it at most once. Does not block.
+MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
+
+}  // namespace memberlist

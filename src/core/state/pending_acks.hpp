@@ -1,0 +1,76 @@
+// PendingAcks: every ping of ours that awaits its ack, by its number (Go: Memberlist.ackHandlers).
+//
+// Whoever adds a ping removes it, and bounds how many it adds. A node that only probes does not
+// allocate. Not thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "base/deadline_index.hpp"
+#include "core/state/member_table.hpp"
+#include "memberlist/operation.hpp"
+
+namespace memberlist::core {
+
+enum class PingPurpose : std::uint8_t {
+    probe,
+    leave,        ///< It follows our leave, to confirm its arrival.
+    relay,        ///< Another node has asked for it.
+    application,  ///< Memberlist::ping().
+    seed,         ///< Its ack may prove that a node has accepted our join (JoinEcho).
+    joiner,       ///< It verifies the address of a node that has joined us.
+};
+
+struct PendingAck {
+    PingPurpose purpose{};
+    TimePoint sent{};
+    SocketAddress peer{};  ///< The address that we pinged; for a relay, the one that asked.
+    MemberId joiner{};
+    OpId operation{};  ///< Of a leave or the application.
+    // Of a relay.
+    std::uint32_t requested_seq_no = 0;
+    bool wants_nack = false;
+
+    TimerId timeout{};
+};
+
+class PendingAcks {
+public:
+    using Table = std::map<std::uint32_t, PendingAck>;
+
+    void add(std::uint32_t seq_no, const PendingAck& ping) {
+        remove(seq_no);
+        if (spare_.empty()) {
+            pings_.emplace(seq_no, ping);
+        } else {
+            spare_.key() = seq_no;
+            spare_.mapped() = ping;
+            pings_.insert(std::exchange(spare_, {}));
+        }
+        ++counts_[static_cast<std::size_t>(ping.purpose)];
+    }
+    // Ignores an unknown number.
+    void remove(std::uint32_t seq_no) {
+        const auto found = pings_.find(seq_no);
+        if (found == pings_.end()) return;
+        --counts_[static_cast<std::size_t>(found->second.purpose)];
+        spare_ = pings_.extract(found);
+    }
+
+    PendingAck* find(std::uint32_t seq_no) {
+        const auto found = pings_.find(seq_no);
+        return found == pings_.end() ? nullptr : &found->second;
+    }
+    const Table& all() const { return pings_; }
+    std::size_t count(PingPurpose purpose) const { return counts_[static_cast<std::size_t>(purpose)]; }
+
+private:
+    Table pings_;
+    Table::node_type spare_;
+    std::array<std::size_t, static_cast<std::size_t>(PingPurpose::joiner) + 1> counts_{};
+};
+
+}  // namespace memberlist::core

@@ -1,0 +1,70 @@
+// Leave: the steps in which this node leaves its cluster (Go: serf.go Leave).
+//
+// Serf's intent comes before memberlist's leave, because a member that hears only of the latter
+// believes that we failed. Not thread-safe.
+#pragma once
+
+#include "serf/core/membership.hpp"
+
+namespace memberlist::serf {
+
+class Leave {
+public:
+    // `context` and `membership` outlive this object.
+    Leave(Context& context, Membership& membership) : context_(context), membership_(membership) {}
+
+    // LeaveOver follows, once for all calls until then. `is_silent`: see Membership::leave().
+    void start(TimePoint now, bool is_silent) {
+        if (is_running()) return;
+        intent_ = membership_.leave(now, is_silent);
+        phase_ = Phase::announcing;
+    }
+    void on_intent_sent(TimePoint now, LamportTime intent) {
+        if (phase_ != Phase::announcing || intent != intent_) return;
+        phase_ = Phase::settling;
+        deadline_ = now + std::chrono::milliseconds(membership_.is_cluster_small() ? 0 : 500);
+    }
+    // LeaveNode has ended.
+    void on_node_left(TimePoint now) {
+        if (phase_ != Phase::leaving_node) return;
+        phase_ = Phase::lingering;
+        deadline_ = now + context_.config.leave_propagate_delay;
+    }
+    void on_deadline(TimePoint now) {
+        if (now < deadline_) return;
+        if (phase_ == Phase::lingering) return end(Errc::ok);
+        context_.outputs.push_back(LeaveNode{});
+        phase_ = Phase::leaving_node;
+        deadline_ = TimePoint::max();
+    }
+    // The application joins again.
+    void on_join() {
+        if (is_running()) end(phase_ < Phase::leaving_node ? Errc::operation_canceled : Errc::ok);
+    }
+
+    bool is_running() const { return phase_ != Phase::idle; }
+    TimePoint deadline() const { return deadline_; }
+
+private:
+    enum class Phase : std::uint8_t {
+        idle,
+        announcing,    // we gossip the intent
+        settling,      // the members pass it on, unless we have told each
+        leaving_node,  // memberlist gossips its own leave
+        lingering,     // we answer probes until everybody has heard of it
+    };
+
+    void end(Errc outcome) {
+        context_.outputs.push_back(LeaveOver{outcome});
+        phase_ = Phase::idle;
+        deadline_ = TimePoint::max();
+    }
+
+    Context& context_;
+    Membership& membership_;
+    Phase phase_ = Phase::idle;
+    LamportTime intent_ = 0;
+    TimePoint deadline_ = TimePoint::max();
+};
+
+}  // namespace memberlist::serf

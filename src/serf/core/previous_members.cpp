@@ -1,0 +1,71 @@
+#include "serf/core/previous_members.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "serf/core/config.hpp"
+
+namespace memberlist::serf {
+
+// Every restart renews the timeout, so the snapshot could grow forever.
+constexpr std::size_t missed_max = 1'024;
+
+PreviousMembers::PreviousMembers(const Snapshot& snapshot, const std::string& ourselves) {
+    for (const bool has_failed : {false, true}) {
+        for (const auto& [name, address] : has_failed ? snapshot.failed : snapshot.nodes)
+            members_.emplace(name,
+                             SnapshotMember{name, address, snapshot.answered.contains(name), has_failed});
+    }
+    members_.erase(ourselves);
+}
+
+std::vector<SnapshotMember> PreviousMembers::in_dialing_order(Rng& rng) const {
+    std::vector<SnapshotMember> members;
+    members.reserve(members_.size());
+    for (const auto& [name, member] : members_) members.push_back(member);
+    rng.shuffle(std::span(members));
+    std::ranges::stable_sort(members, {}, [](const SnapshotMember& member) {
+        return std::pair(!member.has_answered, member.has_failed);
+    });
+    return members;
+}
+
+bool PreviousMembers::remove(std::string_view name) {
+    const auto found = members_.find(name);
+    if (found == members_.end()) return false;
+    members_.erase(found);
+    return true;
+}
+
+// Only members that had answered us are missed as if we had never stopped.
+std::string PreviousMembers::give_up_overdue(TimePoint now, Duration reconnect_timeout) {
+    constexpr Duration time_for_one_attempt = std::chrono::minutes(5);
+    if (!peers_since_) peers_since_ = now;
+    const Duration waited = now - *peers_since_;
+    std::string lines;
+    std::size_t missed = 0;
+    std::erase_if(members_, [&](const auto& entry) {
+        const bool is_missed = entry.second.has_answered && ++missed <= missed_max;
+        if (waited <= (is_missed ? reconnect_timeout : time_for_one_attempt)) return false;
+        lines += snapshot_line_to_forget(entry.first) + '\n';
+        return true;
+    });
+    return lines;
+}
+
+std::vector<std::string_view> PreviousMembers::names() const {
+    std::vector<std::string_view> names;
+    for (const auto& [name, member] : members_) {
+        if (names.size() == missed_max) break;
+        if (name.size() <= CoreLimits::name_bytes) names.emplace_back(name);
+    }
+    return names;
+}
+
+std::string PreviousMembers::lines() const {
+    std::string lines;
+    for (const auto& [name, member] : members_) lines += snapshot_line(member) + '\n';
+    return lines;
+}
+
+}  // namespace memberlist::serf

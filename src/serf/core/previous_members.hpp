@@ -1,0 +1,41 @@
+// PreviousMembers: the members of our last run that this run has not heard of. They stay in the
+// snapshot, and memberlist's reconnector may dial them, until they are found or given up. Not
+// thread-safe.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/rng.hpp"
+#include "memberlist/time.hpp"
+#include "serf/core/snapshot.hpp"
+
+namespace memberlist::serf {
+
+class PreviousMembers {
+public:
+    PreviousMembers() = default;
+    PreviousMembers(const Snapshot& snapshot, const std::string& ourselves);
+
+    // Those that had answered us come first, because anybody could have invented the others, and
+    // the living come before the failed. Apart from that, the order is random.
+    std::vector<SnapshotMember> in_dialing_order(Rng& rng) const;
+    bool contains(std::string_view name) const { return members_.contains(name); }
+    // Returns false if there was no such member.
+    bool remove(std::string_view name);
+    // Call it from time to time while we have peers; a node that is alone gives up nobody. Returns
+    // the lines for the snapshot.
+    std::string give_up_overdue(TimePoint now, Duration reconnect_timeout);
+    // Their names for our state, by which they recognize us when they restart later. At most 1,024.
+    std::vector<std::string_view> names() const;
+    // The lines that name them in a snapshot.
+    std::string lines() const;
+
+private:
+    std::map<std::string, SnapshotMember, std::less<>> members_;
+    std::optional<TimePoint> peers_since_;
+};
+
+}  // namespace memberlist::serf

@@ -1,0 +1,93 @@
+// Serf finds its failed members again wherever Go does, but joins no other cluster for them.
+#include "unit/serf/serf_cluster.hpp"
+
+namespace memberlist::serf::reconnect_test {
+
+TestNode create_at(Network& network, const std::string& name, const SocketAddress& address) {
+    Config config = named(name);
+    config.node.advertise = address;
+    return create(network, config);
+}
+
+bool finds(Network& network, const TestNode& node, const std::string& other) {
+    return network.run_until([&] { return status_of(node, other) == MemberStatus::alive; }, 5min);
+}
+
+TEST_CASE("Serf heals a partition between distant members, and without UDP") {
+    Network network;
+    SECTION("distant") { network.set_quality({.delay = 140ms}); }
+    SECTION("without UDP") { network.set_quality({.loss = 1}); }
+    const auto nodes = cluster(network, 2);
+    network.partition({"n1"});
+    network.run_for(3min);
+    REQUIRE(status_of(nodes[0], "n1") == MemberStatus::failed);
+    network.heal();
+    CHECK(finds(network, nodes[0], "n1"));
+}
+
+TEST_CASE("joining a distant seed needs no second push/pull") {
+    Network network;
+    network.set_quality({.delay = 60ms});
+    const auto nodes = cluster(network, 2);
+    CHECK(nodes[1].serf.memberlist().stats().join_checks == 0);
+}
+
+TEST_CASE("Serf heals a long partition in which both sides have gained members") {
+    Network network;
+    const auto nodes = cluster(network, 2);
+    TestNode left = create(network, named("left"));
+    TestNode right = create(network, named("right"));
+    network.partition({"n1", "right"});
+    network.run_for(3min);
+    REQUIRE(left.serf.join({"n0"}));
+    REQUIRE(right.serf.join({"n1"}));
+    network.heal();
+    CHECK(finds(network, left, "right"));
+}
+
+TEST_CASE("Serf does not follow a failed member into another cluster") {
+    Network network;
+    auto nodes = cluster(network, 3);
+    TestNode stranger = create(network, named("stranger"));
+    const SocketAddress address = nodes[2].serf.memberlist().local_node().address;
+    nodes[2].serf.shutdown();
+    network.run_for(3min);
+    nodes[2] = create_at(network, "n2", address);
+    REQUIRE(nodes[2].serf.join({"stranger"}));
+    CHECK_FALSE(finds(network, nodes[0], "stranger"));
+}
+
+TEST_CASE("Serf dials a failed member at every interval, until there is a reason to stop") {
+    Network network;
+    auto nodes = cluster(network, 2);
+    const auto attempts_in = [&](Duration time) {
+        const std::uint64_t before = nodes[0].serf.memberlist().stats().heal_attempts;
+        network.run_for(time);
+        return nodes[0].serf.memberlist().stats().heal_attempts - before;
+    };
+    const SocketAddress address = nodes[1].serf.memberlist().local_node().address;
+    nodes[1].serf.shutdown();
+    network.run_for(1min);
+    CHECK(attempts_in(1h) == 120);
+    SECTION("it is declared to have left") { REQUIRE(nodes[0].serf.remove_failed_node("n1")); }
+    SECTION("we leave") { REQUIRE(nodes[0].serf.leave()); }
+    SECTION("its time is over") { network.run_for(23h); }
+    SECTION("a live member has its address") {
+        nodes[1] = create_at(network, "heir", address);
+        REQUIRE(nodes[1].serf.join({"n0"}));
+    }
+    CHECK(attempts_in(1h) == 0);
+}
+
+TEST_CASE("Serf never dials a failed member that it knows only from gossip") {
+    Network network;
+    auto nodes = cluster(network, 2);
+    TestNode rumor = create(network, named("rumor"));
+    REQUIRE(rumor.serf.join({"n0"}));
+    rumor.serf.shutdown();
+    network.run_for(1h);
+    CHECK(status_of(nodes[1], "rumor") == MemberStatus::failed);
+    CHECK(nodes[1].serf.memberlist().stats().heal_attempts == 0);
+}
+
+}  // namespace memberlist::serf::reconnect_test
