@@ -46,13 +46,20 @@ var measures = []measure{incomplete, incompleteTime, firstDetection, detectionTi
 
 // These are not judged. They count the occasions for which README.md accepts a cost.
 const (
-	meetings       measure = "meeting"
-	topicReceivers measure = "topic-receiver"
-	lonelyTime     measure = "lonely-second"
-	missingTime    measure = "missing-second"
+	meetings        measure = "meeting"
+	topicReceivers  measure = "topic-receiver"
+	lonelyTime      measure = "lonely-second"
+	missingTime     measure = "missing-second"
+	troubledTime    measure = "troubled-second"
+	blockedMeetings measure = "blocked-meeting"
+	loneRestarts    measure = "lone-restart"
+	unknownSenders  measure = "unknown-sender"
+	doubtfulJoins   measure = "doubtful-join"
+	leaves          measure = "leave"
 )
 
-var everything = slices.Concat(measures, []measure{meetings, topicReceivers, lonelyTime, missingTime})
+var everything = slices.Concat(measures, []measure{meetings, topicReceivers, lonelyTime, missingTime,
+	troubledTime, blockedMeetings, loneRestarts, unknownSenders, doubtfulJoins, leaves})
 
 // The figures of one run. NaN means that the run cannot tell.
 type figures map[measure]float64
@@ -60,11 +67,13 @@ type figures map[measure]float64
 // A process is one life of a node: the truth about it, and its view of the others.
 type process struct {
 	name, address, meta string
-	cluster             string // the same for all that the script has joined, even in vain
-	end                 string // "crash" or "leave"; empty while it runs
-	isDetected          bool   // somebody has dropped it since its end
-	wasAway             bool   // it was restarted or cut off, so its death is no mistake
-	wasUpdated          bool   // in this life or an earlier one
+	cluster             string        // the same for all that the script has joined, even in vain
+	end                 string        // "crash" or "leave"; empty while it runs
+	isDetected          bool          // somebody has dropped it since its end
+	wasAway             bool          // it was restarted or cut off, so its death is no mistake
+	wasUpdated          bool          // in this life or an earlier one
+	isOrphan            bool          // it was restarted, and has not joined or listed anybody
+	topicEnds           time.Duration // when its last broadcast on a topic has spread
 	list                map[string]entry
 	got                 map[string]bool
 }
@@ -76,11 +85,13 @@ type entry struct {
 
 // A referee follows a plan and its observations, and compares the nodes' views with the truth.
 type referee struct {
-	now       time.Duration
-	processes []*process      // the latest of each name, in the order of their starts
-	cutOff    map[string]bool // by address
-	audiences map[string][]*process
-	figures   figures
+	now          time.Duration
+	processes    []*process      // the latest of each name, in the order of their starts
+	cutOff       map[string]bool // by address
+	audiences    map[string][]*process
+	figures      figures
+	network      quality
+	hasLossyLink bool
 }
 
 func measureRun(p plan, seen []observation) figures {
@@ -117,9 +128,22 @@ func (r *referee) onStep(s step) {
 			list: map[string]entry{}, got: map[string]bool{}}
 		if p != nil {
 			next.cluster, next.wasAway, next.wasUpdated = p.cluster, true, p.wasUpdated
+			next.isOrphan = true
+			r.figures[loneRestarts]++
 		}
 		r.processes = append(slices.DeleteFunc(r.processes, func(old *process) bool { return old == p }), next)
+	case "quality":
+		r.network = s.link
+	case "link":
+		r.hasLossyLink = true
 	case "join":
+		if p.isOrphan {
+			p.isOrphan = false
+			r.figures[loneRestarts]--
+		}
+		if r.named(s.arg).isOrphan && p.cluster != r.named(s.arg).cluster {
+			r.figures[doubtfulJoins]++
+		}
 		from, to := p.cluster, r.named(s.arg).cluster
 		for _, other := range r.processes {
 			if other.cluster == from {
@@ -130,9 +154,13 @@ func (r *referee) onStep(s step) {
 		for _, other := range r.processes {
 			if r.arePeers(p, other) {
 				r.audiences[s.arg] = append(r.audiences[s.arg], other)
+				if _, isKnown := other.list[p.name]; !isKnown && s.verb == "topic" {
+					r.figures[unknownSenders]++
+				}
 			}
 		}
 		if s.verb == "topic" {
+			p.topicEnds = r.now + time.Second
 			r.figures[topicReceivers] += float64(len(r.processes))
 		}
 	case "update":
@@ -147,6 +175,7 @@ func (r *referee) onStep(s step) {
 			r.cutOff[r.named(name).address], r.named(name).wasAway = true, true
 		}
 	case "heal":
+		r.hasLossyLink = false
 		clear(r.cutOff)
 	case "measure":
 		clear(r.figures)
@@ -155,14 +184,21 @@ func (r *referee) onStep(s step) {
 }
 
 func (r *referee) onEnd(p *process, how string) {
-	// A node that does not list this life of the member would seem to notice its end early.
+	// A node that does not list this life of the member would seem to notice its end early, and so
+	// would one that lacks other members, because smaller clusters have shorter suspicions.
 	isUnaware := func(other *process) bool { return r.arePeers(other, p) && other.list[p.name].life != p }
-	if slices.ContainsFunc(r.processes, isUnaware) {
+	if slices.ContainsFunc(r.processes, isUnaware) || r.clocks()[incompleteTime] > 0 {
 		if how == "leave" {
 			r.figures[leaveTime], r.figures[failedLeaves] = math.NaN(), math.NaN()
 		} else {
 			r.figures[firstDetection], r.figures[detectionTime] = math.NaN(), math.NaN()
 		}
+	}
+	if how == "leave" && r.now < p.topicEnds {
+		r.figures[unknownSenders]++
+	}
+	if how == "leave" {
+		r.figures[leaves]++
 	}
 	p.end = how
 }
@@ -172,6 +208,10 @@ func (r *referee) onObservation(o observation) {
 	case "lists":
 		if _, wasListed := p.list[o.subject]; !wasListed && p != subject {
 			r.figures[meetings]++
+			p.isOrphan = false
+			if r.network.loss == 1 {
+				r.figures[blockedMeetings]++
+			}
 		}
 		p.list[o.subject] = entry{o.value, subject}
 		if p.cluster != subject.cluster {
@@ -206,6 +246,9 @@ func (r *referee) clocks() figures {
 	for _, p := range r.processes {
 		if p.end != "" {
 			continue
+		}
+		if r.network.loss > 0 || r.network.delay > 100*time.Millisecond || r.hasLossyLink || len(r.cutOff) > 0 {
+			rates[troubledTime]++
 		}
 		if len(p.list) <= 2 {
 			rates[lonelyTime]++

@@ -144,6 +144,9 @@ func (c comparison) allowance(m measure, run int) (sum float64) {
 			if occasion == missingTime { // only as far as Go misses more than we do
 				count -= c.ours[occasion][run]
 			}
+			if occasion == blockedMeetings { // only those that Go does not have
+				count -= c.theirs[occasion][run]
+			}
 			sum += cost.amount * count
 		}
 	}

@@ -31,8 +31,7 @@ add_targets_of() {
         old-peers) targets+=(memberlist-debug-codec memberlist-debug-ping) packages=old-peers ;;
         guest) packages=old-peers ;;
         transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;
-        serf) go_targets+=(go_serf datacenter) ;;
-        serf-*) go_targets+=(go_serf) ;;
+        serf | serf-*) go_targets=(go_peer go_serf datacenter) ;;
     esac
 }
 

@@ -1,4 +1,4 @@
-# Serf with both kinds on each side of a partition: the C++ nodes heal it and find a restarted member.
+# Serf with both kinds on each side: the C++ nodes heal a partition and find a restarted member.
 
 source interop/clusters/lib/serf_nodes.sh
 scenario_go=3 scenario_cpp=2 scenario_profile=local
