@@ -187,7 +187,9 @@ func (r *referee) onEnd(p *process, how string) {
 	// A node that does not list this life of the member would seem to notice its end early, and so
 	// would one that lacks other members, because smaller clusters have shorter suspicions.
 	isUnaware := func(other *process) bool { return r.arePeers(other, p) && other.list[p.name].life != p }
-	if slices.ContainsFunc(r.processes, isUnaware) || r.clocks()[incompleteTime] > 0 {
+	wasUnknown := slices.ContainsFunc(r.processes, isUnaware)
+	p.end = how
+	if wasUnknown || r.clocks()[incompleteTime] > 0 {
 		if how == "leave" {
 			r.figures[leaveTime], r.figures[failedLeaves] = math.NaN(), math.NaN()
 		} else {
@@ -200,7 +202,6 @@ func (r *referee) onEnd(p *process, how string) {
 	if how == "leave" {
 		r.figures[leaves]++
 	}
-	p.end = how
 }
 
 func (r *referee) onObservation(o observation) {
