@@ -59,7 +59,7 @@ TEST_CASE("a partition is noticed, and heals") {
 TEST_CASE("a cluster stays complete while packets are lost, duplicated and reordered") {
     Network network(7);
     network.set_quality({.delay = 2ms, .jitter = 20ms, .loss = 0.1, .duplication = 0.1, .reordering = 0.1});
-    auto nodes = cluster(network, 8);
+    auto nodes = cluster(network, 8, 2min);  // under loss, that can take a push/pull, as in Go
     network.run_for(10min);
     for (const Memberlist& node : nodes) CHECK(node.member_count() == 8);
     CHECK(nodes[0].stats().probes > 500);

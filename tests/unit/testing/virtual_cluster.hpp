@@ -22,8 +22,8 @@ inline Memberlist create(testing::Network& network, const std::string& name) {
 }
 
 // Creates n0, n1, ..., which all list each other.
-inline std::vector<Memberlist> cluster(testing::Network& network, std::size_t count) {
-    using namespace std::chrono_literals;
+inline std::vector<Memberlist> cluster(testing::Network& network, std::size_t count,
+                                       Duration limit = std::chrono::seconds(10)) {
     std::vector<Memberlist> nodes;
     for (std::size_t i = 0; i < count; ++i) {
         nodes.push_back(create(network, "n" + std::to_string(i)));
@@ -34,7 +34,7 @@ inline std::vector<Memberlist> cluster(testing::Network& network, std::size_t co
             return std::all_of(nodes.begin(), nodes.end(),
                                [&](auto& node) { return node.member_count() == count; });
         },
-        10s));
+        limit));
     return nodes;
 }
 
