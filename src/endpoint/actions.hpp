@@ -70,10 +70,21 @@ struct Finish {
     Error error{Errc::ok};  // a code of zero means success
     Duration round_trip{};  // of a ping
     JoinSummary join{};     // of a join
+    Bytes reply{};          // of a request
+};
+
+// A kept stream (streams/kept_stream.hpp) has brought a message, or has ended. The first message of
+// an accepted one is empty.
+struct KeptReport {
+    StreamId id;
+    bool is_accepted = false;
+    SocketAddress from{};
+    Bytes message{};
+    Error end{Errc::ok};  // a code of zero means that it is still open
 };
 
 using Action = std::variant<SendDatagram, Connect, WriteStream, FinishStream, AbortStream, ResolveSeed,
-                            ForgetSeeds, Announce, Finish>;
+                            ForgetSeeds, Announce, Finish, KeptReport>;
 
 class Actions {
 public:

@@ -8,6 +8,7 @@
 #include "endpoint/drop_lines.hpp"
 #include "endpoint/node_names.hpp"
 #include "endpoint/streams/join_exchange.hpp"
+#include "endpoint/streams/kept_stream.hpp"
 #include "endpoint/streams/own_name_ping.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
 #include "endpoint/streams/stream_ping.hpp"
@@ -134,6 +135,10 @@ std::optional<StreamId> Endpoint::on_stream_accepted(TimePoint now, const Socket
     const auto id = streams_.accept(now, from, out);
     complete_step(now, out);
     return id;
+}
+
+std::optional<StreamId> Endpoint::dial_kept(TimePoint now, const Node& to, Actions& out) {
+    return streams_.open(now, to.address, to.name, std::make_unique<KeptStream>(), out);
 }
 
 void Endpoint::on_stream_connected(TimePoint now, StreamId id, Actions& out) {

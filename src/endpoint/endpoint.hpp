@@ -97,6 +97,14 @@ public:
     // before a key was installed.
     Result<void> send_best_effort(TimePoint now, const Node& to, BytesView payload, Actions& out);
 
+    // Dials a KeptStream. nullopt: too many streams are open.
+    std::optional<StreamId> dial_kept(TimePoint now, const Node& to, Actions& out);
+    // Answers the last message of a kept stream. Like close_kept(), it ignores one that has ended.
+    void send_kept(TimePoint now, StreamId id, BytesView payload, bool may_compress, Actions& out) {
+        streams_.send_kept(now, id, payload, may_compress, out);
+    }
+    void close_kept(StreamId id, Actions& out) { streams_.close_kept(id, out); }
+
     // Ends every operation with `shutting_down` and aborts every stream. Only the destructor may
     // follow.
     void shutdown(TimePoint now, Actions& out);

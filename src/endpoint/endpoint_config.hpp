@@ -18,7 +18,9 @@ struct StreamLimits {
     /// push/pulls.
     std::size_t accepted_max = 256;
     Duration accepted_grace = std::chrono::seconds(1);
-    /// The same for one source (StreamPlaces::source_of). At the limit, the busiest address of that
+    /// How long a kept stream may be silent. At any limit, it is closed without `accepted_grace`.
+    Duration kept_timeout() const { return std::chrono::minutes(1) + 2 * timeout; }
+    /// Accepted streams of one source (StreamPlaces::source_of). At the limit, the busiest address of that
     /// source gives way. While this is below `accepted_max`, no source can shut out the others.
     std::size_t accepted_per_source_max = 64;
     /// Accepted streams that carry a push/pull at a time, with the same rule among these (Go:
@@ -54,6 +56,8 @@ struct EndpointConfig {
     /// Whether the application has to name each node that it joins, pings or sends to (Go:
     /// RequireNodeNames).
     bool require_node_names = false;
+    /// Whether the shell answers kept streams. If not, they are closed as Go closes them.
+    bool keeps_streams = false;
 };
 
 }  // namespace memberlist::endpoint

@@ -6,6 +6,7 @@
 #include "frame/compressed_layer.hpp"
 #include "frame/label_check.hpp"
 #include "wire/decode.hpp"
+#include "wire/keep_request.hpp"
 #include "wire/label.hpp"
 
 namespace memberlist::frame {
@@ -165,6 +166,7 @@ Result<std::optional<wire::StreamMessage>> StreamReader::decode(BytesView messag
         stage_ = Stage::decoding;
         return decode_push_pull();
     }
+    is_keep_request_ = as_text(message) == as_text(wire::keep_request);
     auto decoded = wire::decode_stream_message(message, config_.limits);
     if (!decoded) return decoded.error();
     return std::optional(std::move(*decoded));

@@ -51,6 +51,9 @@ public:
     // The type of the message inside encryption and compression, once it is known.
     std::optional<std::uint8_t> message_type() const { return message_type_; }
 
+    // Whether the message is wire::keep_request.
+    bool is_keep_request() const { return is_keep_request_; }
+
     // The error to report if the peer closes its side before a message is complete.
     Error on_end() const;
 
@@ -96,6 +99,7 @@ private:
     StreamRole role_;
     Stage stage_;
     bool answers_error_ = false;
+    bool is_keep_request_ = false;
     std::optional<std::size_t> announced_bytes_;  // not taken yet
     std::optional<std::uint8_t> message_type_;
     std::size_t sealed_bytes_ = 0;

@@ -49,6 +49,8 @@ struct EngineListener {
     // `members`: the node's table, which may be ahead of the event; valid only during the call.
     virtual void on_event(Event event, const core::MemberTable& members) = 0;
     virtual void on_finish(endpoint::Finish finish) = 0;
+    // Only with EndpointConfig::keeps_streams, or after Endpoint::dial_kept().
+    virtual void on_kept(endpoint::KeptReport& /*report*/) {}
     // The last call.
     virtual void on_stopped() = 0;
 };

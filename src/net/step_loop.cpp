@@ -147,6 +147,7 @@ void StepLoop::perform(endpoint::Action& action) {
                    [&](endpoint::ForgetSeeds& forgotten) { resolver_.forget(forgotten.join); },
                    [](endpoint::Announce&) {},
                    [](endpoint::Finish&) {},
+                   [](endpoint::KeptReport&) {},
                },
                action);
 }
@@ -159,6 +160,7 @@ void StepLoop::deliver() {
                 listener_.on_event(std::move(announce->event), endpoint_.state().members);
             if (auto* finish = std::get_if<endpoint::Finish>(&action))
                 listener_.on_finish(std::move(*finish));
+            if (auto* report = std::get_if<endpoint::KeptReport>(&action)) listener_.on_kept(*report);
         });
     }
     actions_.clear();

@@ -49,6 +49,7 @@ void VirtualWorld::deliver() {
                                                   world_.process(host).state().members);
                        },
                        [&](endpoint::Finish& finish) { node->second->on_finish(std::move(finish)); },
+                       [&](endpoint::KeptReport& kept) { node->second->on_kept(kept); },
                    },
                    report);
     }
@@ -63,6 +64,7 @@ void VirtualWorld::on_action(sim::HostId host, const endpoint::Action& action, B
     std::visit(Overloaded{
                    [&](const endpoint::Announce& event) { reports_.emplace_back(host, event); },
                    [&](const endpoint::Finish& finish) { reports_.emplace_back(host, finish); },
+                   [&](const endpoint::KeptReport& kept) { reports_.emplace_back(host, kept); },
                    [](const auto&) {},
                },
                action);

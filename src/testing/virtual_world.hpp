@@ -46,7 +46,7 @@ public:
     void deliver();
 
 private:
-    using Report = std::variant<endpoint::Announce, endpoint::Finish>;
+    using Report = std::variant<endpoint::Announce, endpoint::Finish, endpoint::KeptReport>;
 
     // Marks the world as busy, and this thread as working for a node, for the lifetime of this
     // object.

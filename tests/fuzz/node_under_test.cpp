@@ -278,6 +278,7 @@ void NodeUnderTest::check_actions() {
             lookups_.push_back(asked);
         },
         [](const endpoint::ForgetSeeds&) {},
+        [](const endpoint::KeptReport&) {},
         [&](const endpoint::Announce& announce) { check_event(announce.event); },
         [&](const endpoint::Finish& finish) {
             const auto operation = operations_.find(finish.operation);

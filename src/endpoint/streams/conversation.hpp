@@ -16,6 +16,7 @@
 
 namespace memberlist::endpoint {
 
+class Actions;
 class StreamHandle;
 
 // What the driver does with the stream after a conversation has had its turn.
@@ -31,6 +32,8 @@ enum class Next : std::uint8_t {
     finish,
     /// The same, but the conversation hears whether the bytes went out: on_sent() or on_failure().
     flush,
+    /// Keeps the stream, and discards what arrives, until we send the next message on it.
+    rest,
 };
 
 class Conversation {
@@ -46,6 +49,8 @@ public:
 
     // Whether we begin a push/pull on the stream. The driver counts and times these.
     virtual bool begins_push_pull() const { return false; }
+    // Whether the stream carries more than one message in each direction.
+    virtual bool is_kept() const { return false; }
     // The stream that we dialed is connected. An error closes it and comes back through
     // on_failure().
     virtual Result<Next> open(StreamHandle& stream);
@@ -73,6 +78,8 @@ public:
     virtual bool serves(JoinId) const { return false; }
     // We close the stream early, for `reason`: a cancel, or the end of the node.
     virtual void on_cancel(StreamHandle&, const Error& /*reason*/) {}
+    // The last call for a stream that was opened, however it ends.
+    virtual void on_over(StreamId, Actions&) {}
 };
 
 // Streams that we accept are opened by their peer.

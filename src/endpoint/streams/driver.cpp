@@ -1,17 +1,36 @@
 #include "endpoint/streams/driver.hpp"
 
+#include <memory>
 #include <new>
 
 #include "endpoint/streams/answering.hpp"
+#include "endpoint/streams/kept_stream.hpp"
 #include "memberlist/text.hpp"
 #include "wire/encode.hpp"
 #include "wire/label.hpp"
 
 namespace memberlist::endpoint {
 
+namespace {
+
+// A kept stream carries the largest user message with a few bytes around it.
+frame::FrameConfig for_kept_streams(frame::FrameConfig config) {
+    constexpr std::size_t extra_bytes = 1'024;
+    config.limits.user_message_bytes += extra_bytes;
+    config.limits.sealed_stream_bytes += extra_bytes;
+    config.compression = wire::Compression::none;
+    return config;
+}
+
+}  // namespace
+
 StreamDriver::StreamDriver(const EndpointConfig& config, core::Swim& swim, security::MessageCipher& cipher,
                            core::Effects& effects)
-    : config_(config), swim_(swim), cipher_(cipher), effects_(effects) {}
+    : config_(config),
+      kept_frame_(for_kept_streams(config.frame)),
+      swim_(swim),
+      cipher_(cipher),
+      effects_(effects) {}
 
 // --- how a session begins ------------------------------------------------------------------------
 
@@ -34,17 +53,34 @@ std::optional<StreamId> StreamDriver::accept(TimePoint now, const SocketAddress&
     return table_.add(now, now + limits.timeout, std::move(session));
 }
 
-void StreamDriver::open(TimePoint now, const SocketAddress& to, std::string name,
-                        std::unique_ptr<Conversation> conversation, Actions& out) {
+std::optional<StreamId> StreamDriver::open(TimePoint now, const SocketAddress& to, std::string name,
+                                           std::unique_ptr<Conversation> conversation, Actions& out) {
     Session session(config_.frame, cipher_, frame::StreamRole::dialed, to, std::move(name),
                     std::move(conversation));
     if (table_.dialed() >= config_.streams.dialed_max) {
         session.opened = now;
-        return report_failure(now, {}, session, {Errc::limit_exceeded, "too many streams are open"}, out);
+        report_failure(now, {}, session, {Errc::limit_exceeded, "too many streams are open"}, out);
+        return std::nullopt;
     }
     const TimePoint due = session.conversation->deadline().value_or(now + config_.streams.timeout);
-    out.push(Connect{table_.add(now, due, std::move(session)), to});
+    const StreamId id = table_.add(now, due, std::move(session));
+    out.push(Connect{id, to});
     swim_.counters().count<&Stats::streams_dialed>();
+    return id;
+}
+
+void StreamDriver::send_kept(TimePoint now, StreamId id, BytesView payload, bool may_compress, Actions& out) {
+    Session* session = table_.find(id);
+    if (session == nullptr || session->state != SessionState::resting) return;
+    table_.renew_deadline(id, now + 2 * config_.streams.timeout);
+    Bytes message;
+    wire::encode_user_stream(payload, message);
+    session->outgoing.emplace(may_compress ? config_.frame : kept_frame_, cipher_, session->role,
+                              std::move(message));
+    std::destroy_at(&session->reader);
+    std::construct_at(&session->reader, kept_frame_, cipher_, session->role);
+    session->state = SessionState::listening;
+    run(now, id, out);
 }
 
 // --- what the shell reports ----------------------------------------------------------------------
@@ -76,6 +112,7 @@ void StreamDriver::on_end(TimePoint now, StreamId id, Actions& out) {
     if (session == nullptr) return;
     if (session->is_at_work()) return void(session->has_ended = true);
     if (session->state == SessionState::listening) return fail(now, id, session->reader.on_end(), out);
+    if (session->state == SessionState::resting) return abort(id, out);
     if (session->state != SessionState::awaiting_end) return;
     StreamHandle stream(*this, now, id, *session, out);
     session->conversation->on_end(stream);
@@ -105,9 +142,10 @@ void StreamDriver::on_closed(TimePoint now, StreamId id, std::error_code error, 
             }
             break;
         case SessionState::working:
+        case SessionState::resting:
         case SessionState::over: break;
     }
-    forget(id);
+    forget(id, out);
 }
 
 void StreamDriver::on_deadline(TimePoint now, Actions& out) {
@@ -148,6 +186,8 @@ void StreamDriver::run(TimePoint now, StreamId id, Actions& out) {
     if (session == nullptr || session->state == SessionState::listening) return;
     time_push_pull(now, *session);
     forget_message(*session);
+    // The peer has answered what we wrote last.
+    if (session->state == SessionState::resting) table_.release(*session, session->held_bytes);
     if (session->closed) return on_closed(now, id, *session->closed, out);
     if (std::exchange(session->has_ended, false)) on_end(now, id, out);
 }
@@ -191,6 +231,8 @@ Result<Next> StreamDriver::dispatch(TimePoint now, StreamId id, Session& session
     if (error != nullptr && !session.is_accepted())
         return Error{Errc::remote_error,
                      "remote error: " + render_text(error->error, error_bytes_shown, TextForm::printable)};
+    if (config_.keeps_streams && session.is_accepted() && session.reader.is_keep_request())
+        session.conversation = std::make_unique<KeptStream>(&swim_.peer_log());
     StreamHandle stream(*this, now, id, session, out);
     return session.conversation->on_message(stream, *session.message);
 }
@@ -202,6 +244,10 @@ void StreamDriver::proceed(TimePoint now, StreamId id, Session& session, const R
         case Next::listen: return;
         case Next::more: session.state = SessionState::working; return;
         case Next::await_end: session.state = SessionState::awaiting_end; return;
+        case Next::rest:
+            session.state = SessionState::resting;
+            session.has_spoken = false;
+            return table_.renew_deadline(id, now + config_.streams.kept_timeout());
         case Next::finish: session.state = SessionState::over; break;
         case Next::flush: session.state = SessionState::flushing; break;
     }
@@ -229,7 +275,10 @@ bool StreamDriver::write(TimePoint now, StreamId id, Session& session, Actions& 
     if (session.state == SessionState::over || session.state == SessionState::flushing)
         out.push(FinishStream{id});
     // The peer has its time to read the answer, however long that took us.
-    if (session.is_accepted()) table_.renew_deadline(id, now + config_.streams.timeout);
+    const StreamLimits& limits = config_.streams;
+    if (session.is_accepted())
+        table_.renew_deadline(
+            id, now + (session.conversation->is_kept() ? limits.kept_timeout() : limits.timeout));
     return true;
 }
 
@@ -254,10 +303,11 @@ void StreamDriver::answer_error(TimePoint now, StreamId id, Session& session, co
 
 void StreamDriver::abort(StreamId id, Actions& out) {
     if (!table_.find(id)->closed) out.push(AbortStream{id});
-    forget(id);
+    forget(id, out);
 }
 
-void StreamDriver::forget(StreamId id) {
+void StreamDriver::forget(StreamId id, Actions& out) {
+    table_.find(id)->conversation->on_over(id, out);
     work_.remove(id);
     table_.erase(id);
 }
@@ -330,6 +380,11 @@ void StreamDriver::cancel_all(TimePoint now, const Error& reason, Actions& out) 
 bool StreamDriver::make_room(TimePoint now, std::optional<StreamPlaces::Candidate> candidate,
                              const SocketAddress& newcomer, std::string_view complaint, Actions& out) {
     const Session* session = candidate ? table_.find(candidate->id) : nullptr;
+    // Its peer dials again, and repeats what we have not confirmed.
+    if (session != nullptr && session->conversation->is_kept()) {
+        abort(candidate->id, out);
+        return true;
+    }
     const bool is_made =
         session != nullptr && (candidate->at_once || now - session->opened >= config_.streams.accepted_grace);
     const SocketAddress& closed = is_made ? session->peer : newcomer;

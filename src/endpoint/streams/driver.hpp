@@ -2,7 +2,7 @@
 // handleConn, sendAndReceiveState, SendReliable). The conversation of a stream decides what is sent
 // on it.
 //
-// Each side sends at most one message, then the stream is closed. A large message is read, handled
+// Each side sends at most one message, except on a KeptStream. A large message is read, handled
 // and written in slices, so that the node answers packets in between (WorkQueue). While a table of
 // 100,000 members was merged and answered, half of the steps took less than 0.6 ms and 99 % less
 // than 2.5 ms. The longest took 6 ms, or 15 ms when the member table had to grow (release build, on
@@ -103,8 +103,13 @@ public:
 
     // Dials `to` for `conversation`. When too many streams are open, its on_failure() is told
     // `limit_exceeded` before this returns.
-    void open(TimePoint now, const SocketAddress& to, std::string name,
-              std::unique_ptr<Conversation> conversation, Actions& out);
+    std::optional<StreamId> open(TimePoint now, const SocketAddress& to, std::string name,
+                                 std::unique_ptr<Conversation> conversation, Actions& out);
+    // See the functions of Endpoint.
+    void send_kept(TimePoint now, StreamId id, BytesView payload, bool may_compress, Actions& out);
+    void close_kept(StreamId id, Actions& out) {
+        if (table_.find(id) != nullptr) abort(id, out);
+    }
 
     // Closes the streams that exist only for `owner`, an OpId or a JoinId.
     template <class Owner>
@@ -126,7 +131,7 @@ private:
     void forget_message(Session& session);
     void cancel_session(TimePoint now, StreamId id, Session& session, const Error& reason, Actions& out);
     void abort(StreamId id, Actions& out);
-    void forget(StreamId id);
+    void forget(StreamId id, Actions& out);
     void fail(TimePoint now, StreamId id, const Error& error, Actions& out);
     void report_failure(TimePoint now, StreamId id, Session& session, const Error& error, Actions& out);
     void count_failure(const Session& session, const Error& error);
@@ -140,6 +145,7 @@ private:
     Result<void> hold(TimePoint now, StreamId id, std::size_t bytes, Actions& out);
 
     const EndpointConfig& config_;
+    const frame::FrameConfig kept_frame_;
     core::Swim& swim_;
     security::MessageCipher& cipher_;
     core::Effects& effects_;

@@ -53,6 +53,7 @@ enum class SessionState : std::uint8_t {
     listening,     ///< Waiting for the peer's message, or still unpacking it.
     working,       ///< The conversation works on the message, in slices.
     awaiting_end,  ///< Waiting for the peer to end the stream; what arrives is discarded.
+    resting,       ///< A kept stream on which it is our turn to send.
     flushing,      ///< Everything is said; the conversation waits until the bytes are out.
     over,          ///< Everything is said; only the last bytes are still going out.
 };

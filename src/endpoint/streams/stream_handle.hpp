@@ -20,6 +20,8 @@ public:
     const std::string& name() const { return session_.name; }
     // Whether we have accepted a stream since we dialed this peer.
     bool has_accepted_since_dial() const;
+    // Whether a part of the peer's message has arrived.
+    bool has_spoken() const { return session_.has_spoken; }
     // The first byte of the peer's message, once it is known.
     std::optional<std::uint8_t> message_type() const { return session_.reader.message_type(); }
 
@@ -35,6 +37,10 @@ public:
     void renew_deadline();
     // Ends an operation of the application.
     void report(Finish finish) { out_.push(std::move(finish)); }
+    // Hands a message of a kept stream to the shell.
+    void report_kept(BytesView message) {
+        out_.push(KeptReport{id_, session_.is_accepted(), session_.peer, to_bytes(message)});
+    }
 
 private:
     StreamDriver& driver_;

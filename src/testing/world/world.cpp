@@ -231,6 +231,7 @@ void World::perform(HostId id, Host& host) {
                 [](const endpoint::ForgetSeeds&) {},  // the name server answers anyway
                 [](const endpoint::Announce&) {},
                 [&](const endpoint::Finish&) {},
+                [](const endpoint::KeptReport&) {},
             },
             action);
     }

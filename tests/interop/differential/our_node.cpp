@@ -239,6 +239,7 @@ private:
                        [&](const endpoint::AbortStream&) { open_stream_.reset(); },
                        [](const endpoint::ResolveSeed&) {},  // no case joins a host name
                        [](const endpoint::ForgetSeeds&) {},
+                       [](const endpoint::KeptReport&) {},
                        [&](const endpoint::Announce& announce) {
                            if (auto text = event_text(announce.event))
                                outcome_.events.push_back(std::move(*text));

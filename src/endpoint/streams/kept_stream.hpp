@@ -1,0 +1,29 @@
+// KeptStream: a stream on which both sides take turns at sending user messages, for as long as they
+// like. The dialer begins with wire::keep_request. Go has no counterpart.
+//
+// Each message is reported as KeptReport, and the stream then rests until Endpoint::send_kept().
+#pragma once
+
+#include "core/state/peer_log.hpp"
+#include "endpoint/streams/conversation.hpp"
+
+namespace memberlist::endpoint {
+
+class KeptStream final : public Conversation {
+public:
+    // `log` gets unreadable input of an accepted stream. Null for one that we dial.
+    explicit KeptStream(core::PeerLog* log = nullptr) : log_(log) {}
+
+    bool is_kept() const override { return true; }
+    Result<Next> open(StreamHandle& stream) override;
+    Result<Next> on_message(StreamHandle& stream, const wire::StreamMessage& message) override;
+    void on_failure(StreamHandle& stream, const Error& error) override;
+    void on_cancel(StreamHandle&, const Error& reason) override { end_ = reason; }
+    void on_over(StreamId id, Actions& out) override;
+
+private:
+    core::PeerLog* const log_;
+    Error end_ = Errc::stream_closed;
+};
+
+}  // namespace memberlist::endpoint

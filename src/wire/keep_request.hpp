@@ -1,0 +1,15 @@
+// The first message of a stream that is to be kept for more messages (docs/topics.md).
+//
+// It is an empty user message whose header has one more field, {"Keep": true, "UserMsgLen": 0}. Go
+// skips the field, does not tell its delegate, and closes the stream (net.go readUserMsg).
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+namespace memberlist::wire {
+
+inline constexpr std::array<std::uint8_t, 20> keep_request{
+    0x08, 0x82, 0xa4, 'K', 'e', 'e', 'p', 0xc3, 0xaa, 'U', 's', 'e', 'r', 'M', 's', 'g', 'L', 'e', 'n', 0x00};
+
+}  // namespace memberlist::wire
