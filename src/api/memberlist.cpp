@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "api/running_node.hpp"
+#include "net/refusals.hpp"
 
 namespace memberlist {
 
@@ -14,7 +15,7 @@ using endpoint::Finish;
 // `would_deadlock` on an engine's thread, which would wait for itself or for a thread that waits
 // for it.
 Result<void> check_may_wait(const api::RunningNode& node, const std::string& alternative) {
-    if (!node.engine().must_not_wait()) return {};
+    if (!node.engine().must_not_wait() && !net::Refusals::are_queued()) return {};
     return Error{Errc::would_deadlock,
                  "a blocking call from a callback might never return; use " + alternative};
 }
@@ -70,7 +71,7 @@ public:
         listener_.on_stopped();
         return {};
     }
-    void post(Completion<> command) override { command(Errc::shutting_down); }
+    void post(Completion<> command) override { refusals_.refuse(std::move(command)); }
     void shutdown() override {}
     bool must_not_wait() const override { return false; }
     bool runs_by_itself() const override { return true; }
@@ -80,6 +81,7 @@ public:
 private:
     net::EngineListener& listener_;
     const SocketAddress address_;
+    net::Refusals refusals_;
 };
 
 // What a moved-from Memberlist refers to, so that its functions answer instead of crashing. It has

@@ -234,7 +234,7 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
 
 void AsioEngine::post(Completion<> command) {
     auto task = [loop = parts_->loop, owner = owner_.lock(), command = std::move(command)]() mutable {
-        if (loop->is_stopped()) return command(Errc::shutting_down);
+        if (loop->is_stopped()) return loop->refusals().refuse(std::move(command));
         const EngineThread::Work at_work;
         command({});
     };

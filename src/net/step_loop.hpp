@@ -22,6 +22,7 @@
 #include "net/engine.hpp"
 #include "net/mailbox.hpp"
 #include "net/memory_shortage.hpp"
+#include "net/refusals.hpp"
 #include "net/resolver.hpp"
 #include "security/system_entropy.hpp"
 
@@ -83,6 +84,7 @@ public:
     // delivers the last reports. Idempotent.
     void stop();
     bool is_stopped() const { return is_stopped_; }
+    Refusals& refusals() { return refusals_; }
 
 private:
     void on_datagrams(std::span<const InboundDatagram> datagrams) override;
@@ -135,6 +137,7 @@ private:
     bool is_unfinished_ = false;            // the endpoint has not recovered yet
     bool is_open_ = false;
     bool is_stopped_ = false;
+    Refusals refusals_;
 };
 
 }  // namespace memberlist::net

@@ -1,6 +1,7 @@
 // VirtualEngine: the net::Engine of a node on a host of a VirtualWorld.
 #pragma once
 
+#include "net/refusals.hpp"
 #include "testing/virtual_world.hpp"
 
 namespace memberlist::testing {
@@ -32,6 +33,7 @@ private:
     net::EngineListener& listener_;
     std::weak_ptr<void> owner_;
     bool is_stopped_ = false;
+    net::Refusals refusals_;
 };
 
 }  // namespace memberlist::testing
