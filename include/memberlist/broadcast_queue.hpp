@@ -35,7 +35,7 @@ class SharedBroadcasts;
 enum class BroadcastEnd : std::uint8_t {
     sent,         ///< It was handed out as many times as required.
     invalidated,  ///< A newer message of the same name replaced it. Go: Invalidates.
-    dropped,      ///< The queue was full, or prune() or reset() removed it.
+    dropped,      ///< The queue was full, it fit no packet, or prune() or reset() removed it.
 };
 
 // Called once for each message, when a function of the queue removes it: on the thread that called

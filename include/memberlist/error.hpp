@@ -34,7 +34,7 @@ enum class Errc {
     primary_key_in_use,
     /// A blocking function was called inside a callback of any node of this process.
     would_deadlock,
-    /// There is no member of that name.
+    /// There is no member of that name, or it is leaving and has not handled our request.
     unknown_node,
     /// The payload is too large for the chosen send mode.
     message_too_large,
@@ -54,7 +54,7 @@ enum class Errc {
     join_refused,
     /// The address of the seed leads back to this node.
     own_address,
-    /// The peer did not answer a ping, or failed or left before it answered a request.
+    /// The peer did not answer a ping, or a request: it failed, left, restarted or dropped it.
     no_response,
     /// The host name has no address.
     resolve_failed,
@@ -111,7 +111,7 @@ enum class Errc {
     /// The admission policy or an address filter refused the message, or the name in the message
     /// belongs to a member at another address.
     refused_by_policy,
-    /// A message on a topic names a sender that is not a member.
+    /// A message on a topic names a sender that is not a member, or its receiver does not list us.
     unknown_sender,
     /// A message on a topic has no handler here, or our request has none at its receiver.
     unhandled_topic,
@@ -119,7 +119,7 @@ enum class Errc {
     /// broadcast is forged, or one of the two clocks is wrong.
     future_broadcast,
     /// A broadcast on a topic is outdated. We have already received a broadcast from the same
-    /// sender that is numbered at least 1024 higher, or a newer one with the same topic and the
+    /// sender that is numbered at least 65536 higher, or a newer one with the same topic and the
     /// same non-empty key. A broadcast that is merely older is accepted, because broadcasts may
     /// overtake each other.
     stale_broadcast,

@@ -25,6 +25,7 @@ struct NodeLimits {
     /// Number of queued gossip messages; 1 to 16777216. Their total size is limited to 2 MiB.
     /// When the queue is full, the message that would be sent last is dropped, but never news
     /// about this node. Broadcasts on topics have a queue of their own with the same limits.
+    /// As many of our own may wait for that queue; then Memberlist::broadcast() refuses more.
     /// This number also limits how many broadcast keys are remembered (the `key` of
     /// Memberlist::broadcast()). Relayed messages (Config::relay) have a third such queue, and this
     /// many of them are remembered; beyond that, new ones are not relayed.
@@ -53,7 +54,8 @@ struct NodeLimits {
     /// Bytes that all streams together have received but not processed, or written but not
     /// sent; 1 MiB to 64 GiB. Above this limit, an accepted stream is closed. It is chosen in
     /// three steps: first the source that holds the most bytes, then the address of that source
-    /// that holds the most, then the largest stream of that address.
+    /// that holds the most, then the largest stream of that address. An eighth as much may be used
+    /// to remember answered requests, so that their repeats are recognized.
     std::size_t held_bytes = 256 * 1024 * 1024;
     /// Addresses that one join dials at a time; 1 to 256. Go: one.
     std::size_t join_parallel = 8;
@@ -82,7 +84,9 @@ struct NodeLimits {
     std::size_t packet_bytes = 65'535;
     /// Our requests that wait for a reply (Memberlist::request()); 1 to 1048576. As many requests,
     /// replies and messages of Memberlist::post() may wait for streams or be on them, with at most
-    /// `held_bytes` together. Further calls fail with `limit_exceeded`.
+    /// `held_bytes` together. Messages that fit a packet have a limit of their own, 65536 with
+    /// 16 MiB. Further calls fail with `limit_exceeded`. So that one slow member does not block the
+    /// others, messages to members with short queues may exceed these limits by a quarter.
     std::size_t open_calls = 4'096;
 };
 

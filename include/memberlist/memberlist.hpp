@@ -58,7 +58,8 @@ class Executor;  // asio.hpp
 // - Only `id` has a default. For the defaults of the blocking functions, pass `no_timeout`,
 //   `PingPath{}` and `SendMode::automatic`.
 // - `done` must not throw. It is called exactly once, on the node's thread. If the node has already
-//   stopped, it is called on the caller's thread, before the start_ function returns.
+//   stopped, it is called on the caller's thread, before the start_ function returns. Endless
+//   retries from inside `done` are cut off then (docs/threads.md).
 // - On success, `done` receives Errc::ok. As a std::error_code, it converts to false but does not
 //   equal std::error_code{}, so test it with `if (error)`.
 // - `id`: usually left out. To know the id before the call, get one from reserve() and pass it. If
@@ -142,14 +143,14 @@ public:
     // Go: RemoveFailedNode of Serf.
     Result<void> remove_failed_node(std::string_view name);
 
-    // Leaves the cluster. Waits, for at most `timeout` (zero: no limit), until the leave has been
-    // gossiped and a member has confirmed it, over a stream (Config::leave_streams) or by packet.
-    // If no member confirms it, gossip is enough. Returns early once no other member is
-    // live. If another node has taken this node's name, this node leaves without announcing it:
-    // the announcement carries only the name, so the members would believe that the other node
-    // left. Once this node has left, the others ignore its messages on topics, so send the last
-    // ones before you call leave(). The node keeps running and answering the others: call
-    // shutdown() to stop it, or join() to come back. Leaving twice is allowed. Errors:
+    // Leaves the cluster. First it refuses new requests, and gives open ones and queued messages
+    // half of `timeout`, or Config::tcp_timeout without one; what remains is counted and logged.
+    // Then it waits, within `timeout` (zero: no limit), until the leave has been gossiped and a
+    // member has confirmed it, over a stream (Config::leave_streams) or by packet. If none does,
+    // gossip is enough. Returns early once no other member is live. If another node has taken this
+    // node's name, the leave is not announced, because the members would believe that the other
+    // node left. The node then sends no more on topics, but keeps running and answering the others:
+    // call shutdown() to stop it, or join() to come back. Leaving twice is allowed. Errors:
     // - `timed_out`: `timeout` passed before the leave was gossiped. The node has left anyway.
     // - `invalid_argument`: `timeout` is negative.
     //
@@ -188,6 +189,7 @@ public:
     // begins with the bytes 89 4d 4c 54 as a message on a topic (topic.hpp), not as a UserMessage,
     // unless the receiver's Config::topics is false. Errors, all before anything is sent:
     // - `message_too_large`: the message does not fit into a datagram.
+    // - `limit_exceeded`: too many wait to be sent (Config::limits.open_calls).
     // - `invalid_argument`: `to` has no name but Config::require_node_names is set.
     // - `shutting_down`: the node is shut down.
     //
@@ -207,24 +209,22 @@ public:
     Result<void> send_reliable(const Node& to, BytesView payload, Duration timeout = no_timeout);
 
     // --- messages on topics: see topic.hpp; docs/topics.md describes the wire format ---
-    // Sends a message on a topic to the member `node`. If the message goes over a stream, the call
-    // blocks as send_reliable() does, and reports the same errors. If it goes out as a packet, the
-    // call does not block. In a callback, it therefore works for messages that go out as packets,
-    // and returns `would_deadlock` for others: use post() there. Success does not mean that the
-    // message was handled.
+    // Sends a message on a topic to the member `node`. If the message needs a stream, the call
+    // blocks until the member has confirmed it or, for Go nodes, until it is written; in a callback,
+    // use post(). If it fits a packet, the call is post(). Success does not mean that the member
+    // has a handler. Go has no counterpart.
     //
     // - `topic`: 1 to 255 bytes.
     // - `mode`: as a packet, over a stream, or whichever fits; see SendMode.
-    // - `timeout`: for a stream; zero means no overall timeout.
+    // - `timeout`: counts from the call, and what has expired is not sent. Zero means no limit.
     //
-    // Errors besides those of send_reliable(), all before anything is sent:
+    // Errors, all but the last kind before anything is sent:
     // - `message_too_large`: the message is too large for `mode`.
     // - `unknown_node`: there is no member of that name.
+    // - `limit_exceeded`: too much is queued (Config::limits.open_calls).
     // - `shutting_down`: this node has left or is shut down.
-    // - `invalid_argument`: `topic` is not 1 to 255 bytes long, `timeout` is negative, or
-    //   Config::topics is false.
-    //
-    // Go has no counterpart.
+    // - `invalid_argument`: a wrong `topic`, a negative `timeout`, or Config::topics is false.
+    // - `timed_out`, `no_response` or an error of the stream: it may have arrived nevertheless.
     Result<void> send(std::string_view node, std::string_view topic, BytesView payload,
                       SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
     // The same with text as the payload.
@@ -234,21 +234,21 @@ public:
         Duration timeout = no_timeout) {
         return send(node, topic, as_bytes(text), mode, timeout);
     }
-    // The same as send(), but never blocks, so callbacks may use it for any size. A message for a
-    // stream is queued; if that fails later, the node logs a warning and counts it in
-    // Stats::posts_failed. Such messages may overtake each other, and shutdown() drops those that
-    // are queued. `timeout` includes the time in the queue. One more error:
-    // - `limit_exceeded`: too much is queued (Config::limits.open_calls).
+    // The same as send(), but never blocks, so callbacks may use it for any size. If a queued
+    // message fails later, the node logs a warning and counts it in Stats::posts_failed. leave()
+    // waits for queued messages, and shutdown() gives up those that need a stream.
     Result<void> post(std::string_view node, std::string_view topic, BytesOrText payload,
                       SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
     // Sends a request to the member `node`, and waits for the reply of its handler (on_request()).
-    // Each may have nearly 20 MiB. Nothing is repeated: if a packet gets lost, the call times out.
-    // With SendMode::stream, both travel over streams. Errors besides those of post():
+    // Each may have nearly 20 MiB. The handler runs at most once. A lost packet is repeated on a
+    // connection, except to Go nodes and releases up to 0.2. Errors besides those of send():
     // - `invalid_argument`: `timeout` is not positive.
     // - `limit_exceeded`: too many requests are open (Config::limits.open_calls).
     // - `unhandled_topic`: the member has no handler for requests on this topic.
-    // - `no_response`: the member has failed or left meanwhile.
-    // - `timed_out`, or a system error of the stream.
+    // - `unknown_node`: the member is leaving, and has not handled the request. Ask another.
+    // - `remote_error`: the handler called TopicRequest::fail(), threw, or its reply was refused.
+    // - `no_response`: the member has failed, left or restarted, or has dropped the request.
+    // - `timed_out`, or an error of the stream.
     //
     // After the last two kinds, a cancellation or a shutdown, the request may be handled
     // nevertheless. Go has no counterpart.
@@ -264,8 +264,8 @@ public:
     //   the earlier one. Nodes remember a limited number of keys (Config::limits.broadcasts).
     //
     // Errors, all before anything is sent:
-    // - `message_too_large`: the message does not fit into a gossip packet
-    //   (Config::udp_buffer_size).
+    // - `message_too_large`: the message does not fit into a packet (Config::udp_buffer_size).
+    // - `limit_exceeded`: too many of ours wait for gossip (Config::limits.broadcasts).
     // - `invalid_argument`: the length of `topic` or `key` is out of range, or Config::topics is
     //   false.
     // - `shutting_down`: this node has left or is shut down.
@@ -291,6 +291,7 @@ public:
     void on_message(std::string topic, MessageHandler handler);
     // The same for requests, whose topics are apart from those of messages.
     void on_request(std::string topic, RequestHandler handler);
+    void on_restart(RestartHandler handler);  ///< The same for quick restarts of members.
     // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
     void wake_gossip();
 
@@ -326,7 +327,7 @@ public:
     // Starts send(). The views need not outlive the call.
     OpId start_send(std::string_view node, std::string_view topic, BytesView payload, SendMode mode,
                     Duration timeout, Completion<> done, OpId id = {});
-    // Starts request(). The views need not outlive the call.
+    // Starts request(). The views need not outlive the call. `remote_error` comes with its text.
     OpId start_request(std::string_view node, std::string_view topic, BytesOrText payload, Duration timeout,
                        SendMode mode, Completion<Bytes> done, OpId id = {});
     // Calls `done` on the node's thread after `delay`, measured on its clock, which may be virtual.
@@ -356,10 +357,9 @@ public:
     // Returns copies of all members, alive or suspect, including ourselves, sorted by name.
     //
     // The list reflects exactly the events reported so far: inside Config::on_event, and in any
-    // thread that this callback wakes, the list already includes the event being reported. The
-    // incarnations of other members may be out of date, because a new incarnation alone causes no
-    // event; our own is always current. Nodes that failed or left are not members, nor are we after
-    // leave(); events report them, and stats() counts them. Go: Members.
+    // thread that this callback wakes, the list already includes the event being reported. Only an
+    // incarnation may rise without an event. Nodes that failed or left are not members, nor are we
+    // after leave(); events report them, and stats() counts them. Go: Members.
     std::vector<Node> members() const;
     /// Returns the same list without copying any member, for frequent use.
     Members snapshot() const;

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "memberlist/export.hpp"
 #include "memberlist/node.hpp"
@@ -115,6 +116,10 @@ public:
     // is rendezvous hashing, and docs/guide/hash-ring.md specifies it for other languages.
     std::optional<Node> owner(std::string_view key,
                               const std::function<bool(const Node&)>& filter = nullptr) const;
+    // Returns `count` members for the replicas of `key`, or all if there are fewer. The first is
+    // owner(), and each next one would be the owner without those before it.
+    std::vector<Node> owners(std::string_view key, std::size_t count,
+                             const std::function<bool(const Node&)>& filter = nullptr) const;
 
     Iterator begin() const&;  ///< The first member by name.
     Iterator end() const&;    ///< Past the last member.

@@ -86,7 +86,7 @@ struct Stats {
 
     /// Broadcasts on topics that were not passed on, or were passed on fewer times than intended,
     /// because the queue was full (Config::limits.broadcasts) or because they are too large for our
-    /// packets (Config::udp_buffer_size).
+    /// packets (Config::udp_buffer_size). Also our own that a leave or shutdown found unsent.
     std::uint64_t topic_broadcasts_dropped = 0;
     /// User messages queued for relaying (Config::relay), each counted once.
     std::uint64_t relayed_messages = 0;
@@ -115,8 +115,13 @@ struct Stats {
     std::vector<DropCount> drops;
     /// Push/pulls that asked a seed whether it has accepted us, because no packet showed that.
     std::uint64_t join_checks = 0;
-    /// Replies, requests and messages of Memberlist::post() whose stream failed.
+    /// Replies, requests and messages of Memberlist::post() that were accepted and then given up.
+    /// They may have arrived nevertheless.
     std::uint64_t posts_failed = 0;
+    std::uint64_t requests = 0;         ///< Our requests, without those that this node refused.
+    std::uint64_t requests_failed = 0;  ///< Those of them that ended without a reply.
+    /// Those of them that were repeated on a connection, because no reply came soon.
+    std::uint64_t requests_repeated = 0;
 };
 
 }  // namespace memberlist

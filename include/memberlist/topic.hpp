@@ -21,6 +21,7 @@
 // A receiver that has not heard of the sender yet keeps its message for up to two seconds, until
 // gossip has announced it. Then the message is dropped and counted as `unknown_sender`. Messages
 // without a handler are counted as `unhandled_topic`; broadcasts among them are still passed on.
+// The messages of a member that has left are accepted for another 30 seconds.
 #pragma once
 
 #include <concepts>
@@ -54,10 +55,12 @@ enum class SendMode : std::uint8_t {
     /// In one datagram, which may get lost. `message_too_large` if it exceeds 65,507 bytes
     /// including all headers.
     packet,
-    /// Over a stream of its own, up to 20 MiB.
+    /// Over a stream, up to 20 MiB. A C++ member gets all such messages on one connection, once and
+    /// in order, and confirms them. Go nodes and releases up to 0.2 get a stream per message.
     stream,
     /// As a packet if it fits into Config::udp_buffer_size, so that the network need not fragment
-    /// it; otherwise over a stream.
+    /// it; otherwise over a stream. Small messages take the connection, too, during a burst, behind
+    /// messages that wait for it, and while requests in packets go unanswered.
     automatic,
 };
 
@@ -88,18 +91,32 @@ struct TopicMessage {
 /// Memberlist. Must not throw.
 using MessageHandler = NodeCallback<TopicMessage>;
 
-/// A received request. To answer later, keep a copy; it does not keep the node running.
+/// A received request. To answer later, keep a copy; it does not keep the node running. If
+/// the last copy is destroyed without an answer, the caller gets `no_response`.
 struct TopicRequest : TopicMessage {
     /// Sends the reply, as Memberlist::post() sends a message, and with its errors. Never blocks,
     /// and may be called from any thread. After one success, further replies through any copy fail
-    /// with `invalid_argument`.
+    /// with `invalid_argument`. After `message_too_large`, the caller gets `remote_error`, unless
+    /// another answer follows within 100 ms.
     Result<void> reply(BytesOrText answer) const { return replier(answer.bytes); }
+    /// Answers with an error instead: the caller gets `remote_error`, with the first 512 bytes of
+    /// `text` as its detail. Errors: `invalid_argument` after an answer, and `shutting_down`.
+    Result<void> fail(std::string_view text) const { return failer(text); }
 
     /// What reply() calls. A test of a handler may set it.
     std::function<Result<void>(BytesView)> replier;
+    /// What fail() calls.
+    std::function<Result<void>(std::string_view)> failer{};
 };
 
-/// Handles the requests of a topic, under the rules for a MessageHandler.
+/// Handles the requests of a topic, under the rules for a MessageHandler. It may throw, however:
+/// the node then logs the exception, and the caller gets `remote_error`.
 using RequestHandler = NodeCallback<TopicRequest>;
+
+/// Learns that a member has restarted so quickly that no NodeLeft reported it, under the rules for
+/// a MessageHandler. It covers the C++ members that this node has since sent a message or request
+/// to, other than with SendMode::packet. The node notices a restart when it next connects to the
+/// member, which it also does when the member's incarnation rises (Config::production()).
+using RestartHandler = NodeCallback<Node>;
 
 }  // namespace memberlist

@@ -1,3 +1,3 @@
 memberlist_module(api
-    USES base wire security frame core endpoint net
+    USES base wire security frame core messaging endpoint net
     LINKS Asio::Asio)

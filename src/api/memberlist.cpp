@@ -1,7 +1,6 @@
 #include "memberlist/memberlist.hpp"
 
 #include <future>
-#include <tuple>
 
 #include "api/running_node.hpp"
 #include "net/refusals.hpp"
@@ -163,7 +162,9 @@ Result<JoinSummary> Memberlist::rejoin(Duration timeout) {
 }
 
 Result<void> Memberlist::leave(Duration timeout) {
-    return without_value(run(node(), endpoint::Leave{timeout}));
+    if (auto may = check_may_wait(node(), endpoint::Leave::starter); !may) return may;
+    return without_value(
+        wait_for(node(), [&](api::RunningNode::Done done) { node().leave({}, timeout, std::move(done)); }));
 }
 
 Result<Duration> Memberlist::ping(const Node& target, Duration timeout, const PingPath& path) {
@@ -196,52 +197,58 @@ Result<void> Memberlist::send_reliable(const Node& to, BytesView payload, Durati
 Result<void> Memberlist::confirm_dead(std::string_view name) { return node().confirm_dead(name); }
 
 Result<void> Memberlist::send_best_effort(const Node& to, BytesView payload) {
-    return node().send_best_effort(to, payload);
+    return node().messenger().send_best_effort(to, payload);
 }
 
 Result<void> Memberlist::send(std::string_view node_name, std::string_view topic, BytesView payload,
                               SendMode mode, Duration timeout) {
-    if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
-    auto addressed = node().address(node_name, topic, payload, mode);
-    if (!addressed) return addressed.error();
-    if (addressed->as_packet) return send_best_effort(addressed->to, addressed->message);
+    api::Messenger& messenger = node().messenger();
+    auto message = messenger.prepare({node_name, topic, payload, mode, timeout});
+    if (!message) return message.error();
+    if (message->may_be_packet()) {
+        messenger.post(std::move(*message));
+        return {};
+    }
     if (auto may = check_may_wait(node(), "start_send()"); !may) return may;
-    return send_reliable(addressed->to, addressed->message, timeout);
+    return without_value(wait_for(node(), [&](api::RunningNode::Done done) {
+        messenger.start({}, std::move(message), std::move(done));
+    }));
 }
 
 Result<void> Memberlist::post(std::string_view node_name, std::string_view topic, BytesOrText payload,
                               SendMode mode, Duration timeout) {
-    auto addressed = node().address(node_name, topic, payload.bytes, mode);
-    if (!addressed) return addressed.error();
-    return node().outbox().post(std::move(*addressed), timeout);
+    auto message = node().messenger().prepare({node_name, topic, payload.bytes, mode, timeout});
+    if (!message) return message.error();
+    node().messenger().post(std::move(*message));
+    return {};
 }
 
 Result<Bytes> Memberlist::request(std::string_view node_name, std::string_view topic, BytesOrText payload,
                                   Duration timeout, SendMode mode) {
     if (auto may = check_may_wait(node(), "start_request()"); !may) return may.error();
-    const auto reply = std::make_shared<Result<Bytes>>(Errc::shutting_down);
-    std::ignore = wait_for(node(), [&](api::RunningNode::Done done) {
-        auto keep = [reply, done = std::move(done)](std::error_code error, Result<Bytes> outcome) mutable {
-            *reply = std::move(outcome);
-            done(error, {.operation = {}, .error = error});
-        };
-        node().requests().start({}, {node_name, topic, payload.bytes, timeout, mode}, std::move(keep));
+    auto finish = wait_for(node(), [&](api::RunningNode::Done done) {
+        node().messenger().request({}, {node_name, topic, payload.bytes, mode, timeout}, std::move(done));
     });
-    return std::move(*reply);
+    if (!finish) return std::move(finish.error());
+    return std::move(finish->reply);
 }
 
 Result<void> Memberlist::broadcast(std::string_view topic, BytesView payload, std::string_view key) {
-    return node().broadcast(topic, payload, key);
+    return node().messenger().broadcast(topic, payload, key);
 }
 
-void Memberlist::mute_topics() { node().topics().mute(); }
+void Memberlist::mute_topics() { node().messenger().mute(); }
 
 void Memberlist::on_message(std::string topic, MessageHandler handler) {
-    node().topics().set_handler(std::move(topic), std::move(handler));
+    node().messenger().set_handler(std::move(topic), std::move(handler));
 }
 
 void Memberlist::on_request(std::string topic, RequestHandler handler) {
-    node().requests().handlers().set(std::move(topic), std::move(handler));
+    node().messenger().set_request_handler(std::move(topic), std::move(handler));
+}
+
+void Memberlist::on_restart(RestartHandler handler) {
+    node().messenger().set_restart_handler(std::move(handler));
 }
 
 void Memberlist::wake_gossip() { node().wake_gossip(); }
@@ -262,7 +269,7 @@ OpId Memberlist::start_rejoin(Duration timeout, Completion<JoinSummary> done, Op
 }
 
 OpId Memberlist::start_leave(Duration timeout, Completion<> done, OpId id) {
-    return node().begin(id, endpoint::Leave{timeout}, without_value(std::move(done)));
+    return node().leave(id, timeout, without_value(std::move(done)));
 }
 
 OpId Memberlist::start_ping(Node target, Duration timeout, PingPath path, Completion<Duration> done,
@@ -292,27 +299,17 @@ OpId Memberlist::start_send_reliable(Node to, Bytes payload, Duration timeout, C
 
 OpId Memberlist::start_send(std::string_view node_name, std::string_view topic, BytesView payload,
                             SendMode mode, Duration timeout, Completion<> done, OpId id) {
-    const auto run = [&](api::RunningNode::Task task) {
-        return node().run(id, std::move(task), without_value(std::move(done)));
-    };
-    if (auto checked = endpoint::check_timeout(timeout); !checked) return run([checked] { return checked; });
-    auto addressed = node().address(node_name, topic, payload, mode);
-    if (!addressed) return run([error = addressed.error()]() -> Result<void> { return error; });
-    if (!addressed->as_packet)
-        return start_send_reliable(std::move(addressed->to), std::move(addressed->message), timeout,
-                                   std::move(done), id);
-    return run([&sender = node(), message = std::move(*addressed)] {
-        return sender.send_best_effort(message.to, message.message);
-    });
+    api::Messenger& messenger = node().messenger();
+    return messenger.start(id, messenger.prepare({node_name, topic, payload, mode, timeout}),
+                           without_value(std::move(done)));
 }
 
 OpId Memberlist::start_request(std::string_view node_name, std::string_view topic, BytesOrText payload,
                                Duration timeout, SendMode mode, Completion<Bytes> done, OpId id) {
-    return node().requests().start(
-        id, {node_name, topic, payload.bytes, timeout, mode},
-        [done = std::move(done)](std::error_code error, Result<Bytes> reply) mutable {
-            done(error, reply ? std::move(*reply) : Bytes());
-        });
+    return node().messenger().request(id, {node_name, topic, payload.bytes, mode, timeout},
+                                      [done = std::move(done)](std::error_code error, Finish finish) mutable {
+                                          done(error, std::move(finish.reply));
+                                      });
 }
 
 OpId Memberlist::start_timer(Duration delay, Completion<> done, OpId id) {

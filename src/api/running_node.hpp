@@ -14,12 +14,10 @@
 
 #include "api/engine_factory.hpp"
 #include "api/event_queue.hpp"
-#include "api/outbox.hpp"
-#include "api/requests.hpp"
-#include "api/topics/topics.hpp"
+#include "api/messenger.hpp"
+#include "api/node_delegate.hpp"
 #include "api/view/member_view.hpp"
 #include "base/function_ref.hpp"
-#include "frame/packet_budget.hpp"
 #include "memberlist/config.hpp"
 #include "net/engine.hpp"
 
@@ -51,11 +49,12 @@ public:
     OpId begin(OpId id, endpoint::Operation operation, Done done, Task prepare = nullptr);
     // The same for an operation that consists of `task` only.
     OpId run(OpId id, Task task, Done done);
+    // The same for an operation that `start` begins, and that a later complete() ends.
+    OpId open(OpId id, Done done, Task start);
     void cancel(OpId id);
-    // The same on the engine's thread, from a posted command.
-    void cancel_now(OpId id);
+    // See Memberlist::leave(). Otherwise like begin().
+    OpId leave(OpId id, Duration timeout, Done done);
 
-    Result<void> send_best_effort(const Node& to, BytesView payload);
     Result<void> confirm_dead(std::string_view name);
     // See Memberlist::remove_failed_node(). Otherwise like run().
     OpId remove_failed_node(OpId id, std::string_view name, Done done);
@@ -63,13 +62,8 @@ public:
     OpId set_metadata(OpId id, Bytes metadata, Duration timeout, Done done);
     std::shared_ptr<EventQueue> open_queue(EventStreamLimits limits);
 
-    Result<Addressed> address(std::string_view node, std::string_view topic, BytesView payload, SendMode mode,
-                              CallPart part = {}) const;
-    Result<void> broadcast(std::string_view topic, BytesView payload, std::string_view key);
     void wake_gossip();
-    Topics& topics() { return topics_; }
-    Outbox& outbox() { return outbox_; }
-    Requests& requests() { return requests_; }
+    Messenger& messenger() { return messenger_; }
 
     Stats stats() const;
     void shutdown();
@@ -79,43 +73,47 @@ public:
     net::Engine& engine() { return *engine_; }
     const MemberView& view() const { return view_; }
 
+    // --- for the engine's thread ---
+    // Ignores an operation that is not open.
+    void complete(endpoint::Finish finish);
+    // Ends the drain that leave() has begun, if any. Only from a posted command.
+    void announce_leaves();
+    void wake_gossip_if_needed();
+    // For a callback. Made anew each time: if we kept one, a node whose executor never runs would
+    // not be destroyed.
+    Memberlist handle();
+
 private:
     RunningNode(const net::EngineConfig& engine_config, Config config);
 
     void on_step(const core::NodeContext& state, std::uint64_t over_limit) override;
     void on_event(Event event, const core::MemberTable& members) override;
     void on_finish(endpoint::Finish finish) override;
+    void on_kept(endpoint::KeptReport& report) override { messenger_.on_kept(report); }
     void on_stopped() override;
-    Error attempt(OpId id, std::error_code refused, FunctionRef<Result<void>()> task);
-    void wake_gossip_if_needed();
-    void on_gone(const std::string& member);
+    void tell_messaging(const Event& event);
     void poll_gauges(TimePoint now);
-    Result<void> check_may_use_topics() const;
     bool offer_to_relay(TimePoint now, BytesView message);
     void feed_queues(const EventQueue::Record& record);
-    // For a callback. Made anew each time: if we kept one, a node whose executor never runs would
-    // not be destroyed.
-    Memberlist handle();
 
-    const frame::PacketBudget budget_;
     const std::size_t metadata_bytes_max_;
-    const bool requires_node_names_;
     const bool uses_topics_;
     const Logger log_;
     const Metrics metrics_;
     // Kept for its delegates and callbacks; cleared when the engine has stopped.
     Config application_;
     MemberView view_;
-    Outbox outbox_;
-    Requests requests_;
-    Topics topics_;
+    Messenger messenger_;
+    NodeDelegate delegate_;
     const std::function<bool(TimePoint, BytesView)> on_user_packet_ =
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
-    std::uint64_t last_event_ = 0;               // engine's thread only
-    TimePoint next_poll_ = TimePoint::min();     // engine's thread only
-    bool is_gossip_asleep_ = false;              // engine's thread only
-    std::mutex queues_mutex_;                    // guards `queues_` and `is_stopped_`
+    // The leaves that wait for the drain, with their deadlines; engine's thread only.
+    std::map<OpId, std::optional<TimePoint>> leaves_;
+    std::uint64_t last_event_ = 0;            // engine's thread only
+    TimePoint next_poll_ = TimePoint::min();  // engine's thread only
+    bool is_gossip_asleep_ = false;           // engine's thread only
+    std::mutex queues_mutex_;                 // guards `queues_` and `is_stopped_`
     std::vector<std::weak_ptr<EventQueue>> queues_;
     bool is_stopped_ = false;
     SharedCounters counters_{metrics_};

@@ -109,7 +109,12 @@ inline constexpr CounterRow counter_rows[] = {
     {&Stats::user_messages_sent, "user_messages_sent", "memberlist.user_messages_sent",
      "User messages sent to a single node."},
     {&Stats::posts_failed, "posts_failed", "memberlist.topics.posts_failed",
-     "Posted messages, requests and replies whose stream failed."},
+     "Posted messages, requests and replies that were given up."},
+    {&Stats::requests, "requests", "memberlist.requests", "Requests sent."},
+    {&Stats::requests_failed, "requests_failed", "memberlist.requests_failed",
+     "Requests that were sent and ended without a reply."},
+    {&Stats::requests_repeated, "requests_repeated", "memberlist.requests_repeated",
+     "Requests repeated on a connection, because their packet was not answered soon."},
 };
 
 // The index of a field's row, and its metric. A field without a row does not compile.

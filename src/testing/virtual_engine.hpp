@@ -23,6 +23,8 @@ public:
     // Throws std::runtime_error if `is_done` is still false after a virtual day.
     void run_until(FunctionRef<bool()> is_done) override;
     void step(Input input) override;
+    // For faults that a Network does not offer.
+    sim::World& world() { return world_->world(); }
 
 private:
     void stop();

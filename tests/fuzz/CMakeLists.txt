@@ -4,7 +4,7 @@
 option(MEMBERLIST_FUZZ "Build the targets with libFuzzer instead of replaying their corpora" OFF)
 
 add_library(fuzz_support STATIC node_under_test.cpp stream_extent.cpp)
-foreach(module os base msgpack wire security frame core endpoint)
+foreach(module os base msgpack wire security frame core messaging endpoint)
     target_sources(fuzz_support PRIVATE $<TARGET_OBJECTS:memberlist_${module}>)
 endforeach()
 target_include_directories(fuzz_support PUBLIC ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
@@ -22,12 +22,14 @@ memberlist_test(unit "fuzz: corpora are as they would be made today"
 
 add_custom_target(fuzz)
 foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_framing push_pull endpoint
-        serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings)
+        messaging serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings)
     set(support fuzz_support)
     if(target MATCHES "^serf")
         set(support memberlist_serf nlohmann_json::nlohmann_json)
     elseif(target MATCHES "^transport")
         set(support memberlist_transports)
+    elseif(target STREQUAL "messaging")
+        set(support memberlist)
     endif()
     if(MEMBERLIST_FUZZ)
         add_executable(fuzz_${target} ${target}.cpp entry_point.cpp)

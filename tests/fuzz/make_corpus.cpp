@@ -8,6 +8,8 @@
 
 #include "corpus_scripts.hpp"
 #include "golden_bytes.hpp"
+#include "messaging/frames.hpp"
+#include "messaging/topic_envelope.hpp"
 #include "peer.hpp"
 #include "recorded_seeds.hpp"
 #include "wire/big_endian.hpp"
@@ -419,6 +421,22 @@ void add_serf(Corpora& corpora) {
     add("odd_lines", "# comment\ncoordinate: {}\nclock: x\nclock: 18446744073709551616\nalive:\nalive: cut");
 }
 
+void add_frames(Corpora& corpora) {
+    using namespace messaging;
+    corpora.add("messaging", "greeting", encode_frame(Greeting{1, 2, "b"}));
+    corpora.add("messaging", "confirmation", encode_frame(Confirmation{{1, 2}, Bytes{0}}));
+    TopicEnvelope envelope{.topic = "t", .sender = "b", .number = 5, .key = {}, .payload = as_bytes("hi")};
+    const Bytes broadcast = encode_topic_envelope(envelope);
+    envelope.number.reset();
+    for (const auto role : {CallPart::none, CallPart::request, CallPart::reply, CallPart::failure}) {
+        envelope.part = {role, role};
+        const Bytes message = encode_topic_envelope(envelope);
+        corpora.add("messaging", "batch_of_kind_" + std::to_string(role),
+                    encode_frame(
+                        Batch{{1, 2}, 3, {{1, {}, message}, {2, Duration(9), message}, {3, {}, broadcast}}}));
+    }
+}
+
 void add_transports(Corpora& corpora) {
     const auto recorded = nlohmann::json::parse(std::ifstream(MEMBERLIST_TRANSPORTS_RECORDED));
     for (const auto& vector : recorded.at("frames")) {
@@ -438,6 +456,7 @@ void make_corpora(const std::filesystem::path& folder) {
     Corpora corpora(folder);
     add_messages(corpora);
     add_push_pulls(corpora);
+    add_frames(corpora);
     add_compounds(corpora);
     add_labels(corpora);
     add_lzw(corpora);

@@ -44,6 +44,11 @@ target_include_directories(serf_cluster PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(serf_cluster PRIVATE memberlist::serf memberlist::testing memberlist_warnings)
 memberlist_test(sim "sim: clusters of 64 Serf nodes" serf_cluster ${serf_seeds})
 
+add_executable(messaging_cluster messaging_cluster.cpp)
+target_include_directories(messaging_cluster PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_link_libraries(messaging_cluster PRIVATE memberlist::testing memberlist_warnings)
+memberlist_test(sim "sim: messages and requests arrive or are reported" messaging_cluster 1 ${small_band})
+
 memberlist_test(sim "sim: every planted fault still fits the code" ${PROJECT_SOURCE_DIR}/scripts/sim mutants --check)
 memberlist_test(sim "sim: the command line of sim-run" ${CMAKE_CURRENT_SOURCE_DIR}/sim_run_cli.sh $<TARGET_FILE:sim-run>)
 

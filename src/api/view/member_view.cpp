@@ -9,21 +9,20 @@ namespace memberlist::api {
 
 namespace {
 
-// Shares the description in `members` if that has not changed since the event.
-core::Description description_of(const Node& node, const core::MemberTable& members) {
-    if (const auto id = members.find(node.name)) {
-        const core::Member& known = members[*id];
-        if (known.address() == node.address && as_text(known.meta()) == as_text(node.meta) &&
-            known.versions() == node.versions)
-            return known.description;
-    }
-    return core::Description({node.name, node.address, BytesView(node.meta), node.versions});
-}
-
+// Shares the description in `members`, and takes its incarnation, if nothing else has changed since
+// the event.
 core::CompactNode compact(const Node& node, const core::MemberTable& members) {
-    return {.description = description_of(node, members),
+    const auto id = members.find(node.name);
+    const core::Member* const known = id ? &members[*id] : nullptr;
+    const bool is_same = known != nullptr && known->address() == node.address &&
+                         as_text(known->meta()) == as_text(node.meta) && known->versions() == node.versions;
+    return {.description =
+                is_same ? known->description
+                        : core::Description({node.name, node.address, BytesView(node.meta), node.versions}),
             .state_changed = node.state_changed,
-            .incarnation = node.incarnation,
+            .incarnation = is_same && known->state == node.state
+                               ? std::max(known->incarnation, node.incarnation)
+                               : node.incarnation,
             .state = node.state,
             .is_unreachable = node.is_unreachable};
 }
@@ -84,6 +83,31 @@ void MemberView::publish(const core::NodeContext& state, std::uint64_t over_limi
     refresh_local(state.self_member());
     copy_counters(state, over_limit);
     if (repair_) repair(state.members);
+}
+
+// If more have risen than the core remembers, the whole table is compared, a slice at a time.
+void MemberView::follow_incarnations(const core::NodeContext& state,
+                                     FunctionRef<void(std::string_view)> on_risen) {
+    const core::MemberTable& members = state.members;
+    const auto follow = [&](core::MemberId id) {
+        if (!members.contains(id) || members[id].is_gone()) return;
+        const auto* const listed = tree_->find(members[id].name());
+        if (listed == nullptr || listed->incarnation >= members[id].incarnation) return;
+        core::CompactNode risen = *listed;
+        risen.incarnation = members[id].incarnation;
+        put(std::move(risen), sequence_);
+        on_risen(members[id].name());
+    };
+    if (state.renewals.count - renewals_seen_ > state.renewals.last.size()) {
+        renewals_seen_ = state.renewals.count;
+        slots_to_sweep_ = members.slots();
+    }
+    for (; renewals_seen_ < state.renewals.count; ++renewals_seen_) follow(state.renewals.at(renewals_seen_));
+    constexpr std::size_t slots_per_step = 256;
+    for (std::size_t i = 0; i < slots_per_step && slots_to_sweep_ > 0; ++i, --slots_to_sweep_) {
+        swept_slot_ = (swept_slot_ + 1) % members.slots();
+        follow(static_cast<core::MemberId>(swept_slot_));
+    }
 }
 
 void MemberView::copy_counters(const core::NodeContext& state, std::uint64_t over_limit) {

@@ -35,6 +35,8 @@ public:
     // Called after each step. Publishes our own record and the counters. `over_limit`: see
     // net::EngineListener.
     void publish(const core::NodeContext& state, std::uint64_t over_limit);
+    // Called after each step. Copies incarnations that have risen, and names their members.
+    void follow_incarnations(const core::NodeContext& state, FunctionRef<void(std::string_view)> on_risen);
 
     Members members() const;
     // Unlike members(), the next two do not share the tree, so later changes copy nothing.
@@ -74,6 +76,11 @@ private:
         std::size_t slots_done = 0;   // of the node's table whose members have been listed
     };
     std::optional<Repair> repair_;  // a change may be missing in `tree_`
+
+    // The progress of follow_incarnations(); for the engine's thread only.
+    std::uint64_t renewals_seen_ = 0;
+    std::size_t slots_to_sweep_ = 0;
+    std::size_t swept_slot_ = 0;
 };
 
 }  // namespace memberlist::api

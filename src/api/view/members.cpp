@@ -1,5 +1,7 @@
 #include "memberlist/members.hpp"
 
+#include <algorithm>
+
 #include "api/view/member_tree.hpp"
 
 namespace memberlist {
@@ -47,19 +49,30 @@ std::optional<Node> Members::find(std::string_view name) const {
 
 std::optional<Node> Members::owner(std::string_view key,
                                    const std::function<bool(const Node&)>& filter) const {
+    std::vector<Node> first = owners(key, 1, filter);
+    return first.empty() ? std::nullopt : std::optional(std::move(first.front()));
+}
+
+std::vector<Node> Members::owners(std::string_view key, std::size_t count,
+                                  const std::function<bool(const Node&)>& filter) const {
+    using Scored = std::pair<std::uint64_t, const core::CompactNode*>;
     const std::uint64_t of_key = scrambled(fnv1a(key));
-    const core::CompactNode* best = nullptr;
-    std::uint64_t best_score = 0;
-    for (std::size_t chunk = 0; chunk < tree_->chunks(); ++chunk) {
+    std::vector<Scored> best;  // highest score first
+    for (std::size_t chunk = 0; chunk < tree_->chunks() && count > 0; ++chunk) {
         for (std::size_t i = 0; i < tree_->chunk_size(chunk); ++i) {
             const core::CompactNode& member = tree_->at(chunk, i);
             const std::uint64_t score = scrambled(fnv1a(member.name()) ^ of_key);
-            if ((best != nullptr && score <= best_score) || (filter && !filter(member.to_node()))) continue;
-            best = &member;
-            best_score = score;
+            const bool is_full = best.size() == count;
+            if ((is_full && score <= best.back().first) || (filter && !filter(member.to_node()))) continue;
+            if (is_full) best.pop_back();
+            best.emplace(std::ranges::upper_bound(best, score, std::greater(), &Scored::first), score,
+                         &member);
         }
     }
-    return best == nullptr ? std::nullopt : std::optional(best->to_node());
+    std::vector<Node> nodes;
+    nodes.reserve(best.size());
+    for (const Scored& scored : best) nodes.push_back(scored.second->to_node());
+    return nodes;
 }
 
 Members::Iterator Members::begin() const& { return {tree_.get(), 0}; }

@@ -302,6 +302,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
     report_change(now, member, claim, meta_changed, out);
     failure_rules_.end_suspicion(member);
     member.incarnation = claim.message.incarnation;
+    if (!member.is_gone()) context_.renewals.add(id);
     const bool has_answered = has_answered_at(claim, id);
     if (member.is_gone()) member.has_answered = false;  // it may have moved
     member.is_alive_elsewhere = false;

@@ -200,13 +200,6 @@ void BroadcastQueue::put_back_sent() {
     sent_.clear();
 }
 
-void BroadcastQueue::change_messages(FunctionRef<void(std::span<std::uint8_t>)> change) {
-    for (std::uint32_t item = oldest_; item != none; item = items_[item].newer) {
-        const Item& queued = items_[item];
-        if (queued.text != none) change({texts_[queued.text].message(), queued.message_bytes});
-    }
-}
-
 void BroadcastQueue::finish_unsent(OpId waiter) {
     reserve_room(finished_, waiters_ + 1);
     finished_.push_back(waiter);

@@ -107,9 +107,6 @@ public:
         if (!sent_.empty()) put_back_sent();
     }
 
-    // Passes each message from add() to `change`, the oldest first, which may change its bytes.
-    void change_messages(FunctionRef<void(std::span<std::uint8_t> message)> change);
-
     // Reports an operation as finished whose message cannot be queued at all.
     void finish_unsent(OpId waiter);
 

@@ -135,6 +135,14 @@ struct NodeContext {
     OwnName own_name;
     Awareness awareness;
     RecentAnswers answers;
+    // The last live members whose incarnation has risen, which alone causes no event.
+    struct Renewals {
+        MemberId at(std::uint64_t number) const { return last[number % last.size()]; }
+        void add(MemberId id) { last[count++ % last.size()] = id; }
+
+        std::array<MemberId, 32> last{};
+        std::uint64_t count = 0;
+    } renewals;
 
     // --- what is still to do ---
     BroadcastQueue broadcasts;

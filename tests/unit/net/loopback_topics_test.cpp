@@ -1,7 +1,7 @@
 // Messages on topics between real nodes.
 #include <future>
 
-#include "api/topics/topic_envelope.hpp"
+#include "messaging/topic_envelope.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;
@@ -150,10 +150,10 @@ TEST_CASE("outsiders, unknown topics and broken envelopes are dropped and counte
     a->on_message("chat", inbox.handler());
     const auto send = [&](std::string_view sender, std::string_view topic, std::string_view text) {
         const Bytes payload = to_bytes(text);
-        const api::TopicEnvelope envelope{
+        const messaging::TopicEnvelope envelope{
             .topic = topic, .sender = sender, .number = {}, .key = {}, .payload = payload};
         // in order
-        REQUIRE(b->send_best_effort(a->local_node(), api::encode_topic_envelope(envelope)));
+        REQUIRE(b->send_best_effort(a->local_node(), messaging::encode_topic_envelope(envelope)));
     };
     send("b", "gossip", "on a topic that nobody handles");
     REQUIRE(b->send_best_effort(a->local_node(), as_bytes("\x89MLT and no more")));

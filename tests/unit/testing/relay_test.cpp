@@ -1,8 +1,8 @@
 // Config::relay and Memberlist::mute_topics() on the in-memory network.
 #include <set>
 
-#include "api/topics/topic_envelope.hpp"
 #include "memberlist/broadcast_queue.hpp"
+#include "messaging/topic_envelope.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
 #include "unit/testing/virtual_cluster.hpp"
@@ -136,8 +136,8 @@ TEST_CASE("a node without topics relays their messages like any other", "[relay]
     config.topics = false;
     Memberlist sender = cluster.add(named(""));
     const Memberlist relay = cluster.add(config);
-    const Bytes message =
-        api::encode_topic_envelope({.topic = "news", .sender = "0", .number = 1, .key = {}, .payload = {}});
+    const Bytes message = messaging::encode_topic_envelope(
+        {.topic = "news", .sender = "0", .number = 1, .key = {}, .payload = {}});
     REQUIRE(sender.send_best_effort(relay.local_node(), message));
     cluster.network.run_for(5s);
     CHECK(relay.stats().relayed_messages == 1);

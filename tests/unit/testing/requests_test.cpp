@@ -10,6 +10,13 @@ using testing::Network;
 
 void echo(const TopicRequest& request) { CHECK(request.reply(request.payload)); }
 
+// Keeps the requests, and never answers.
+RequestHandler silent() {
+    return [kept = std::vector<TopicRequest>()](const TopicRequest& request) mutable {
+        kept.push_back(request);
+    };
+}
+
 template <class T>
 std::error_code code_of(const Result<T>& result) {
     return result ? std::error_code() : result.error().code;
@@ -70,7 +77,7 @@ TEST_CASE("replies that come later and in another order reach their own requests
 TEST_CASE("each way in which a request fails has its own error, and comes as early as it can") {
     Network network;
     auto nodes = cluster(network, 3);
-    nodes[1].on_request("silent", [](const TopicRequest&) {});
+    nodes[1].on_request("silent", silent());
     nodes[1].on_message("message", [](const TopicMessage&) { FAIL("a request is no message"); });
     const auto takes = [&](const char* member, const char* topic, Duration timeout, Errc expected) {
         const TimePoint start = network.now();
@@ -91,7 +98,7 @@ TEST_CASE("open requests are bounded, and end when canceled or shut down") {
     Network network;
     Config config = test::named("a");
     config.limits.open_calls = 2;
-    config.on_request["silent"] = [](const TopicRequest&) {};
+    config.on_request["silent"] = silent();
     config.on_request["echo"] = echo;
     Memberlist node = network.create(config).value();
     network.run_for(1s);
@@ -113,8 +120,8 @@ TEST_CASE("a request on a stream gets its reply on one") {
     auto nodes = cluster(network, 2);
     nodes[1].on_request("echo", echo);
     network.set_quality({.loss = 1});
-    CHECK(code_of(nodes[0].request("n1", "echo", "x", 300ms)) == Errc::timed_out);
     CHECK(as_text(nodes[0].request("n1", "echo", "x", 300ms, SendMode::stream).value()) == "x");
+    CHECK(nodes[0].stats().requests_repeated == 0);
 }
 
 TEST_CASE("a handler posts messages of any size, more than a peer accepts at once") {

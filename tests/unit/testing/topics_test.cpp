@@ -1,9 +1,8 @@
 // Messages, raw and on topics, through the public API on the in-memory network.
-#include "api/topics/topic_envelope.hpp"
+#include "messaging/topic_envelope.hpp"
 
 #include <set>
 
-#include "api/topics/topics.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
 #include "unit/testing/virtual_cluster.hpp"
@@ -58,12 +57,12 @@ struct Forged {
 };
 void forge(Memberlist& from, const Memberlist& to, const Forged& forged) {
     const Bytes payload = to_bytes(forged.text);
-    const api::TopicEnvelope envelope{.topic = "news",
-                                      .sender = forged.sender,
-                                      .number = forged.number,
-                                      .key = forged.key,
-                                      .payload = payload};
-    REQUIRE(from.send_best_effort(to.local_node(), api::encode_topic_envelope(envelope)));
+    const messaging::TopicEnvelope envelope{.topic = "news",
+                                            .sender = forged.sender,
+                                            .number = forged.number,
+                                            .key = forged.key,
+                                            .payload = payload};
+    REQUIRE(from.send_best_effort(to.local_node(), messaging::encode_topic_envelope(envelope)));
 }
 
 }  // namespace
@@ -140,7 +139,7 @@ TEST_CASE("a forged answer with a number far ahead does not silence a member") {
     const Inbox inbox(nodes[0]);
     REQUIRE(nodes[1].broadcast("news", "first"));
     network.run_for(5s);
-    const Bytes forged = api::encode_number_message({.sender = "n0", .highest = ~std::uint64_t{0} - 1});
+    const Bytes forged = messaging::encode_number_message({.sender = "n0", .highest = ~std::uint64_t{0} - 1});
     REQUIRE(nodes[0].send_best_effort(nodes[1].local_node(), forged));
     network.run_for(1s);
     REQUIRE(nodes[1].broadcast("news", "second"));
@@ -455,7 +454,7 @@ TEST_CASE("topic broadcasts are numbered by the network's time of day, which sta
         REQUIRE(n1.join({"n0"}));
 
         const Bytes payload = to_bytes("text");
-        const Bytes expected = api::encode_topic_envelope(
+        const Bytes expected = messaging::encode_topic_envelope(
             {.topic = "news", .sender = "n0", .number = created + 1, .key = {}, .payload = payload});
         std::size_t sent = 0;
         network.on_packet([&](const testing::Packet& packet) {
@@ -560,7 +559,7 @@ TEST_CASE("a member that keeps asking for the number of its last broadcast gets 
     const SocketAddress asked = nodes[0].local_node().address;
     std::size_t sent = 0;
     network.on_packet([&](const testing::Packet& packet) { sent += packet.from == asked ? 1U : 0U; });
-    const Bytes question = api::encode_number_message({.sender = "n1", .highest = {}});
+    const Bytes question = messaging::encode_number_message({.sender = "n1", .highest = {}});
     for (int i = 0; i < 500; ++i) REQUIRE(nodes[1].send_best_effort(nodes[0].local_node(), question));
     network.run_for(900ms);
     CHECK(sent >= 1);

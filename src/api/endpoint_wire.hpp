@@ -1,0 +1,38 @@
+// EndpointWire: lets src/messaging use the endpoint, for the length of one step.
+#pragma once
+
+#include "api/running_node.hpp"
+
+namespace memberlist::api {
+
+class EndpointWire final : public messaging::Wire {
+public:
+    EndpointWire(RunningNode& node, endpoint::Endpoint& endpoint, TimePoint now, endpoint::Actions& out)
+        : node_(node), endpoint_(endpoint), now_(now), out_(out) {}
+
+    void send_packet(const Node& to, BytesView message) override {
+        if (const auto sent = endpoint_.send_best_effort(now_, to, message, out_); !sent)
+            endpoint_.state().log.warn("a user message to {to} was dropped: {error}",
+                                       {{"to", to.address}, {"error", sent.error()}});
+    }
+    OpId send_single(const Node& to, Bytes message) override {
+        const OpId single = node_.reserve();
+        endpoint_.begin(now_, single, endpoint::SendReliable{to, std::move(message), no_timeout}, out_);
+        return single;
+    }
+    void cancel_single(OpId single) override { endpoint_.cancel(now_, single, out_); }
+
+    std::optional<StreamId> dial(const Node& to) override { return endpoint_.dial_kept(now_, to, out_); }
+    void send_frame(StreamId connection, BytesView frame, bool may_compress) override {
+        endpoint_.send_kept(now_, connection, frame, may_compress, out_);
+    }
+    void close(StreamId connection) override { endpoint_.close_kept(connection, out_); }
+
+private:
+    RunningNode& node_;
+    endpoint::Endpoint& endpoint_;
+    const TimePoint now_;
+    endpoint::Actions& out_;
+};
+
+}  // namespace memberlist::api

@@ -1,0 +1,302 @@
+#include "api/messenger.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "api/endpoint_wire.hpp"
+#include "api/open_request.hpp"
+#include "base/deadline.hpp"
+#include "endpoint/node_names.hpp"
+#include "memberlist/memberlist.hpp"
+
+namespace memberlist::api {
+
+using messaging::CallPart;
+using messaging::Outgoing;
+using messaging::Route;
+
+namespace {
+
+// How long one turn may keep calling handlers, and how many if the clock stands still.
+constexpr Duration turn_time = std::chrono::milliseconds(1);
+constexpr int handlers_per_turn = 256;
+constexpr Duration longest_timer = std::chrono::hours(24 * 365);
+
+Error wrong_length(std::string_view what, std::string_view text, std::string_view allowed) {
+    return {Errc::invalid_argument, std::string(what) + " is " + std::to_string(text.size()) +
+                                        " bytes long, must be " + std::string(allowed)};
+}
+
+}  // namespace
+
+Messenger::Messenger(RunningNode& node, const Config& config, const frame::FrameConfig& frames,
+                     const HashKey& hash_key, Telemetry telemetry)
+    : node_(node),
+      budget_(frames),
+      stream_bytes_max_(frames.limits.user_message_bytes),
+      uses_topics_(config.topics),
+      requires_node_names_(config.require_node_names),
+      context_(config, hash_key, *this, std::move(telemetry)),
+      core_(context_, gossip_bytes_max()) {
+    for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
+    for (const auto& [topic, handler] : config.on_request) set_request_handler(topic, handler);
+}
+
+void Messenger::set_handler(std::string topic, MessageHandler handler) {
+    // A handler of all messages may belong to a node that only watches a cluster of Go nodes.
+    if (handler && !topic.empty()) core_.broadcasts().numbers().note_use();
+    message_handlers_.set(std::move(topic), std::move(handler));
+}
+
+// --- on the calling thread -----------------------------------------------------------------------
+
+Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
+    if (!uses_topics_) return Error{Errc::invalid_argument, "this node does not use topics (Config::topics)"};
+    if (core_.broadcasts().numbers().is_muted())
+        return Error{Errc::invalid_argument, "this node has muted its topics"};
+    if (has_left()) return Error{Errc::shutting_down, "this node has left the cluster"};
+    if (topic.empty() || topic.size() > messaging::topic_bytes_max)
+        return wrong_length("a topic", topic, "1 to " + std::to_string(messaging::topic_bytes_max));
+    return messaging::TopicEnvelope{
+        .topic = topic, .sender = context_.name, .number = {}, .key = {}, .payload = payload};
+}
+
+Result<Outgoing> Messenger::prepare(const Draft& draft) {
+    if (auto checked = endpoint::check_timeout(draft.timeout); !checked) return checked.error();
+    auto envelope = envelope_for(draft.topic, draft.payload);
+    if (!envelope) return envelope.error();
+    envelope->part = draft.part;
+    const auto member = find_member(draft.member);
+    if (!member && draft.former_member == nullptr)
+        return Error{Errc::unknown_node, "no member is called '" + std::string(draft.member) + "'"};
+    const std::size_t bytes = topic_overhead(*envelope) + draft.payload.size();
+    Outgoing message{member ? member->to_node() : *draft.former_member, {}, Route::stream};
+    if (draft.mode == SendMode::packet) message.route = Route::packet;
+    if (draft.mode == SendMode::automatic && bytes <= budget_.packet_payload_bytes_max())
+        message.route = Route::packet_unless_busy;
+    if (auto admitted = admit(message, bytes); !admitted) return admitted.error();
+    if (draft.timeout != no_timeout)
+        message.deadline = node_.engine().now() + std::min(draft.timeout, longest_timer);
+    message.message = encode_topic_envelope(*envelope);
+    return message;
+}
+
+// Checks the size, and takes the message's share of its quota.
+Result<void> Messenger::admit(Outgoing& message, std::size_t bytes) const {
+    if (node_.is_shut_down()) return Errc::shutting_down;
+    const bool is_packet = message.may_be_packet();
+    auto fits = is_packet ? budget_.check_datagram_payload(bytes)
+                          : endpoint::check_stream_payload(bytes, stream_bytes_max_);
+    if (!fits) return fits;
+    message.to.meta = Bytes();
+    message.share = (is_packet ? context_.packet_quota : context_.stream_quota).take(message.to.name, bytes);
+    if (message.share) return {};
+    return Error{Errc::limit_exceeded,
+                 is_packet
+                     ? "too many small messages wait to be sent"
+                     : "too many messages wait for streams; see limits.open_calls and limits.held_bytes"};
+}
+
+void Messenger::post(Outgoing message) {
+    submit(
+        [this, queued = std::move(message)](TimePoint now) mutable { core_.send(now, std::move(queued)); });
+}
+
+Result<void> Messenger::send_best_effort(const Node& to, BytesView payload) {
+    Outgoing message{to, {}, Route::packet};
+    if (auto admitted = admit(message, payload.size()); !admitted) return admitted;
+    if (auto named = endpoint::check_node_name(requires_node_names_, to.name); !named) return named;
+    message.message = to_bytes(payload);
+    post(std::move(message));
+    return {};
+}
+
+OpId Messenger::start(OpId id, Result<Outgoing> message, Done done) {
+    if (id == OpId{}) id = node_.reserve();
+    const auto shared = std::make_shared<Result<Outgoing>>(std::move(message));
+    return node_.open(id, std::move(done), [this, id, shared]() -> Result<void> {
+        if (!*shared) return shared->error();
+        Outgoing& outgoing = **shared;
+        outgoing.operation = id;
+        const TimePoint now = engine().now();
+        if (messaging::is_of_call(outgoing.message)) return core_.request(now, std::move(outgoing));
+        core_.send(now, std::move(outgoing));
+        return {};
+    });
+}
+
+OpId Messenger::request(OpId id, Draft draft, Done done) {
+    if (draft.timeout <= Duration::zero())
+        return start(id, Error{Errc::invalid_argument, "a request needs a positive timeout"},
+                     std::move(done));
+    draft.part = {draft.mode == SendMode::stream ? CallPart::stream_request : CallPart::request, 1};
+    return start(id, prepare(draft), std::move(done));
+}
+
+Result<void> Messenger::broadcast(std::string_view topic, BytesView payload, std::string_view key) {
+    auto envelope = envelope_for(topic, payload);
+    if (!envelope) return envelope.error();
+    if (key.size() > messaging::topic_key_bytes_max)
+        return wrong_length("the key of a broadcast", key,
+                            "at most " + std::to_string(messaging::topic_key_bytes_max));
+    envelope->key = key;
+    envelope->number = 1;
+    const std::size_t overhead = topic_overhead(*envelope);
+    if (const std::size_t limit = gossip_bytes_max(); overhead + payload.size() > limit)
+        return Error{Errc::message_too_large, "a broadcast on this topic holds at most " +
+                                                  std::to_string(limit - std::min(limit, overhead)) +
+                                                  " bytes, not " + std::to_string(payload.size())};
+    if (node_.is_shut_down()) return Errc::shutting_down;
+    auto share = context_.broadcast_quota.take({}, overhead + payload.size());
+    if (!share)
+        return Error{Errc::limit_exceeded, "too many broadcasts wait for gossip; see limits.broadcasts"};
+    submit(
+        [this, message = encode_topic_envelope(*envelope), held = std::move(share)](TimePoint now) mutable {
+            core_.broadcasts().add(now, std::move(message), std::move(held));
+            node_.wake_gossip_if_needed();
+        });
+    return {};
+}
+
+void Messenger::add_to(Stats& stats) const {
+    context_.counters.add_to(stats);
+    stats.posts_failed += *never_queued_;
+}
+
+net::Engine& Messenger::engine() { return node_.engine(); }
+
+// --- turns ---------------------------------------------------------------------------------------
+
+// After a lack of memory, the node's next step calls it again.
+void Messenger::wake() try {
+    const TimePoint due = core_.next_deadline();
+    if (has_turn_ || due == TimePoint::max()) return;
+    if (due >= timer_due_ && !core_.is_drained(engine().now())) return;
+    has_turn_ = true;
+    engine().post([this](std::error_code refused) {
+        if (!refused) take_turn();
+    });
+} catch (const std::bad_alloc&) {
+    has_turn_ = false;
+}
+
+void Messenger::take_turn() try {
+    TimePoint now = engine().now();
+    const TimePoint end = now + turn_time;
+    int handled = 0;
+    for (; handled < handlers_per_turn && now < end && core_.deliver_next(now); ++handled)
+        now = engine().now();
+    if (handled > 0) node_.wake_gossip_if_needed();
+    core_.advance(now);
+    flush();
+    core_.advance(now);
+    if (core_.is_drained(now)) node_.announce_leaves();
+    has_turn_ = false;
+    wake();
+} catch (const std::bad_alloc&) {
+    has_turn_ = false;
+}
+
+// The timer is never postponed: under load, that would cost more than an early turn now and then.
+void Messenger::flush() {
+    bool is_complete = false;
+    engine().step([&](endpoint::Endpoint& endpoint, TimePoint now, endpoint::Actions& out) {
+        EndpointWire wire(node_, endpoint, now, out);
+        core_.flush(now, wire);
+        if (const TimePoint due = core_.next_deadline(); due > now && due < timer_due_) {
+            if (timer_due_ != TimePoint::max()) endpoint.cancel(now, timer_, out);
+            timer_ = node_.reserve();
+            timer_due_ = std::min(due, now + longest_timer);
+            endpoint.begin(now, timer_, endpoint::Timer{.time = timer_due_}, out);
+        }
+        is_complete = true;
+    });
+    if (!is_complete) throw std::bad_alloc();  // the engine has caught it
+}
+
+void Messenger::flush_packets() try {
+    if (core_.next_deadline() == TimePoint::min()) flush();
+    while (core_.outbox().has_packets()) flush();
+} catch (const std::bad_alloc&) {  // stop() counts the rest
+}
+
+void Messenger::on_kept(endpoint::KeptReport& report) {
+    const TimePoint now = engine().now();
+    if (report.end.code) {
+        core_.inbox().on_closed(report.id);
+        core_.outbox().on_closed(now, report.id, report.end);
+    } else if (report.is_accepted) {
+        core_.inbox().on_frame(now, report.id, report.from, std::move(report.message));
+    } else {
+        core_.outbox().on_frame(now, report.id, report.message);
+    }
+    wake();
+}
+
+void Messenger::on_finish(const endpoint::Finish& finish) {
+    if (finish.operation == timer_) timer_due_ = TimePoint::max();
+    core_.outbox().on_written(finish.operation, finish.error);
+    wake();
+}
+
+void Messenger::stop() try {
+    has_turn_ = true;  // for good
+    message_handlers_.forget_all();
+    request_handlers_.forget_all();
+    restart_handlers_.forget_all();
+    core_.stop();
+} catch (const std::bad_alloc&) {  // the node ends the operations that are left
+}
+
+// --- the host of messaging -----------------------------------------------------------------------
+
+std::optional<core::CompactNode> Messenger::find_member(std::string_view name) const {
+    return node_.view().find(name);
+}
+std::size_t Messenger::member_count() const { return node_.view().member_count(); }
+bool Messenger::has_left() const { return node_.view().has_left(); }
+
+bool Messenger::handle_message(const TopicMessage& message) {
+    const auto handler = message_handlers_.find(message.topic);
+    if (handler == nullptr) return false;
+    Memberlist node = node_.handle();
+    (*handler)(node, message);
+    return true;
+}
+
+// The text of an exception stays in our log, because it may hold more than the caller should see.
+bool Messenger::handle_request(TopicMessage request, messaging::RequestId id, SendMode reply_mode) {
+    const auto handler = request_handlers_.find(request.topic);
+    if (handler == nullptr) return false;
+    const auto open = std::make_shared<OpenRequest>(node_.weak_from_this(), request, id, reply_mode);
+    const TopicRequest handed{std::move(request), std::bind_front(&OpenRequest::reply, open),
+                              std::bind_front(&OpenRequest::fail, open)};
+    const auto on_exception = [&](std::string_view what) {
+        std::ignore = open->fail("the handler threw an exception");
+        context_.log.write(LogLevel::error, "the handler of requests on {topic} threw: {error}",
+                           {{"topic", handed.topic}, {"error", what}});
+    };
+    try {
+        Memberlist node = node_.handle();
+        (*handler)(node, handed);
+    } catch (const std::exception& exception) {
+        on_exception(exception.what());
+    } catch (...) {
+        on_exception("not a std::exception");
+    }
+    return true;
+}
+
+void Messenger::on_restart(std::string_view member) {
+    const auto handler = restart_handlers_.find({});
+    const auto restarted = find_member(member);
+    if (handler == nullptr || !restarted) return;
+    Memberlist node = node_.handle();
+    (*handler)(node, restarted->to_node());
+}
+
+void Messenger::finish(OpId operation, Error error, Bytes reply) {
+    node_.complete({.operation = operation, .error = std::move(error), .reply = std::move(reply)});
+}
+
+}  // namespace memberlist::api

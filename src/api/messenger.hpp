@@ -1,0 +1,116 @@
+// Messenger: runs src/messaging on a node's engine, and calls the application's handlers.
+//
+// The calling thread checks and encodes a message and takes its share of a quota; the engine's
+// thread queues it. Sending and delivering happen in short turns, between the engine's other work.
+#pragma once
+
+#include <atomic>
+#include <new>
+
+#include "api/handler_table.hpp"
+#include "frame/packet_budget.hpp"
+#include "messaging/messaging.hpp"
+#include "net/engine.hpp"
+
+namespace memberlist::api {
+
+class RunningNode;
+
+// What the application wants to send to one member.
+struct Draft {
+    std::string_view member;
+    std::string_view topic;
+    BytesView payload;
+    SendMode mode = SendMode::automatic;
+    Duration timeout{};
+    messaging::CallPart part{};
+    const Node* former_member = nullptr;  // the receiver if `member` is no longer one
+};
+
+class Messenger final : private messaging::Host {
+public:
+    using Done = Completion<endpoint::Finish>;
+
+    // `node` owns this object.
+    Messenger(RunningNode& node, const Config& config, const frame::FrameConfig& frames,
+              const HashKey& hash_key, Telemetry telemetry);
+
+    // --- for any thread; see Memberlist, and RunningNode::begin() for `id` and `done` ---
+    Result<messaging::Outgoing> prepare(const Draft& draft);
+    void post(messaging::Outgoing message);
+    // Sends a message or request as an operation.
+    OpId start(OpId id, Result<messaging::Outgoing> message, Done done);
+    OpId request(OpId id, Draft draft, Done done);
+    Result<void> send_best_effort(const Node& to, BytesView payload);
+    Result<void> broadcast(std::string_view topic, BytesView payload, std::string_view key);
+    void mute() { core_.broadcasts().numbers().mute(); }
+    void set_handler(std::string topic, MessageHandler handler);
+    void set_request_handler(std::string topic, RequestHandler handler) {
+        request_handlers_.set(std::move(topic), std::move(handler));
+    }
+    void set_restart_handler(RestartHandler handler) { restart_handlers_.set({}, std::move(handler)); }
+    // Calls `task` with the time, on the engine's thread, or else counts a message as failed.
+    template <class Task>
+    void submit(Task task) {
+        engine().post([this, failed = never_queued_, run = std::move(task)](std::error_code refused) mutable {
+            if (refused) return void(++*failed);
+            try {
+                run(engine().now());
+            } catch (const std::bad_alloc&) {
+                ++*failed;
+            }
+            wake();
+        });
+    }
+    void add_to(Stats& stats) const;
+
+    // --- for the engine's thread ---
+    // Call it after each input to core(), so that the next turn is taken in time.
+    void wake();
+    void on_kept(endpoint::KeptReport& report);
+    // An operation has ended that is not the application's.
+    void on_finish(const endpoint::Finish& finish);
+    // Sends all that needs no waiting. Only from a posted command.
+    void flush_packets();
+    void stop();
+
+    messaging::Messaging& core() { return core_; }
+    messaging::Context& context() { return context_; }
+    const messaging::Context& context() const { return context_; }
+    std::size_t gossip_bytes_max() const { return budget_.gossip_payload_bytes_max(); }
+
+private:
+    std::optional<core::CompactNode> find_member(std::string_view name) const override;
+    std::size_t member_count() const override;
+    bool has_left() const override;
+    bool handle_message(const TopicMessage& message) override;
+    bool handle_request(TopicMessage request, messaging::RequestId id, SendMode reply_mode) override;
+    bool watches_restarts() const override { return restart_handlers_.find({}) != nullptr; }
+    void on_restart(std::string_view member) override;
+    void finish(OpId operation, Error error, Bytes reply) override;
+
+    Result<messaging::TopicEnvelope> envelope_for(std::string_view topic, BytesView payload);
+    Result<void> admit(messaging::Outgoing& message, std::size_t bytes) const;
+    net::Engine& engine();
+    void take_turn();
+    void flush();
+
+    RunningNode& node_;
+    const frame::PacketBudget budget_;
+    const std::size_t stream_bytes_max_;
+    const bool uses_topics_;
+    const bool requires_node_names_;
+    messaging::Context context_;
+    messaging::Messaging core_;
+    HandlerTable<MessageHandler> message_handlers_;
+    HandlerTable<RequestHandler> request_handlers_;
+    HandlerTable<RestartHandler> restart_handlers_;
+    // Shared with tasks, which the engine may hold for longer than this object lives.
+    const std::shared_ptr<std::atomic<std::uint64_t>> never_queued_ =
+        std::make_shared<std::atomic<std::uint64_t>>(0);
+    bool has_turn_ = false;  // one is posted or running
+    OpId timer_{};
+    TimePoint timer_due_ = TimePoint::max();
+};
+
+}  // namespace memberlist::api

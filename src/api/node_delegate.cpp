@@ -1,0 +1,98 @@
+#include "api/node_delegate.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace memberlist::api {
+
+using messaging::Relay;
+
+NodeDelegate::NodeDelegate(const Config& config, std::size_t gossip_bytes_max, messaging::Context& context,
+                           messaging::Messaging& topics)
+    : retransmit_mult_(config.retransmit_mult),
+      delegate_(config.delegate.get()),
+      context_(context),
+      topics_(topics),
+      relay_(config.limits.broadcasts, gossip_bytes_max, context.hash_key,
+             config.transport != nullptr && config.limits.packet_bytes > NodeLimits{}.packet_bytes),
+      metadata_(config.metadata) {}
+
+bool NodeDelegate::relay(TimePoint now, BytesView message) {
+    const Relay::Outcome outcome = relay_.add(now, message);
+    if (outcome == Relay::Outcome::memory_full)
+        context_.log.write(LogLevel::warn, "a user message is not relayed: limits.broadcasts is reached");
+    if (outcome == Relay::Outcome::too_large)
+        context_.log.write(LogLevel::warn,
+                           "a user message of {bytes} bytes is not relayed: see udp_buffer_size",
+                           {{"bytes", message.size()}});
+    return outcome == Relay::Outcome::travels_alone;
+}
+
+void NodeDelegate::expire(TimePoint now) {
+    relay_.expire(now);
+    context_.counters.set<&Stats::relayed_messages>(relay_.relayed());
+    context_.counters.set<&Stats::relayed_messages_dropped>(relay_.dropped());
+}
+
+Result<void> NodeDelegate::set_metadata(Bytes metadata) {
+    if (is_metadata_delegated_)
+        return Error{Errc::invalid_argument, "the delegate supplies the metadata; call update_metadata()"};
+    metadata_ = std::move(metadata);
+    return {};
+}
+
+Bytes NodeDelegate::node_meta(std::size_t limit) {
+    Bytes delegated = delegate_ != nullptr ? delegate_->node_meta(limit) : Bytes();
+    is_metadata_delegated_ = !delegated.empty();
+    if (delegated.empty()) return metadata_;
+    const bool is_replaced = !std::exchange(metadata_, {}).empty();
+    if (is_replaced)
+        context_.telemetry.log.warn("our metadata is dropped, because the delegate supplies its own");
+    return delegated;
+}
+
+// Early messages need the steps of the gossip to expire in time.
+bool NodeDelegate::needs_gossip_rounds() {
+    return topics_.broadcasts().needs_gossip_rounds() || relay_.size() > 0 ||
+           topics_.receiver().has_early_messages() ||
+           (delegate_ != nullptr && delegate_->needs_gossip_rounds());
+}
+
+Bytes NodeDelegate::local_state(bool join) {
+    return delegate_ == nullptr ? Bytes() : delegate_->local_state(join);
+}
+
+void NodeDelegate::merge_remote_state(BytesView state, bool join) {
+    if (delegate_ != nullptr) delegate_->merge_remote_state(state, join);
+}
+
+// Our queue, the delegate and the relay take turns at being asked first, so none starves another.
+std::vector<Bytes> NodeDelegate::broadcasts(std::size_t overhead, std::size_t limit) {
+    std::vector<Bytes> taken;
+    std::size_t left = limit;
+    const auto take_from = [&](auto& queue, std::uint32_t extra_transmits) {
+        const std::size_t before = taken.size();
+        const auto transmits = core::retransmit_limit(retransmit_mult_, context_.host.member_count());
+        queue.take(overhead, left, transmits + extra_transmits, taken);
+        for (std::size_t i = before; i < taken.size(); ++i) left -= taken[i].size() + overhead;
+    };
+    const auto take_ours = [&] { take_from(topics_.broadcasts(), 0); };
+    // More often than other gossip: a member that knows the application would repair a miss in its
+    // next push/pull, and we cannot.
+    const auto take_relayed = [&] { take_from(relay_, retransmit_mult_); };
+    const bool is_relays_turn = ++packets_ % 3 == 0;
+    if (is_relays_turn) take_relayed();
+    is_our_turn_ = !is_our_turn_;
+    if (is_our_turn_) take_ours();
+    if (delegate_ != nullptr && left > overhead) {
+        for (Bytes& message : delegate_->broadcasts(overhead, left)) {
+            left -= std::min(left, message.size() + overhead);
+            taken.push_back(std::move(message));
+        }
+    }
+    if (!is_our_turn_) take_ours();
+    if (!is_relays_turn) take_relayed();
+    return taken;
+}
+
+}  // namespace memberlist::api

@@ -1,0 +1,43 @@
+// NodeDelegate: a Delegate between the core and the application's. It adds broadcasts on topics,
+// relayed messages and Config::metadata, and forwards everything else. For the engine's thread.
+#pragma once
+
+#include "messaging/messaging.hpp"
+#include "messaging/relay.hpp"
+
+namespace memberlist::api {
+
+class NodeDelegate final : public Delegate {
+public:
+    // `context`, `topics` and the delegate of `config`, if any, outlive the engine.
+    // `gossip_bytes_max`: the size of the largest broadcast.
+    NodeDelegate(const Config& config, std::size_t gossip_bytes_max, messaging::Context& context,
+                 messaging::Messaging& topics);
+
+    // Gossips an ordinary user message on, unless it was seen recently. Returns true if the caller
+    // has to send it, because it fits no gossip packet.
+    bool relay(TimePoint now, BytesView message);
+    // Call it after each step.
+    void expire(TimePoint now);
+    // Replaces our metadata. `invalid_argument` if the delegate supplies some.
+    Result<void> set_metadata(Bytes metadata);
+
+    Bytes node_meta(std::size_t limit) override;
+    std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) override;
+    bool needs_gossip_rounds() override;
+    Bytes local_state(bool join) override;
+    void merge_remote_state(BytesView state, bool join) override;
+
+private:
+    const std::uint32_t retransmit_mult_;
+    Delegate* const delegate_;
+    messaging::Context& context_;
+    messaging::Messaging& topics_;
+    messaging::Relay relay_;
+    bool is_our_turn_ = false;
+    unsigned packets_ = 0;
+    Bytes metadata_;
+    bool is_metadata_delegated_ = false;  // the delegate's last answer was not empty
+};
+
+}  // namespace memberlist::api

@@ -1,0 +1,1 @@
+memberlist_module(messaging USES base wire core)

@@ -1,0 +1,94 @@
+#include "messaging/broadcasts.hpp"
+
+namespace memberlist::messaging {
+
+void Broadcasts::add(TimePoint now, Bytes message, Quota::Share share) {
+    numbers_.on_broadcast(now);
+    const TopicEnvelope envelope = decode_topic_envelope(message).value();
+    std::string slot = envelope.key.empty() ? std::string() : name_in_queue(envelope);
+    Ticket ticket = ++last_ticket_;
+    if (!slot.empty()) ticket = by_slot_.emplace(slot, ticket).first->second;
+    backlog_[ticket] = {std::move(message), std::move(share), std::move(slot)};
+    update();
+}
+
+// A crowded queue means that the cluster cannot keep up. Then ours go one at a time.
+void Broadcasts::admit() {
+    while (!backlog_.empty()) {
+        if (!under_way_.empty() &&
+            (gossip_.is_crowded() || numbers_.last() - under_way_.begin()->first >= numbers_under_way))
+            return;
+        auto& [ticket, waiting] = *backlog_.begin();
+        const std::uint64_t number = numbers_.next();
+        set_envelope_number(waiting.message, number);
+        gossip_.add_own(decode_topic_envelope(waiting.message).value(), waiting.message, OpId{number});
+        under_way_.emplace(number, UnderWay{ticket});
+        by_slot_.erase(waiting.slot);
+        backlog_.erase(backlog_.begin());
+    }
+}
+
+void Broadcasts::take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit,
+                      std::vector<Bytes>& out) {
+    if (numbers_.is_muted()) return;
+    if (numbers_.are_settled()) admit();
+    const std::size_t before = out.size();
+    gossip_.take(overhead, limit, transmit_limit, out);
+    for (std::size_t i = before; i < out.size() && !under_way_.empty(); ++i) {
+        const TopicEnvelope sent = decode_topic_envelope(out[i]).value();
+        const auto ours = under_way_.find(sent.number.value_or(0));
+        if (ours != under_way_.end() && sent.sender == context_.name) ours->second.was_sent = true;
+    }
+    update();
+}
+
+bool Broadcasts::accept(TimePoint now, const TopicEnvelope& envelope, const UserMessage& message) {
+    const auto refuse = [&](Errc reason) {
+        context_.drop({reason, std::string(envelope.sender)}, message.from);
+        return false;
+    };
+    if (envelope.number > numbers_.highest_plausible()) return refuse(Errc::future_broadcast);
+    const Novelty novelty = gossip_.add(now, envelope, message.payload);
+    update();
+    if (novelty == Novelty::stale) numbers_.on_stale(now, envelope.sender);
+    if (novelty == Novelty::stale && stale_senders_.emplace(envelope.sender).second)
+        context_.log.write(
+            LogLevel::warn,
+            "broadcasts of {node} are dropped, because newer ones have arrived from it; its clock "
+            "may have been set back",
+            {{"node", envelope.sender}});
+    const bool is_outdated = novelty == Novelty::stale || novelty == Novelty::replaced;
+    return is_outdated ? refuse(Errc::stale_broadcast) : novelty == Novelty::news;
+}
+
+void Broadcasts::forget(const std::string& member) {
+    gossip_.forget(member);
+    stale_senders_.erase(member);
+}
+
+bool Broadcasts::has_any_up_to(Ticket ticket) const {
+    if (numbers_.is_muted()) return false;
+    return (!backlog_.empty() && backlog_.begin()->first <= ticket) ||
+           (!under_way_.empty() && under_way_.begin()->second.ticket <= ticket);
+}
+
+std::size_t Broadcasts::drop_unsent() {
+    const std::size_t count =
+        backlog_.size() + std::erase_if(under_way_, [](const auto& entry) { return !entry.second.was_sent; });
+    backlog_.clear();
+    by_slot_.clear();
+    unsent_dropped_ += count;
+    update();
+    return count;
+}
+
+// Call it whenever a queue may have changed.
+void Broadcasts::update() {
+    gossip_.take_finished(finished_);
+    for (const OpId number : finished_) under_way_.erase(static_cast<std::uint64_t>(number));
+    finished_.clear();
+    context_.counters.set<&Stats::queued_topic_broadcasts>(gossip_.size() + backlog_.size());
+    context_.counters.set<&Stats::topic_broadcasts_dropped>(gossip_.dropped() + unsent_dropped_);
+}
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,71 @@
+// Broadcasts: sends ours, and decides which of those that arrive are delivered.
+//
+// Ours wait in a backlog, oldest first, and get their numbers when gossip has room for them. So the
+// numbers that are under way stay within what every receiver can tell apart, and a broadcast that
+// is replaced in the backlog uses up none. Not thread-safe, except where TopicNumbers is.
+#pragma once
+
+#include <set>
+
+#include "messaging/topic_broadcasts.hpp"
+#include "messaging/topic_numbers.hpp"
+
+namespace memberlist::messaging {
+
+class Broadcasts {
+public:
+    // Go programs and releases up to 0.2 tell 1,024 numbers apart.
+    static constexpr std::uint64_t numbers_under_way = 1'000;
+
+    // `context` and `outbox` outlive this object. `message_bytes_max`: see TopicBroadcasts.
+    Broadcasts(Context& context, Outbox& outbox, std::size_t message_bytes_max)
+        : context_(context),
+          gossip_(context.limits.broadcasts, message_bytes_max, context.hash_key),
+          numbers_(context, outbox, gossip_) {}
+
+    // `message` is an encoded broadcast with any number.
+    void add(TimePoint now, Bytes message, Quota::Share share);
+    // Returns whether to deliver a member's broadcast, and passes it on if it is news.
+    bool accept(TimePoint now, const TopicEnvelope& envelope, const UserMessage& message);
+    // If the member returns, its numbers may start anywhere.
+    void forget(const std::string& member);
+
+    // See TopicBroadcasts::take().
+    void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
+    bool needs_gossip_rounds() const { return gossip_.size() + backlog_.size() > 0 && !numbers_.is_muted(); }
+
+    Ticket last_ticket() const { return last_ticket_; }
+    // Whether one of ours has not been gossiped often enough yet.
+    bool has_any_up_to(Ticket ticket) const;
+    // Counts those of ours that have never been sent as dropped. Returns how many.
+    std::size_t drop_unsent();
+
+    TopicNumbers& numbers() { return numbers_; }
+
+private:
+    struct Waiting {
+        Bytes message;
+        Quota::Share share;
+        std::string slot;  // the topic and the key; empty without a key
+    };
+    struct UnderWay {
+        Ticket ticket = 0;
+        bool was_sent = false;
+    };
+
+    void admit();
+    void update();
+
+    Context& context_;
+    TopicBroadcasts gossip_;
+    TopicNumbers numbers_;
+    std::map<Ticket, Waiting> backlog_;
+    std::map<std::string, Ticket> by_slot_;
+    std::map<std::uint64_t, UnderWay> under_way_;  // by number
+    std::vector<OpId> finished_;                   // reused
+    Ticket last_ticket_ = 0;
+    std::uint64_t unsent_dropped_ = 0;
+    std::set<std::string, std::less<>> stale_senders_;  // for which the log has a warning
+};
+
+}  // namespace memberlist::messaging

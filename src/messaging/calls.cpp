@@ -1,0 +1,177 @@
+#include "messaging/calls.hpp"
+
+#include <algorithm>
+#include <new>
+
+#include "memberlist/text.hpp"
+
+namespace memberlist::messaging {
+
+namespace {
+
+Error error_of(Verdict verdict, const std::string& member, BytesView text = {}) {
+    switch (verdict) {
+        case Verdict::no_handler:
+            return about_member(Errc::unhandled_topic, member, " has no handler for this request");
+        case Verdict::leaving:
+            return about_member(Errc::unknown_node, member, " is leaving, and has not handled the request");
+        case Verdict::forgotten:
+            return about_member(Errc::no_response, member, " has restarted, or has forgotten the request");
+        case Verdict::dropped:
+            return about_member(Errc::no_response, member, " has dropped the request without an answer");
+        case Verdict::accepted:
+        case Verdict::failed: break;
+    }
+    return {Errc::remote_error, render_text(as_text(text), failure_text_bytes_max, TextForm::printable)};
+}
+
+Error gone_error(const std::string& member) {
+    return about_member(Errc::no_response, member, " failed or left before it replied");
+}
+
+}  // namespace
+
+Result<void> Calls::start(TimePoint now, Outgoing request) {
+    if (!context_.host.find_member(request.to.name))
+        return about_member(Errc::unknown_node, request.to.name, " is no longer a member");
+    if (open_.size() >= context_.limits.open_calls)
+        return Error{Errc::limit_exceeded, "too many requests are open; see limits.open_calls"};
+    const OpId operation = request.operation;
+    Call fresh{.member = request.to,
+               .topic = std::string(decode_topic_envelope(request.message).value().topic),
+               .number = context_.next_token(),
+               .started = now,
+               .deadline = request.deadline};
+    set_envelope_number(request.message, fresh.number);
+    if (request.may_be_packet()) fresh.request = request.message;
+    std::size_t& count = count_by_member_[request.to.name];
+    Call& call = open_.emplace(operation, std::move(fresh)).first->second;
+    if (++count > Peer::burst_packets && request.route == Route::packet_unless_busy)
+        request.route = Route::connection_first;
+    context_.counters.count<&Stats::requests>();
+    try {
+        by_number_.emplace(call.number, operation);
+        schedule(operation, call, now + std::min(context_.probe_timeout * 2 / 5, (call.deadline - now) / 3));
+        call.ticket = outbox_.add(now, std::move(request));
+    } catch (const std::bad_alloc&) {
+        end(operation, Errc::limit_exceeded);
+    }
+    return {};
+}
+
+bool Calls::end(OpId operation, Error error, Bytes reply) {
+    auto ended = open_.extract(operation);
+    if (ended.empty()) return false;
+    Call& call = ended.mapped();
+    by_number_.erase(call.number);
+    timers_.cancel(call.timer);
+    if (--count_by_member_.at(call.member.name) == 0) count_by_member_.erase(call.member.name);
+    if (call.is_awaited) --awaited_;
+    if (error.code) context_.counters.count<&Stats::requests_failed>();
+    context_.host.finish(operation, std::move(error), std::move(reply));
+    if (call.ticket != 0) outbox_.withdraw(call.member.name, call.ticket, Errc::operation_canceled);
+    return true;
+}
+
+void Calls::end_all(const Error& why) {
+    while (!open_.empty()) end(open_.begin()->first, why);
+}
+
+// After a repeat has failed, the reply to the packet may still come.
+void Calls::on_outcome(const Outcome& outcome) {
+    const auto found = open_.find(outcome.operation);
+    if (found == open_.end() || found->second.ticket != outcome.ticket) return;
+    Call& call = found->second;
+    call.ticket = 0;
+    call.run = outcome.run;
+    if (outcome.run != 0) call.request = Bytes();
+    if (outcome.verdict != Verdict::accepted) {
+        end(outcome.operation, error_of(outcome.verdict, call.member.name));
+    } else if (outcome.error.code && !call.is_repeated) {
+        context_.counters.count<&Stats::posts_failed>();
+        end(outcome.operation, outcome.error);
+    }
+}
+
+// An answer that comes late or twice is no fault.
+void Calls::on_answer(CallPart part, TopicMessage answer) {
+    const auto found = by_number_.find(part.call);
+    if (found == by_number_.end()) return;
+    const OpId operation = found->second;
+    const Call& call = open_.at(operation);
+    if (call.member.name != answer.sender.name || call.topic != answer.topic) return;
+    Bytes& payload = answer.payload;
+    Error error = Errc::ok;
+    if (part.role == CallPart::failure) {
+        const auto verdict = payload.empty() ? Verdict::no_handler : static_cast<Verdict>(payload.front());
+        if (!payload.empty()) payload.erase(payload.begin());
+        error = error_of(verdict, call.member.name, payload);
+    }
+    end(operation, std::move(error), std::move(payload));
+}
+
+std::vector<OpId> Calls::calls_to(const std::string& member) const {
+    std::vector<OpId> operations;
+    if (!count_by_member_.contains(member)) return operations;
+    for (const auto& [operation, call] : open_) {
+        if (call.member.name == member) operations.push_back(operation);
+    }
+    return operations;
+}
+
+// News of a leave may overtake the member's last replies.
+void Calls::on_gone(TimePoint now, const std::string& member, bool has_left) {
+    for (const OpId operation : calls_to(member)) {
+        Call& call = open_.at(operation);
+        call.has_member_left = true;
+        call.deadline = std::min(call.deadline, has_left ? now + context_.probe_timeout : now);
+        schedule(operation, call, call.deadline);
+    }
+}
+
+void Calls::on_new_run(const std::string& member, std::uint64_t run) {
+    for (const OpId operation : calls_to(member)) {
+        const Call& call = open_.at(operation);
+        if (call.run != 0 && call.run != run)
+            end(operation, about_member(Errc::no_response, member, " restarted before it replied"));
+    }
+}
+
+void Calls::schedule(OpId operation, Call& call, TimePoint time) {
+    timers_.cancel(call.timer);
+    call.timer = timers_.schedule(std::min(time, call.deadline), operation);
+}
+
+void Calls::on_deadline(TimePoint now) {
+    // On a grid, so that all calls to a member share one check.
+    const Duration interval = 2 * context_.probe_timeout;
+    while (const auto operation = timers_.pop_due(now)) {
+        Call& call = open_.at(*operation);
+        schedule(*operation, call, now + interval - now.time_since_epoch() % interval);
+        if (now >= call.deadline) {
+            end(*operation, call.has_member_left ? gone_error(call.member.name) : Errc::timed_out);
+        } else if (call.ticket == 0) {
+            check(now, *operation, call);
+        }
+    }
+}
+
+void Calls::check(TimePoint now, OpId operation, Call& call) {
+    if (call.request.empty()) {
+        if (now - call.started >= context_.probe_timeout) outbox_.check_run(now, call.member);
+        return;
+    }
+    call.is_repeated = true;
+    call.ticket = outbox_.add(now, {.to = call.member,
+                                    .message = call.request,
+                                    .route = Route::repeat,
+                                    .operation = operation,
+                                    .first_sent = call.started});
+}
+
+void Calls::await_open() {
+    for (auto& [operation, call] : open_) call.is_awaited = true;
+    awaited_ = open_.size();
+}
+
+}  // namespace memberlist::messaging

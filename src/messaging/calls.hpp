@@ -1,0 +1,67 @@
+// Calls: our requests that wait for their replies.
+//
+// A request that went out in a packet and is not answered soon is repeated on the connection. Once
+// the member has confirmed a request, we only keep checking that it has not restarted. Each call
+// ends with exactly one Host::finish(). Not thread-safe.
+#pragma once
+
+#include <unordered_map>
+
+#include "messaging/outbox.hpp"
+#include "messaging/topic_envelope.hpp"
+
+namespace memberlist::messaging {
+
+class Calls {
+public:
+    // Both outlive this object.
+    Calls(Context& context, Outbox& outbox) : context_(context), outbox_(outbox) {}
+
+    // `request` has an operation and a deadline, and gets its number here. After an error, no call
+    // is open.
+    Result<void> start(TimePoint now, Outgoing request);
+    // Returns false if the operation is not an open call.
+    bool end(OpId operation, Error error, Bytes reply = {});
+    void end_all(const Error& why);
+
+    void on_outcome(const Outcome& outcome);
+    void on_answer(CallPart part, TopicMessage answer);
+    void on_gone(TimePoint now, const std::string& member, bool has_left);
+    void on_new_run(const std::string& member, std::uint64_t run);
+    void on_deadline(TimePoint now);
+    TimePoint next_deadline() const { return timers_.next().value_or(TimePoint::max()); }
+
+    // Marks the calls that are open now. awaited() counts those of them that still are.
+    void await_open();
+    std::size_t awaited() const { return awaited_; }
+
+private:
+    struct Call {
+        Node member;
+        std::string topic;
+        std::uint64_t number = 0;
+        TimePoint started;
+        TimePoint deadline;
+        Bytes request{};        // while it may have to be repeated
+        Ticket ticket = 0;      // while it is queued
+        std::uint64_t run = 0;  // of the member, once it has confirmed the request
+        bool is_repeated = false;
+        bool has_member_left = false;
+        bool is_awaited = false;
+        TimerId timer{};
+    };
+
+    std::vector<OpId> calls_to(const std::string& member) const;
+    void schedule(OpId operation, Call& call, TimePoint time);
+    void check(TimePoint now, OpId operation, Call& call);
+
+    Context& context_;
+    Outbox& outbox_;
+    std::map<OpId, Call> open_;
+    std::unordered_map<std::uint64_t, OpId> by_number_;
+    std::map<std::string, std::size_t> count_by_member_;
+    DeadlineIndex<OpId> timers_;
+    std::size_t awaited_ = 0;
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,45 @@
+#include "messaging/context.hpp"
+
+#include <algorithm>
+
+#include "memberlist/text.hpp"
+
+namespace memberlist::messaging {
+
+Context::Context(const Config& config, const HashKey& key, Host& node, Telemetry sinks)
+    : name(config.name),
+      limits(config.limits),
+      tcp_timeout(config.tcp_timeout),
+      probe_timeout(config.probe_timeout),
+      hash_key(key),
+      host(node),
+      telemetry(std::move(sinks)),
+      clock_(config.clock) {}
+
+std::uint64_t Context::time_of_day() const {
+    const auto time = clock_ != nullptr ? clock_->time_of_day() : std::chrono::system_clock::now();
+    return static_cast<std::uint64_t>(
+        std::max<std::int64_t>(1, time.time_since_epoch() / std::chrono::microseconds(1)));
+}
+
+std::uint64_t Context::next_token() { return hash('\0' + std::to_string(++tokens_)) | 1; }
+
+void Context::drop(const Error& error, const SocketAddress& from) {
+    const auto reason = static_cast<Errc>(error.code.value());
+    telemetry.log.debug("a message on a topic was dropped: {reason}: {error} (from: {from})",
+                        {{"reason", errc_name(reason)}, {"error", error}, {"from", from}});
+    telemetry.metrics.count("memberlist.drops", {"reason", errc_name(reason)});
+    const std::lock_guard lock(drops_mutex_);
+    drops_.count(reason);
+}
+
+DropCounters Context::drops() const {
+    const std::lock_guard lock(drops_mutex_);
+    return drops_;
+}
+
+Error about_member(Errc code, std::string_view member, std::string_view what) {
+    return {code, render_text(member, name_bytes_shown, TextForm::quoted).append(what)};
+}
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,62 @@
+// Context: the settings, quotas, log and counters that all parts of messaging share.
+//
+// Its constants, counters.add_to() and drops() are for any thread.
+#pragma once
+
+#include <mutex>
+#include <string>
+
+#include "base/counters.hpp"
+#include "base/drop_counters.hpp"
+#include "base/keyed_hash.hpp"
+#include "base/log_limit.hpp"
+#include "base/telemetry.hpp"
+#include "memberlist/config.hpp"
+#include "messaging/host.hpp"
+#include "messaging/quota.hpp"
+
+namespace memberlist::messaging {
+
+class Context {
+public:
+    // `node` outlives this object.
+    Context(const Config& config, const HashKey& key, Host& node, Telemetry sinks);
+
+    // In microseconds since 1970; at least 1.
+    std::uint64_t time_of_day() const;
+    std::uint64_t hash(std::string_view text) const { return siphash::hash<1, 3>(secret_, text); }
+    // Returns a new number that only who has seen it can know. Never 0.
+    std::uint64_t next_token();
+
+    // Counts a received message that is not handled.
+    void drop(const Error& error, const SocketAddress& from);
+    DropCounters drops() const;
+
+    const std::string name;
+    const NodeLimits limits;
+    const Duration tcp_timeout;
+    const Duration probe_timeout;
+    const HashKey hash_key;
+    Host& host;
+    const Telemetry telemetry;
+    LimitedLog log{telemetry.log};
+    SharedCounters counters{telemetry.metrics};
+
+    // NodeLimits::open_calls and NodeLimits::broadcasts state these limits.
+    const Quota packet_quota{{.messages = 65'536, .bytes = 16 << 20}};
+    const Quota stream_quota{{.messages = limits.open_calls, .bytes = limits.held_bytes}};
+    const Quota broadcast_quota{{.messages = limits.broadcasts, .bytes = 2 << 20}};
+
+private:
+    const std::shared_ptr<Clock> clock_;
+    // Differs from run to run, even with a Config::random_seed.
+    const HashKey secret_{siphash::hash<1, 3>(hash_key, name), time_of_day()};
+    std::uint64_t tokens_ = 0;
+    mutable std::mutex drops_mutex_;
+    DropCounters drops_;
+};
+
+// An error whose text begins with the member's name.
+Error about_member(Errc code, std::string_view member, std::string_view what);
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,69 @@
+// Encodes and decodes the frames of a connection (docs/topics.md). Decoded frames hold views, valid
+// as long as the bytes that they were decoded from.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "memberlist/bytes.hpp"
+#include "memberlist/time.hpp"
+
+namespace memberlist::messaging {
+
+// What the receiver did with a message. All but the first concern requests. The values are those on
+// the wire.
+enum class Verdict : std::uint8_t {
+    accepted = 0,
+    no_handler = 1,
+    leaving = 2,    ///< It was not handled.
+    forgotten = 3,  ///< A repeat of a request that may have been handled.
+    failed = 4,     ///< The handler reports an error.
+    dropped = 5,    ///< The handler let go of it without an answer.
+};
+
+// Each frame returns the token of the frame that it answers. So a peer has to read what we write,
+// and a recorded frame cannot be replayed.
+struct Tokens {
+    std::uint64_t returned = 0;
+    std::uint64_t fresh = 0;
+};
+
+// The first frame, from the node that has accepted the connection.
+struct Greeting {
+    std::uint64_t token = 0;
+    std::uint64_t run = 0;  // differs after each restart; never 0
+    std::string_view name;
+};
+
+struct Record {
+    std::uint64_t number = 0;  // rises within a channel
+    // Only for a repeated request: how long before the dialer received our last frame it was first
+    // sent. May be negative.
+    std::optional<Duration> age;
+    BytesView envelope;
+};
+
+struct Batch {
+    static constexpr std::size_t records_max = 1'024;
+
+    Tokens tokens;
+    std::uint64_t channel = 0;  // the same on all connections from one run of a node to one member
+    std::vector<Record> records;
+};
+
+struct Confirmation {
+    Tokens tokens;
+    BytesView verdicts;  // a byte for each of the first records; the others are to be sent again
+};
+
+Bytes encode_frame(const Greeting& greeting);
+Bytes encode_frame(const Batch& batch);
+Bytes encode_frame(const Confirmation& confirmation);
+
+// nullopt: malformed.
+std::optional<Greeting> decode_greeting(BytesView frame);
+std::optional<Batch> decode_batch(BytesView frame);
+std::optional<Confirmation> decode_confirmation(BytesView frame);
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,57 @@
+// What messaging needs from the node around it: Host for the application's side, and Wire for the
+// network's. Neither calls back into messaging.
+#pragma once
+
+#include <compare>
+#include <optional>
+#include <string_view>
+
+#include "base/strong_id.hpp"
+#include "core/state/compact_node.hpp"
+#include "memberlist/operation.hpp"
+#include "memberlist/topic.hpp"
+
+namespace memberlist::messaging {
+
+// Identifies a request that we have received.
+struct RequestId {
+    std::uint64_t sender = 0;  // the keyed hash of its name
+    std::uint64_t call = 0;
+    friend auto operator<=>(const RequestId&, const RequestId&) = default;
+};
+
+struct Host {
+    virtual ~Host() = default;
+
+    // The members as the application knows them.
+    virtual std::optional<core::CompactNode> find_member(std::string_view name) const = 0;
+    virtual std::size_t member_count() const = 0;
+    virtual bool has_left() const = 0;
+
+    // Both return false if the topic has no handler. A request that has one is later passed to
+    // Responder::answer() or fail(), once.
+    virtual bool handle_message(const TopicMessage& message) = 0;
+    virtual bool handle_request(TopicMessage request, RequestId id, SendMode reply_mode) = 0;
+    // See Memberlist::on_restart().
+    virtual bool watches_restarts() const = 0;
+    virtual void on_restart(std::string_view member) = 0;
+    // Ends an operation. A code of zero means success.
+    virtual void finish(OpId operation, Error error, Bytes reply) = 0;
+};
+
+struct Wire {
+    virtual ~Wire() = default;
+
+    virtual void send_packet(const Node& to, BytesView message) = 0;
+    // Sends a message on a stream of its own. Outbox::on_written() hears the result, also after
+    // cancel_single().
+    virtual OpId send_single(const Node& to, Bytes message) = 0;
+    virtual void cancel_single(OpId single) = 0;
+
+    // Connections, on which both sides take turns. nullopt: too many streams are open.
+    virtual std::optional<StreamId> dial(const Node& to) = 0;
+    virtual void send_frame(StreamId connection, BytesView frame, bool may_compress) = 0;
+    virtual void close(StreamId connection) = 0;
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,48 @@
+#include "messaging/message_queue.hpp"
+
+namespace memberlist::messaging {
+
+void MessageQueue::add(Ticket ticket, Outgoing message) {
+    if (message.deadline != TimePoint::max()) deadlines_.emplace(message.deadline, ticket);
+    messages_.emplace_hint(messages_.end(), ticket, std::move(message));
+}
+
+void MessageQueue::end(Ticket ticket, Outcome outcome) {
+    const auto found = messages_.find(ticket);
+    if (found == messages_.end()) return;
+    const Outgoing& message = found->second;
+    outcome.operation = message.operation;
+    outcome.ticket = ticket;
+    if (outcome.error.code) outcome.member = message.to.name;
+    if (outcome.error.code || message.operation != OpId{}) outcomes_.push_back(std::move(outcome));
+    deadlines_.erase({message.deadline, ticket});
+    messages_.erase(found);
+}
+
+std::size_t MessageQueue::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen) {
+    const std::size_t before = messages_.size();
+    for (auto next = messages_.begin(); next != messages_.end();) {
+        const auto entry = next++;
+        if (is_chosen(entry->second)) end(entry->first, {.error = why});
+    }
+    return before - messages_.size();
+}
+
+void MessageQueue::expire(TimePoint now) {
+    while (next_deadline() <= now) {
+        const auto due = *deadlines_.begin();
+        end(due.second, {.error = Errc::timed_out});
+        deadlines_.erase(due);  // in case there was no memory for its message
+    }
+}
+
+void MessageQueue::move_packets_to(MessageQueue& other) {
+    for (auto next = messages_.begin(); next != messages_.end();) {
+        const auto entry = next++;
+        if (!entry->second.may_be_packet()) continue;
+        other.deadlines_.insert(deadlines_.extract({entry->second.deadline, entry->first}));
+        other.messages_.insert(messages_.extract(entry));
+    }
+}
+
+}  // namespace memberlist::messaging

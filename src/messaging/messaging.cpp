@@ -1,0 +1,146 @@
+#include "messaging/messaging.hpp"
+
+#include <algorithm>
+
+namespace memberlist::messaging {
+
+void Messaging::send(TimePoint now, Outgoing message) {
+    watch_run(now, message);
+    if (message.operation != OpId{}) sends_[message.operation] = {message.to.name, outbox_.last_ticket() + 1};
+    outbox_.add(now, std::move(message));
+}
+
+Result<void> Messaging::request(TimePoint now, Outgoing message) {
+    watch_run(now, message);
+    return calls_.start(now, std::move(message));
+}
+
+void Messaging::watch_run(TimePoint now, const Outgoing& message) {
+    if (message.route == Route::packet_unless_busy && context_.host.watches_restarts() &&
+        !outbox_.knows_run(message.to.name))
+        outbox_.check_run(now, message.to);
+}
+
+bool Messaging::cancel(OpId operation) {
+    const auto send = sends_.find(operation);
+    if (send == sends_.end()) return calls_.end(operation, Errc::operation_canceled);
+    outbox_.withdraw(send->second.member, send->second.ticket, Errc::operation_canceled);
+    report_outcomes();
+    return true;
+}
+
+// --- leaving -------------------------------------------------------------------------------------
+
+void Messaging::begin_drain(TimePoint deadline) {
+    if (drain_) {
+        drain_->deadline = std::min(drain_->deadline, deadline);
+        return;
+    }
+    drain_ = {.deadline = deadline};
+    responder_.set_draining(true);
+    calls_.await_open();
+}
+
+bool Messaging::has_work_for(Drain& drain) {
+    if (drain.has_requests) {
+        if (responder_.open_count() > 0 || calls_.awaited() > 0) return true;
+        drain = {drain.deadline, false, outbox_.last_ticket(), broadcasts_.last_ticket()};
+    }
+    return (broadcasts_.has_any_up_to(drain.last_broadcast) && context_.host.member_count() > 1) ||
+           outbox_.has_any_up_to(drain.last_message);
+}
+
+bool Messaging::is_drained(TimePoint now) {
+    return drain_ && (now >= drain_->deadline || !has_work_for(*drain_));
+}
+
+void Messaging::end_drain(TimePoint now) {
+    const bool has_work = drain_ && has_work_for(*drain_);
+    drain_.reset();
+    responder_.set_draining(false);
+    if (!has_work) return;
+    drop_unsent("leave()");
+    responder_.fail_all(now);
+}
+
+void Messaging::stop() {
+    calls_.end_all(Errc::shutting_down);
+    drop_unsent("shutdown()");
+}
+
+void Messaging::drop_unsent(std::string_view cause) {
+    const std::size_t messages = outbox_.fail_all(Errc::shutting_down);
+    const std::size_t broadcasts = broadcasts_.drop_unsent();
+    const std::size_t requests = responder_.open_count();
+    report_outcomes();
+    if (messages + broadcasts + requests == 0) return;
+    context_.counters.count<&Stats::posts_failed>(requests);
+    context_.telemetry.log.warn(
+        "{cause} gives up {messages} messages, {broadcasts} broadcasts and {requests} unanswered requests",
+        {{"cause", cause}, {"messages", messages}, {"broadcasts", broadcasts}, {"requests", requests}});
+}
+
+// --- what the cluster did ------------------------------------------------------------------------
+
+void Messaging::on_gone(TimePoint now, const NodeLeft& event) {
+    calls_.on_gone(now, event.node.name, event.graceful);
+    outbox_.on_gone(event.node.name, event.graceful);
+    receiver_.on_gone(now, event);
+}
+
+void Messaging::expire(TimePoint now) {
+    context_.log.renew_if_due(now);
+    broadcasts_.numbers().expire(now);
+    receiver_.expire(now);
+}
+
+// --- a turn --------------------------------------------------------------------------------------
+
+bool Messaging::deliver_next(TimePoint now) {
+    return inbox_.deliver_next(now, [&](UserMessage& message, const Arrival& arrival) {
+        return receiver_.on_message(now, message, arrival);
+    });
+}
+
+void Messaging::advance(TimePoint now) {
+    report_outcomes();
+    for (auto& runs = outbox_.new_runs(); !runs.empty(); runs.pop_front()) {
+        calls_.on_new_run(runs.front().member, runs.front().run);
+        if (runs.front().is_news) context_.host.on_restart(runs.front().member);
+    }
+    calls_.on_deadline(now);
+    responder_.on_deadline(now);
+}
+
+void Messaging::report_outcomes() {
+    for (auto& outcomes = outbox_.outcomes(); !outcomes.empty(); outcomes.pop_front())
+        report(outcomes.front());
+}
+
+void Messaging::report(const Outcome& outcome) {
+    if (outcome.operation != OpId{}) {
+        const auto send = sends_.find(outcome.operation);
+        if (send == sends_.end() || send->second.ticket != outcome.ticket) return calls_.on_outcome(outcome);
+        Error error = outcome.error;
+        sends_.erase(send);
+        return context_.host.finish(outcome.operation, std::move(error), {});
+    }
+    context_.counters.count<&Stats::posts_failed>();
+    if (outcome.error.code != Errc::shutting_down)
+        context_.log.write(LogLevel::warn, "a message on a topic has not reached {node}: {error}",
+                           {{"node", outcome.member}, {"error", outcome.error}});
+}
+
+// Replies go out before confirmations, because somebody waits for them.
+void Messaging::flush(TimePoint now, Wire& wire) {
+    outbox_.flush(now, wire);
+    inbox_.flush(now, wire);
+}
+
+TimePoint Messaging::next_deadline() const {
+    if (inbox_.has_work()) return TimePoint::min();
+    return std::min({outbox_.next_deadline(), calls_.next_deadline(), responder_.next_deadline(),
+                     drain_ ? drain_->deadline : TimePoint::max()});
+}
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,87 @@
+// Messaging: messages, requests and broadcasts on topics, without sockets, threads or a clock.
+//
+// The shell reports inputs as they come. When next_deadline() has passed, it takes a turn: it calls
+// deliver_next() for as long as it can afford, then advance() and flush(). Not thread-safe.
+#pragma once
+
+#include "messaging/receiver.hpp"
+
+namespace memberlist::messaging {
+
+class Messaging {
+public:
+    // `context` outlives this object. `gossip_bytes_max`: the size of the largest broadcast.
+    Messaging(Context& context, std::size_t gossip_bytes_max)
+        : context_(context), broadcasts_(context, outbox_, gossip_bytes_max) {}
+
+    // --- what the application wants ---
+    // If the message has an operation, Host::finish() ends that. Otherwise, a failure is counted
+    // and logged.
+    void send(TimePoint now, Outgoing message);
+    // See Calls::start().
+    Result<void> request(TimePoint now, Outgoing message);
+    // Returns false if the operation is not ours.
+    bool cancel(OpId operation);
+
+    // Refuses new requests, and waits until `deadline` at most for the work that is open now.
+    void begin_drain(TimePoint deadline);
+    // Whether a drain has begun, and has nothing more to wait for.
+    bool is_drained(TimePoint now);
+    // Drops, counts and logs what the drain was still waiting for.
+    void end_drain(TimePoint now);
+    // Ends all operations with `shutting_down`, and counts and logs what was not sent.
+    void stop();
+
+    // --- what the cluster did ---
+    void on_gone(TimePoint now, const NodeLeft& event);
+    // Call it after each step of the node.
+    void expire(TimePoint now);
+
+    // --- a turn ---
+    // Returns false if no message of a connection was waiting for its handler.
+    bool deliver_next(TimePoint now);
+    // Acts on deadlines and outcomes.
+    void advance(TimePoint now);
+    void flush(TimePoint now, Wire& wire);
+    // TimePoint::max() if there is nothing to do.
+    TimePoint next_deadline() const;
+
+    // For the inputs that concern one part alone.
+    Outbox& outbox() { return outbox_; }
+    Inbox& inbox() { return inbox_; }
+    Responder& responder() { return responder_; }
+    Broadcasts& broadcasts() { return broadcasts_; }
+    Receiver& receiver() { return receiver_; }
+
+private:
+    struct Send {
+        std::string member;
+        Ticket ticket = 0;
+    };
+    // Requests come first, because their handlers queue more. Later messages do not count, or a
+    // node that keeps sending would never be done.
+    struct Drain {
+        TimePoint deadline;
+        bool has_requests = true;
+        Ticket last_message = 0;
+        Ticket last_broadcast = 0;
+    };
+
+    void watch_run(TimePoint now, const Outgoing& message);
+    bool has_work_for(Drain& drain);
+    void report_outcomes();
+    void report(const Outcome& outcome);
+    void drop_unsent(std::string_view cause);
+
+    Context& context_;
+    Outbox outbox_{context_};
+    Inbox inbox_{context_};
+    Calls calls_{context_, outbox_};
+    Responder responder_{context_, outbox_};
+    Broadcasts broadcasts_;
+    Receiver receiver_{context_, broadcasts_, calls_, responder_};
+    std::map<OpId, Send> sends_;
+    std::optional<Drain> drain_;
+};
+
+}  // namespace memberlist::messaging

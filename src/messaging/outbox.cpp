@@ -1,0 +1,142 @@
+#include "messaging/outbox.hpp"
+
+#include <algorithm>
+
+namespace memberlist::messaging {
+
+Ticket Outbox::add(TimePoint now, Outgoing message) {
+    const Ticket ticket = ++last_ticket_;
+    if (message.route == Route::packet) {
+        commons_.packets.add(ticket, std::move(message));
+    } else {
+        Peer& peer = touch(entry_of(message.to));
+        peer.add(now, ticket, std::move(message));
+    }
+    return ticket;
+}
+
+void Outbox::add_notice(TimePoint now, Node to, Bytes message, Route route) {
+    auto share = commons_.context.packet_quota.take(to.name, message.size());
+    if (share) add(now, {std::move(to), std::move(message), route, std::move(share)});
+}
+
+void Outbox::withdraw(const std::string& member, Ticket ticket, const Error& why) {
+    commons_.packets.end(ticket, {.error = why});
+    if (Peer* peer = touch(member)) peer->queue().end(ticket, {.error = why});
+}
+
+std::size_t Outbox::fail_all(const Error& why) {
+    std::size_t count = commons_.packets.fail_all(why);
+    for (auto& [name, entry] : peers_) count += touch(entry).queue().fail_all(why);
+    return count;
+}
+
+void Outbox::check_run(TimePoint now, const Node& member) { touch(entry_of(member)).check_run(now); }
+
+bool Outbox::knows_run(const std::string& member) const {
+    const auto found = peers_.find(member);
+    return found != peers_.end() && found->second.peer.knows_run();
+}
+
+void Outbox::on_renewed(std::string_view member) {
+    if (Peer* peer = touch(member)) peer->on_renewed();
+}
+
+void Outbox::on_gone(const std::string& member, bool has_left) {
+    if (Peer* peer = touch(member)) peer->on_gone(has_left);
+}
+
+void Outbox::on_frame(TimePoint now, StreamId connection, BytesView frame) {
+    const auto found = commons_.connections.find(connection);
+    if (found != commons_.connections.end()) touch(peers_.at(found->second)).on_frame(now, frame);
+}
+
+void Outbox::on_closed(TimePoint now, StreamId connection, const Error& why) {
+    const auto found = commons_.connections.find(connection);
+    if (found != commons_.connections.end()) touch(peers_.at(found->second)).on_closed(now, why);
+}
+
+void Outbox::on_written(OpId single, const Error& result) {
+    const auto written = commons_.singles.extract(single);
+    if (written.empty()) return;
+    if (Peer* peer = touch(written.mapped().member))
+        peer->on_written(single, written.mapped().ticket, result);
+}
+
+Outbox::Entry& Outbox::entry_of(const Node& member) {
+    return peers_.try_emplace(member.name, commons_, member).first->second;
+}
+
+Peer& Outbox::touch(Entry& entry) {
+    if (!entry.is_due) due_.push_back(&entry);
+    entry.is_due = true;
+    return entry.peer;
+}
+
+Peer* Outbox::touch(std::string_view member) {
+    const auto found = peers_.find(member);
+    return found == peers_.end() ? nullptr : &touch(found->second);
+}
+
+void Outbox::flush(TimePoint now, Wire& wire) {
+    MessageQueue& packets = commons_.packets;
+    packets.expire(now);
+    for (std::size_t i = 0; i < sends_per_flush && !packets.empty(); ++i) {
+        const auto& [ticket, packet] = *packets.messages().begin();
+        wire.send_packet(packet.to, packet.message);
+        packets.end(ticket, {});
+    }
+    while (const auto entry = timers_.pop_due(now)) touch(**entry);
+    for (std::size_t i = 0; i < sends_per_flush && !due_.empty(); ++i) {
+        serve_starved(now, wire);
+        Entry& entry = *due_.front();
+        advance(now, entry, wire);
+        due_.pop_front();
+        entry.is_due = false;
+        if (entry.is_starved || !entry.peer.is_unused() || commons_.context.host.find_member(entry.name))
+            continue;
+        timers_.cancel(entry.timer);
+        peers_.erase(peers_.find(entry.name));
+    }
+    serve_starved(now, wire);
+}
+
+void Outbox::advance(TimePoint now, Entry& entry, Wire& wire) {
+    if (!entry.peer.advance(now, wire, !starved_.empty()) && !entry.is_starved) {
+        starved_.push_back(&entry);
+        entry.is_starved = true;
+    }
+    timers_.cancel(entry.timer);
+    const TimePoint due = entry.peer.next_deadline(now);
+    if (due != TimePoint::max()) entry.timer = timers_.schedule(due, &entry);
+}
+
+// An idle connection makes room at once, and a busy one after its current batch.
+void Outbox::serve_starved(TimePoint now, Wire& wire) {
+    for (std::size_t left = starved_.size(); left > 0; --left) {
+        if (!commons_.has_free_stream()) {
+            const auto idle = std::ranges::find_if(commons_.connections, [&](const auto& connection) {
+                return peers_.at(connection.second).peer.is_idle();
+            });
+            if (idle == commons_.connections.end()) return;
+            touch(peers_.at(idle->second)).advance(now, wire, true);
+        }
+        Entry& entry = *starved_.front();
+        touch(entry).advance(now, wire, false);
+        starved_.pop_front();
+        entry.is_starved = false;
+    }
+}
+
+TimePoint Outbox::next_deadline() const {
+    if (!due_.empty() || has_packets() || !commons_.outcomes.empty()) return TimePoint::min();
+    return timers_.next().value_or(TimePoint::max());
+}
+
+bool Outbox::has_any_up_to(Ticket ticket) const {
+    return commons_.packets.has_any_up_to(ticket) || std::ranges::any_of(peers_, [&](const auto& entry) {
+               return entry.second.peer.queue().has_any_up_to(ticket);
+           });
+}
+
+}  // namespace memberlist::messaging

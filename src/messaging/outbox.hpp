@@ -1,0 +1,70 @@
+// Outbox: all messages that wait to be sent to single nodes. It decides which Peer acts next, and
+// shares the streams among them. Nothing is sent before flush(). Not thread-safe.
+#pragma once
+
+#include "base/deadline_index.hpp"
+#include "messaging/peer.hpp"
+
+namespace memberlist::messaging {
+
+class Outbox {
+public:
+    // Bounds the time of one flush(), so that probes do not wait.
+    static constexpr std::size_t sends_per_flush = 64;
+
+    explicit Outbox(Context& context) : commons_(context) {}
+
+    Ticket add(TimePoint now, Outgoing message);
+    // Sends a small message of our own, unless too many wait.
+    void add_notice(TimePoint now, Node to, Bytes message, Route route = Route::packet);
+    void withdraw(const std::string& member, Ticket ticket, const Error& why);
+    // Returns how many messages it has dropped.
+    std::size_t fail_all(const Error& why);
+
+    // See Peer.
+    void check_run(TimePoint now, const Node& member);
+    bool knows_run(const std::string& member) const;
+    void on_renewed(std::string_view member);
+    void on_gone(const std::string& member, bool has_left);
+    void on_frame(TimePoint now, StreamId connection, BytesView frame);
+    void on_closed(TimePoint now, StreamId connection, const Error& why);
+    void on_written(OpId single, const Error& result);
+
+    void flush(TimePoint now, Wire& wire);
+    // TimePoint::min() if flush() has work now; max() if it has none in sight.
+    TimePoint next_deadline() const;
+
+    Ticket last_ticket() const { return last_ticket_; }
+    bool has_any_up_to(Ticket ticket) const;
+    bool has_packets() const { return !commons_.packets.empty(); }
+    // For the caller to empty.
+    std::deque<Outcome>& outcomes() { return commons_.outcomes; }
+    std::deque<PeerCommons::NewRun>& new_runs() { return commons_.new_runs; }
+
+private:
+    struct Entry {
+        Entry(PeerCommons& commons, const Node& member) : name(member.name), peer(commons, member) {}
+
+        std::string name;
+        Peer peer;
+        TimerId timer;
+        bool is_due = false;
+        bool is_starved = false;
+    };
+
+    Entry& entry_of(const Node& member);
+    // Returns the peer, which the next flush() then advances.
+    Peer& touch(Entry& entry);
+    Peer* touch(std::string_view member);
+    void advance(TimePoint now, Entry& entry, Wire& wire);
+    void serve_starved(TimePoint now, Wire& wire);
+
+    PeerCommons commons_;
+    std::map<std::string, Entry, std::less<>> peers_;  // members, and others while they have work
+    std::deque<Entry*> due_;
+    std::deque<Entry*> starved_;  // they wait for a free stream
+    DeadlineIndex<Entry*> timers_;
+    Ticket last_ticket_ = 0;
+};
+
+}  // namespace memberlist::messaging

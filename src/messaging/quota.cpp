@@ -1,0 +1,46 @@
+#include "messaging/quota.hpp"
+
+#include <utility>
+
+namespace memberlist::messaging {
+
+Quota::Share Quota::take(std::string_view receiver, std::size_t bytes) const {
+    const auto fits = [&](const Amount& held, std::uint64_t sixteenths) {
+        return held.messages < limit_.messages * sixteenths / 16 &&
+               held.bytes + bytes <= limit_.bytes * sixteenths / 16;
+    };
+    Share share;
+    const std::lock_guard lock(accounts_->mutex);
+    auto account = accounts_->receivers.find(receiver);
+    const bool is_new = account == accounts_->receivers.end();
+    if (!fits(accounts_->total, fits(is_new ? Amount{} : account->second, 1) ? 20 : 16)) return share;
+    if (is_new) account = accounts_->receivers.emplace(receiver, Amount{}).first;
+    for (Amount* held : {&accounts_->total, &account->second}) {
+        ++held->messages;
+        held->bytes += bytes;
+    }
+    share.accounts_ = accounts_;
+    share.receiver_ = account;
+    share.bytes_ = bytes;
+    return share;
+}
+
+Quota::Share& Quota::Share::operator=(Share&& other) noexcept {
+    const Share previous(std::move(*this));
+    accounts_ = std::move(other.accounts_);
+    receiver_ = other.receiver_;
+    bytes_ = other.bytes_;
+    return *this;
+}
+
+Quota::Share::~Share() {
+    if (accounts_ == nullptr) return;
+    const std::lock_guard lock(accounts_->mutex);
+    for (Amount* held : {&accounts_->total, &receiver_->second}) {
+        --held->messages;
+        held->bytes -= bytes_;
+    }
+    if (receiver_->second.messages == 0) accounts_->receivers.erase(receiver_);
+}
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,58 @@
+// Quota: bounds the messages that the node has accepted and not yet sent. The calling thread takes
+// a share, so it learns at once of a full queue.
+//
+// A receiver that stalls must not block the others. So a receiver that holds less than a sixteenth
+// of the limit may exceed the limit, up to a quarter for all of them. Thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+namespace memberlist::messaging {
+
+class Quota {
+    struct Accounts;
+
+public:
+    struct Amount {
+        std::size_t messages = 0;
+        std::size_t bytes = 0;
+    };
+    using Receivers = std::map<std::string, Amount, std::less<>>;
+
+    // Counts for as long as it exists, which may be longer than the Quota.
+    class Share {
+    public:
+        Share() = default;
+        Share(Share&&) noexcept = default;
+        Share& operator=(Share&& other) noexcept;
+        ~Share();
+        explicit operator bool() const { return accounts_ != nullptr; }
+
+    private:
+        friend class Quota;
+        std::shared_ptr<Accounts> accounts_;
+        Receivers::iterator receiver_;
+        std::size_t bytes_ = 0;
+    };
+
+    explicit Quota(Amount limit) : limit_(limit) {}
+
+    // Returns an empty share if there is no room.
+    Share take(std::string_view receiver, std::size_t bytes) const;
+
+private:
+    struct Accounts {
+        std::mutex mutex;
+        Amount total;
+        Receivers receivers;
+    };
+
+    const Amount limit_;
+    const std::shared_ptr<Accounts> accounts_ = std::make_shared<Accounts>();
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,92 @@
+#include "messaging/receiver.hpp"
+
+#include <algorithm>
+
+namespace memberlist::messaging {
+
+std::optional<Verdict> Receiver::on_message(TimePoint now, UserMessage& message, const Arrival& arrival) {
+    if (const auto number = decode_number_message(message.payload)) {
+        if (!broadcasts_.numbers().on_message(now, *number))
+            context_.drop({Errc::limit_exceeded, std::string(number->sender)}, message.from);
+        return Verdict::accepted;
+    }
+    const auto envelope = decode_topic_envelope(message.payload);
+    if (!envelope) {
+        context_.drop(envelope.error(), message.from);
+        return Verdict::accepted;
+    }
+    const bool is_broadcast = envelope->number.has_value();
+    if (is_broadcast && envelope->sender == context_.name) return Verdict::accepted;  // our own
+    const auto member = context_.host.find_member(envelope->sender);
+    const auto departed = member ? departed_.end() : find_departed(envelope->sender);
+    if (member || (departed != departed_.end() && departed->event.graceful)) {
+        if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return Verdict::accepted;
+        return deliver(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
+    }
+    // A broadcast comes again. If a failed member returns, we would deliver it twice.
+    const bool may_wait = !is_broadcast || departed == departed_.end();
+    if (!arrival.is_on_connection && !(may_wait && early_.hold(now, envelope->sender, message)))
+        context_.drop({Errc::unknown_sender, std::string(envelope->sender)}, message.from);
+    return std::nullopt;
+}
+
+Verdict Receiver::deliver(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
+                          const Arrival& arrival) {
+    const Error unhandled{Errc::unhandled_topic, std::string(envelope.topic)};
+    const bool is_at_home = sender.address.ip == message.from.ip;
+    TopicMessage opened{.sender = std::move(sender),
+                        .topic = std::string(envelope.topic),
+                        .payload = {},
+                        .evidence = is_at_home        ? SenderEvidence::address
+                                    : envelope.number ? SenderEvidence::relayed
+                                                      : SenderEvidence::name,
+                        .is_broadcast = envelope.number.has_value()};
+    // Moving a large payload within its memory takes a tenth of the time of copying it to new
+    // memory.
+    const auto envelope_bytes = static_cast<std::ptrdiff_t>(message.payload.size() - envelope.payload.size());
+    message.payload.erase(message.payload.begin(), message.payload.begin() + envelope_bytes);
+    opened.payload = std::move(message.payload);
+    Verdict verdict = Verdict::accepted;
+    switch (envelope.part.role) {
+        case CallPart::none:
+            if (!context_.host.handle_message(opened)) context_.drop(unhandled, message.from);
+            break;
+        case CallPart::request:
+        case CallPart::stream_request:
+            verdict = responder_.on_request(now, envelope.part, std::move(opened), arrival);
+            break;
+        case CallPart::reply:
+        case CallPart::failure: calls_.on_answer(envelope.part, std::move(opened)); break;
+    }
+    if (verdict == Verdict::no_handler) context_.drop(unhandled, message.from);
+    return verdict;
+}
+
+void Receiver::on_joined(TimePoint now, const std::string& member) {
+    if (const auto departed = find_departed(member); departed != departed_.end()) forget(departed);
+    broadcasts_.numbers().on_joined(now, member);
+    for (UserMessage& message : early_.take(member)) on_message(now, message);
+}
+
+void Receiver::on_gone(TimePoint now, const NodeLeft& event) {
+    if (departed_.size() == departed_max) forget(departed_.begin());
+    departed_.push_back({now, event});
+}
+
+void Receiver::expire(TimePoint now) {
+    while (!departed_.empty() && now - departed_.front().since >= departed_time) forget(departed_.begin());
+    for (EarlyMessages::Entry& entry : early_.expire(now))
+        context_.drop({Errc::unknown_sender, std::move(entry.sender)}, entry.message.from);
+}
+
+std::deque<Receiver::Departed>::iterator Receiver::find_departed(std::string_view member) {
+    return std::ranges::find_if(departed_,
+                                [&](const Departed& any) { return any.event.node.name == member; });
+}
+
+void Receiver::forget(const std::deque<Departed>::iterator& departed) {
+    broadcasts_.forget(departed->event.node.name);
+    departed_.erase(departed);
+}
+
+}  // namespace memberlist::messaging

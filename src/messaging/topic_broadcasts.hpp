@@ -1,0 +1,114 @@
+// TopicBroadcasts: queues topic broadcasts for gossip, both our own and those received from others.
+//
+// Memberlist's gossip carries a user message from one node to a few others and no further (Serf
+// also relays its events itself). A node that receives a broadcast for the first time therefore
+// queues it and sends it as many times as membership news. Memory is bounded, provided forget() is
+// called for every sender that is no longer a member. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/state/broadcast_queue.hpp"
+#include "messaging/topic_envelope.hpp"
+
+namespace memberlist::messaging {
+
+// Classifies an incoming broadcast.
+enum class Novelty : std::uint8_t {
+    news,      ///< Not received before.
+    repeated,  ///< Received before, as most are.
+    stale,     ///< Older than the window.
+    replaced,  ///< Older than another broadcast with the same key, which arrived first.
+};
+
+// Recognizes repeated broadcasts of one sender.
+//
+// Remembers the last `window` numbers, as ranges. Older numbers are stale, so no broadcast
+// circulates forever. So are those below the newest `ranges_max` ranges.
+class SeenNumbers {
+public:
+    static constexpr std::size_t window = 65'536;
+    static constexpr std::size_t ranges_max = 1'024;
+
+    // Classifies `number`, which is at least 1, and records it as received.
+    Novelty see(std::uint64_t number);
+    std::uint64_t highest() const { return ranges_.empty() ? 0 : ranges_.back().last; }
+
+private:
+    struct Range {
+        std::uint64_t first = 0;
+        std::uint64_t last = 0;
+    };
+
+    std::vector<Range> ranges_;  // ascending, with gaps between them
+    std::uint64_t stale_up_to_ = 0;
+};
+
+// The queue key: sender, topic, and the application's key, or the number if there is none.
+std::string name_in_queue(const TopicEnvelope& envelope);
+
+class TopicBroadcasts {
+public:
+    // `queued_max`: the most messages queued, and the most keys remembered. `message_bytes_max`:
+    // the largest message that fits a gossip packet.
+    TopicBroadcasts(std::size_t queued_max, std::size_t message_bytes_max, const HashKey& hash_key = {})
+        : queue_({.messages = queued_max}, hash_key),
+          keys_max_(queued_max),
+          message_bytes_max_(message_bytes_max),
+          senders_(0, KeyedHash(hash_key)) {}
+
+    // Queues `message` if it is new, replacing any queued message with the same sender, topic and
+    // key. `envelope` is its decoded envelope, which must have a number. A message too large for
+    // our gossip packets, for example one received over a stream or from a node with larger
+    // packets, counts as dropped.
+    Novelty add(TimePoint now, const TopicEnvelope& envelope, BytesView message);
+
+    // Same as Delegate::broadcasts(), but appends to `out`.
+    void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
+
+    // Queues a broadcast of ours. take_finished() reports `waiter` when it has left the queue.
+    void add_own(const TopicEnvelope& envelope, BytesView message, OpId waiter);
+    void take_finished(std::vector<OpId>& out) { queue_.take_finished(out); }
+    // Whether the queue holds a quarter of what it can.
+    bool is_crowded() const {
+        return size() > keys_max_ / 4 || queue_.bytes() > core::BroadcastQueue::Limits{}.bytes / 4;
+    }
+
+    // The highest number received from `sender`; 0 if there is none.
+    std::uint64_t highest_number(const std::string& sender) const;
+
+    // Forgets the numbers and keys of `sender`, so a returning node may start counting anywhere.
+    // Queued messages stay.
+    void forget(const std::string& sender);
+
+    std::size_t size() const { return queue_.size(); }
+    // Messages not passed on, because they were evicted from a full queue or were too large.
+    std::uint64_t dropped() const { return queue_.dropped() + too_large_; }
+
+    // For tests of the buckets.
+    const NameTable<SeenNumbers>& senders() const { return senders_; }
+
+private:
+    using Names = std::list<std::string_view>;
+    struct Newest {
+        std::uint64_t number;
+        Names::iterator use;  // position in `use_`
+    };
+
+    bool is_newest(const std::string& name, std::uint64_t number);
+
+    core::BroadcastQueue queue_;
+    std::size_t keys_max_;
+    std::size_t message_bytes_max_;
+    std::uint64_t too_large_ = 0;
+    NameTable<SeenNumbers> senders_;
+    std::map<std::string, Newest, std::less<>> newest_;  // by queue key; only broadcasts with a key
+    // The keys of `newest_`, least recently broadcast first.
+    Names use_;
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,64 @@
+// Encodes and decodes the messages of docs/topics.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "memberlist/bytes.hpp"
+#include "memberlist/result.hpp"
+
+namespace memberlist::messaging {
+
+inline constexpr std::size_t topic_bytes_max = 255;
+inline constexpr std::size_t topic_key_bytes_max = 255;
+inline constexpr std::size_t failure_text_bytes_max = 512;
+
+// The part that a message plays in a request. The values are its kind on the wire.
+struct CallPart {
+    enum Role : std::uint8_t { none = 0, request = 4, stream_request = 5, reply = 6, failure = 7 };
+    Role role = none;
+    std::uint64_t call = 0;  // chosen by the node that asks; at least 1
+};
+
+// Holds views, valid as long as the bytes they were decoded from.
+struct TopicEnvelope {
+    std::string_view topic;
+    std::string_view sender;
+    std::optional<std::uint64_t> number;  // broadcast only; at least 1, rising per sender
+    std::string_view key;                 // broadcast only; empty if there is none
+    BytesView payload;
+    CallPart part{};
+};
+
+// Whether `message` begins with the magic bytes.
+bool has_topic_envelope(BytesView message);
+
+// `malformed_message` if `message` is truncated or inconsistent, or its version is unknown.
+Result<TopicEnvelope> decode_topic_envelope(BytesView message);
+
+// The lengths of topic, key and sender must have been checked.
+Bytes encode_topic_envelope(const TopicEnvelope& envelope);
+
+// Whether an encoded envelope is a request or an answer.
+bool is_of_call(BytesView message);
+
+// Changes the number of an encoded broadcast or request.
+void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number);
+
+// Bytes that the envelope adds to the payload.
+std::size_t topic_overhead(const TopicEnvelope& envelope);
+
+// Asks a member for the highest number that it has received from `sender`, or answers.
+struct NumberMessage {
+    std::string_view sender;               // valid as long as the bytes it was decoded from
+    std::optional<std::uint64_t> highest;  // in an answer; 0: none
+};
+
+// nullopt: not such a message, or malformed.
+std::optional<NumberMessage> decode_number_message(BytesView message);
+
+Bytes encode_number_message(const NumberMessage& message);
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,39 @@
+// A node around src/messaging, in which every name but "stranger" is a member.
+#pragma once
+
+#include "messaging/messaging.hpp"
+
+namespace memberlist::test {
+
+struct MessagingHost : messaging::Host, messaging::Wire {
+    std::optional<core::CompactNode> find_member(std::string_view name) const override {
+        if (name == "stranger" || name.size() > 512) return std::nullopt;
+        return core::CompactNode{core::Description({name, {}, {}, {}})};
+    }
+    std::size_t member_count() const override { return 2; }
+    bool has_left() const override { return false; }
+    bool handle_message(const TopicMessage&) override { return ++messages > 0; }
+    bool handle_request(TopicMessage, messaging::RequestId id, SendMode) override {
+        requests.push_back(id);
+        return true;
+    }
+    bool watches_restarts() const override { return false; }
+    void on_restart(std::string_view) override {}
+    void finish(OpId, Error error, Bytes) override { finished.push_back(error.code); }
+
+    void send_packet(const Node&, BytesView) override {}
+    OpId send_single(const Node&, Bytes) override { return OpId{++streams}; }
+    void cancel_single(OpId) override {}
+    std::optional<StreamId> dial(const Node&) override { return StreamId{++streams}; }
+    void send_frame(StreamId, BytesView frame, bool) override { last_frame = to_bytes(frame); }
+    void close(StreamId) override { ++closed; }
+
+    std::size_t messages = 0;
+    std::vector<messaging::RequestId> requests;
+    std::vector<std::error_code> finished;
+    std::uint64_t streams = 0;
+    std::size_t closed = 0;
+    Bytes last_frame;
+};
+
+}  // namespace memberlist::test

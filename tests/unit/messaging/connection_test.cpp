@@ -1,0 +1,112 @@
+// What the two ends of a connection do with peers that a cluster of our nodes does not have.
+#include "support/catch.hpp"
+#include "support/messaging_host.hpp"
+
+namespace memberlist::messaging::connection_test {
+
+using namespace std::chrono_literals;
+
+struct Bench {
+    static Config config() {
+        Config small;
+        small.name = "a";
+        small.limits.held_bytes = 1 << 20;
+        return small;
+    }
+    static Bytes envelope(CallPart part = {}) {
+        return encode_topic_envelope(
+            {.topic = "t", .sender = "b", .number = {}, .key = {}, .payload = {}, .part = part});
+    }
+    void take_turn() {
+        while (node.deliver_next(now)) now += handler_time;
+        node.advance(now);
+        node.flush(now, host);
+        node.advance(now);
+    }
+    // Sends a batch on a new connection, and returns the verdicts.
+    Bytes receive(const std::vector<Record>& records, bool knows_token = true) {
+        const StreamId id{++host.streams};
+        node.inbox().on_frame(now, id, {}, {});
+        take_turn();
+        const Tokens tokens{knows_token ? decode_greeting(host.last_frame).value().token : 2, 1};
+        node.inbox().on_frame(now, id, {}, encode_frame(Batch{tokens, 7, records}));
+        take_turn();
+        return to_bytes(decode_confirmation(host.last_frame).value().verdicts);
+    }
+    static Node member(const std::string& name) {
+        Node named;
+        named.name = name;
+        return named;
+    }
+
+    TimePoint now{1s};
+    Duration handler_time{};
+    test::MessagingHost host;
+    Context context{config(), {}, host, {}};
+    Messaging node{context, 1'000};
+    const Bytes message = envelope();
+};
+
+TEST_CASE_METHOD(Bench, "a batch that does not return our token is not delivered") {
+    receive({{1, {}, message}}, false);
+    CHECK(host.messages == 0);
+    CHECK(host.closed == 1);
+}
+
+TEST_CASE_METHOD(Bench, "slow handlers confirm a batch in part, and what comes again is skipped") {
+    const std::vector<Record> records{{1, {}, message}, {2, {}, message}, {3, {}, message}};
+    handler_time = 1s;
+    CHECK(receive(records).size() == 2);
+    handler_time = 0s;
+    CHECK(receive(records).size() == 3);
+    CHECK(host.messages == 3);
+}
+
+TEST_CASE_METHOD(Bench, "a repeat is refused if its request may have been forgotten") {
+    for (std::uint64_t call = 1; call <= 2'000; ++call) {
+        UserMessage packet{envelope({CallPart::request, call}), {}};
+        node.receiver().on_message(now, packet);
+        node.responder().fail(now, host.requests.back(), Verdict::failed);
+        now += 1ms;
+    }
+    const Bytes forgotten = envelope({CallPart::request, 1});
+    const Bytes known = envelope({CallPart::request, 2'000});
+    const Bytes lost = envelope({CallPart::request, 2'001});
+    CHECK(receive({{1, 2s, forgotten}, {2, 1ms, known}, {3, 200ms, lost}}) == Bytes{3, 0, 0});
+    CHECK(host.requests.size() == 2'001);
+}
+
+TEST_CASE_METHOD(Bench, "more members than streams take turns") {
+    constexpr std::uint64_t count = 2 * PeerCommons::streams_max;
+    for (std::uint64_t i = 1; i <= count; ++i)
+        node.send(now, {.to = member(std::to_string(i)),
+                        .message = message,
+                        .route = Route::stream,
+                        .operation = OpId{i}});
+    const auto settle = [&] {
+        for (int i = 0; i < 8; ++i) take_turn();
+        REQUIRE(node.next_deadline() > now);
+        REQUIRE(host.streams - host.closed <= PeerCommons::streams_max);
+    };
+    settle();
+    for (std::uint64_t i = 1; i <= count; ++i) {
+        node.outbox().on_frame(now, StreamId{i}, encode_frame(Greeting{1, 1, std::to_string(i)}));
+        settle();
+        const Tokens tokens{decode_batch(host.last_frame).value().tokens.fresh, 1};
+        node.outbox().on_frame(now, StreamId{i}, encode_frame(Confirmation{tokens, Bytes{0}}));
+        settle();
+    }
+    CHECK(host.finished == std::vector(count, make_error_code(Errc::ok)));
+}
+
+TEST_CASE("a receiver that fills the quota does not block the others") {
+    const Quota quota({.messages = 64, .bytes = 1 << 20});
+    std::vector<Quota::Share> shares(64);
+    for (Quota::Share& share : shares) share = quota.take("slow", 1);
+    CHECK_FALSE(quota.take("slow", 1));
+    CHECK(quota.take("other", 1));
+    shares.pop_back();
+    CHECK(quota.take("slow", 1));
+}
+
+}  // namespace memberlist::messaging::connection_test
