@@ -216,6 +216,7 @@ void Messenger::flush() {
 
 void Messenger::flush_packets() try {
     if (core_.next_deadline() == TimePoint::min()) flush();
+    core_.outbox().copy_to_packets();
     while (core_.outbox().has_packets()) flush();
 } catch (const std::bad_alloc&) {  // stop() counts the rest
 }

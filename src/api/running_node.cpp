@@ -128,7 +128,8 @@ OpId RunningNode::leave(OpId id, Duration timeout, Done done) {
     return open(id, std::move(done), [this, id, timeout, called = engine_->now()]() -> Result<void> {
         if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
         const auto deadline = leaves_[id] = deadline_after(called, timeout);
-        messenger_.core().begin_drain(called + (deadline ? timeout / 2 : application_.tcp_timeout));
+        messenger_.core().begin_drain(engine_->now(),
+                                      called + (deadline ? timeout / 2 : application_.tcp_timeout));
         if (messenger_.core().is_drained(called)) announce_leaves();
         return {};
     });

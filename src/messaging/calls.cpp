@@ -34,19 +34,21 @@ Error gone_error(const std::string& member) {
 Result<void> Calls::start(TimePoint now, Outgoing request) {
     if (!context_.host.find_member(request.to.name))
         return about_member(Errc::unknown_node, request.to.name, " is no longer a member");
-    if (open_.size() >= context_.limits.open_calls)
+    const auto of_member = count_by_member_.find(request.to.name);
+    if (!Quota::has_room(context_.limits.open_calls, open_.size() + 1,
+                         of_member == count_by_member_.end() ? 1 : of_member->second + 1))
         return Error{Errc::limit_exceeded, "too many requests are open; see limits.open_calls"};
     const OpId operation = request.operation;
     Call fresh{.member = request.to,
                .topic = std::string(decode_topic_envelope(request.message).value().topic),
-               .number = context_.next_token(),
+               .number = context_.next_token() << 1,  // see understands_verdicts()
                .started = now,
                .deadline = request.deadline};
     set_envelope_number(request.message, fresh.number);
     if (request.may_be_packet()) fresh.request = request.message;
     std::size_t& count = count_by_member_[request.to.name];
     Call& call = open_.emplace(operation, std::move(fresh)).first->second;
-    if (++count > Peer::burst_packets && request.route == Route::packet_unless_busy)
+    if (++count > in_packets_max && request.route == Route::packet_unless_busy)
         request.route = Route::connection_first;
     context_.counters.count<&Stats::requests>();
     try {
@@ -66,7 +68,6 @@ bool Calls::end(OpId operation, Error error, Bytes reply) {
     by_number_.erase(call.number);
     timers_.cancel(call.timer);
     if (--count_by_member_.at(call.member.name) == 0) count_by_member_.erase(call.member.name);
-    if (call.is_awaited) --awaited_;
     if (error.code) context_.counters.count<&Stats::requests_failed>();
     context_.host.finish(operation, std::move(error), std::move(reply));
     if (call.ticket != 0) outbox_.withdraw(call.member.name, call.ticket, Errc::operation_canceled);
@@ -167,11 +168,6 @@ void Calls::check(TimePoint now, OpId operation, Call& call) {
                                     .route = Route::repeat,
                                     .operation = operation,
                                     .first_sent = call.started});
-}
-
-void Calls::await_open() {
-    for (auto& [operation, call] : open_) call.is_awaited = true;
-    awaited_ = open_.size();
 }
 
 }  // namespace memberlist::messaging

@@ -14,6 +14,9 @@ namespace memberlist::messaging {
 
 class Calls {
 public:
+    // With more open calls to a member, further ones take the connection.
+    static constexpr std::size_t in_packets_max = 64;
+
     // Both outlive this object.
     Calls(Context& context, Outbox& outbox) : context_(context), outbox_(outbox) {}
 
@@ -30,10 +33,7 @@ public:
     void on_new_run(const std::string& member, std::uint64_t run);
     void on_deadline(TimePoint now);
     TimePoint next_deadline() const { return timers_.next().value_or(TimePoint::max()); }
-
-    // Marks the calls that are open now. awaited() counts those of them that still are.
-    void await_open();
-    std::size_t awaited() const { return awaited_; }
+    bool empty() const { return open_.empty(); }
 
 private:
     struct Call {
@@ -47,7 +47,6 @@ private:
         std::uint64_t run = 0;  // of the member, once it has confirmed the request
         bool is_repeated = false;
         bool has_member_left = false;
-        bool is_awaited = false;
         TimerId timer{};
     };
 
@@ -61,7 +60,6 @@ private:
     std::unordered_map<std::uint64_t, OpId> by_number_;
     std::map<std::string, std::size_t> count_by_member_;
     DeadlineIndex<OpId> timers_;
-    std::size_t awaited_ = 0;
 };
 
 }  // namespace memberlist::messaging

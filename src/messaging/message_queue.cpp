@@ -14,18 +14,19 @@ void MessageQueue::end(Ticket ticket, Outcome outcome) {
     outcome.operation = message.operation;
     outcome.ticket = ticket;
     if (outcome.error.code) outcome.member = message.to.name;
-    if (outcome.error.code || message.operation != OpId{}) outcomes_.push_back(std::move(outcome));
+    if ((outcome.error.code && !message.is_spare) || message.operation != OpId{})
+        outcomes_.push_back(std::move(outcome));
     deadlines_.erase({message.deadline, ticket});
     messages_.erase(found);
 }
 
 std::size_t MessageQueue::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen) {
-    const std::size_t before = messages_.size();
+    const std::size_t before = outcomes_.size();
     for (auto next = messages_.begin(); next != messages_.end();) {
         const auto entry = next++;
         if (is_chosen(entry->second)) end(entry->first, {.error = why});
     }
-    return before - messages_.size();
+    return outcomes_.size() - before;
 }
 
 void MessageQueue::expire(TimePoint now) {
@@ -36,10 +37,10 @@ void MessageQueue::expire(TimePoint now) {
     }
 }
 
-void MessageQueue::move_packets_to(MessageQueue& other) {
+void MessageQueue::move_packets_to(MessageQueue& other, FunctionRef<bool(Outgoing&)> is_chosen) {
     for (auto next = messages_.begin(); next != messages_.end();) {
         const auto entry = next++;
-        if (!entry->second.may_be_packet()) continue;
+        if (!entry->second.may_be_packet() || !is_chosen(entry->second)) continue;
         other.deadlines_.insert(deadlines_.extract({entry->second.deadline, entry->first}));
         other.messages_.insert(messages_.extract(entry));
     }

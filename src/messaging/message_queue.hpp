@@ -34,6 +34,7 @@ struct Outgoing {
     OpId operation{};        // that waits for the outcome, if any
     TimePoint first_sent{};  // of the request that this message repeats
     bool may_have_arrived = false;
+    bool is_spare = false;  // an answer that has also gone out in a packet; its failure is no loss
 
     bool may_be_packet() const { return route < Route::stream && !may_have_arrived; }
 };
@@ -57,13 +58,14 @@ public:
     void add(Ticket ticket, Outgoing message);
     // Ignores a ticket that is not queued.
     void end(Ticket ticket, Outcome outcome);
-    // Returns how many it has ended.
+    // Returns how many it has ended, without spare ones.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
     std::size_t fail_all(const Error& why) {
         return fail_if(why, [](const Outgoing&) { return true; });
     }
     void expire(TimePoint now);
-    void move_packets_to(MessageQueue& other);
+    // Only messages that may be packets are asked about.
+    void move_packets_to(MessageQueue& other, FunctionRef<bool(Outgoing&)> is_chosen);
 
     // The caller may change messages, but neither their deadlines nor the set of tickets.
     Messages& messages() { return messages_; }

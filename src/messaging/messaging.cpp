@@ -11,6 +11,9 @@ void Messaging::send(TimePoint now, Outgoing message) {
 }
 
 Result<void> Messaging::request(TimePoint now, Outgoing message) {
+    // Handlers may have to ask others before they can answer.
+    if ((drain_ && responder_.open_count() == 0) || context_.host.has_left())
+        return Error{Errc::shutting_down, "this node is leaving the cluster"};
     watch_run(now, message);
     return calls_.start(now, std::move(message));
 }
@@ -31,19 +34,18 @@ bool Messaging::cancel(OpId operation) {
 
 // --- leaving -------------------------------------------------------------------------------------
 
-void Messaging::begin_drain(TimePoint deadline) {
+void Messaging::begin_drain(TimePoint now, TimePoint deadline) {
     if (drain_) {
         drain_->deadline = std::min(drain_->deadline, deadline);
         return;
     }
     drain_ = {.deadline = deadline};
-    responder_.set_draining(true);
-    calls_.await_open();
+    responder_.begin_drain(now);
 }
 
 bool Messaging::has_work_for(Drain& drain) {
     if (drain.has_requests) {
-        if (responder_.open_count() > 0 || calls_.awaited() > 0) return true;
+        if (responder_.open_count() > 0 || !calls_.empty()) return true;
         drain = {drain.deadline, false, outbox_.last_ticket(), broadcasts_.last_ticket()};
     }
     return (broadcasts_.has_any_up_to(drain.last_broadcast) && context_.host.member_count() > 1) ||
@@ -55,9 +57,9 @@ bool Messaging::is_drained(TimePoint now) {
 }
 
 void Messaging::end_drain(TimePoint now) {
-    const bool has_work = drain_ && has_work_for(*drain_);
+    const bool has_work = drain_ && now >= drain_->deadline && has_work_for(*drain_);
     drain_.reset();
-    responder_.set_draining(false);
+    responder_.end_drain();
     if (!has_work) return;
     drop_unsent("leave()");
     responder_.fail_all(now);

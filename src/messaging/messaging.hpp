@@ -24,10 +24,10 @@ public:
     bool cancel(OpId operation);
 
     // Refuses new requests, and waits until `deadline` at most for the work that is open now.
-    void begin_drain(TimePoint deadline);
+    void begin_drain(TimePoint now, TimePoint deadline);
     // Whether a drain has begun, and has nothing more to wait for.
     bool is_drained(TimePoint now);
-    // Drops, counts and logs what the drain was still waiting for.
+    // If the deadline has passed, drops, counts and logs what the drain was still waiting for.
     void end_drain(TimePoint now);
     // Ends all operations with `shutting_down`, and counts and logs what was not sent.
     void stop();

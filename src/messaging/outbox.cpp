@@ -5,7 +5,7 @@
 namespace memberlist::messaging {
 
 Ticket Outbox::add(TimePoint now, Outgoing message) {
-    const Ticket ticket = ++last_ticket_;
+    const Ticket ticket = ++commons_.last_ticket;
     if (message.route == Route::packet) {
         commons_.packets.add(ticket, std::move(message));
     } else {
@@ -23,6 +23,14 @@ void Outbox::add_notice(TimePoint now, Node to, Bytes message, Route route) {
 void Outbox::withdraw(const std::string& member, Ticket ticket, const Error& why) {
     commons_.packets.end(ticket, {.error = why});
     if (Peer* peer = touch(member)) peer->queue().end(ticket, {.error = why});
+}
+
+void Outbox::copy_to_packets() {
+    for (auto& [name, entry] : peers_) {
+        for (const auto& [ticket, message] : entry.peer.queue().messages()) {
+            if (message.may_be_packet() && !message.is_spare) commons_.add_copy(message);
+        }
+    }
 }
 
 std::size_t Outbox::fail_all(const Error& why) {

@@ -18,6 +18,8 @@ public:
     // Sends a small message of our own, unless too many wait.
     void add_notice(TimePoint now, Node to, Bytes message, Route route = Route::packet);
     void withdraw(const std::string& member, Ticket ticket, const Error& why);
+    // For a shutdown: copies the small messages that wait for connections into packets.
+    void copy_to_packets();
     // Returns how many messages it has dropped.
     std::size_t fail_all(const Error& why);
 
@@ -34,7 +36,7 @@ public:
     // TimePoint::min() if flush() has work now; max() if it has none in sight.
     TimePoint next_deadline() const;
 
-    Ticket last_ticket() const { return last_ticket_; }
+    Ticket last_ticket() const { return commons_.last_ticket; }
     bool has_any_up_to(Ticket ticket) const;
     bool has_packets() const { return !commons_.packets.empty(); }
     // For the caller to empty.
@@ -64,7 +66,6 @@ private:
     std::deque<Entry*> due_;
     std::deque<Entry*> starved_;  // they wait for a free stream
     DeadlineIndex<Entry*> timers_;
-    Ticket last_ticket_ = 0;
 };
 
 }  // namespace memberlist::messaging

@@ -13,13 +13,15 @@ using namespace std::chrono_literals;
 
 constexpr Duration busy_time = 5s;
 constexpr Duration fallback_time = 1min;
-// Small messages wait no longer for a first greeting, because TCP may be blocked.
-constexpr Duration greeting_patience = 2s;
+// Small messages wait no longer for a first dial, because TCP may be blocked.
+constexpr Duration dial_patience = 2s;
 constexpr unsigned breaks_max = 4;
 // A member refuses batches until it has heard of us. These attempts take about four seconds.
 constexpr unsigned refusals_max = 10;
 constexpr Backoff retry_pauses{.first = 20ms, .longest = 1s};
 constexpr std::size_t batch_bytes = 1 << 20;
+// Small requests and answers do not wait behind a message of this size.
+constexpr std::size_t bulk_bytes = 64 << 10;
 // Compressing smaller messages would cost more time than all else that is done with them.
 constexpr std::size_t compressed_from_bytes = 16 << 10;
 
@@ -37,7 +39,10 @@ void Peer::add(TimePoint now, Ticket ticket, Outgoing message) {
         on_gone(false);
         member_ = message.to;
     }
-    const bool is_ours = !message.may_be_packet() || prefers_connection(now, message);
+    if (message.message.size() >= bulk_bytes) last_bulk_ = ticket;
+    const bool is_slow = is_stalled_ || queue_.has_any_up_to(last_bulk_);
+    const bool is_ours =
+        !message.may_be_packet() || (prefers_connection(now, message) && !(is_slow && diverts(message)));
     (is_ours ? queue_ : commons_.packets).add(ticket, std::move(message));
 }
 
@@ -77,8 +82,10 @@ void Peer::give_up(const Error& why) {
 
 void Peer::on_frame(TimePoint now, BytesView frame) {
     if (phase_ == Phase::closing) return;
+    if (phase_ == Phase::dialing) return void(phase_ = Phase::connected);
     last_heard_ = now;
-    if (phase_ == Phase::dialing) {
+    is_stalled_ = false;
+    if (phase_ == Phase::connected) {
         if (const auto greeting = decode_greeting(frame)) return on_greeting(now, *greeting);
     } else if (const auto confirmed = decode_confirmation(frame);
                confirmed && confirmed->tokens.returned == tokens_.fresh &&
@@ -128,7 +135,7 @@ void Peer::on_closed(TimePoint now, const Error& why) {
     if (phase == Phase::closing || !has_work()) return;
     const bool may_retry = is_break(why.code) && ++breaks_ < breaks_max;
     // A member that has greeted us before is more likely busy than rolled back to an old release.
-    if (phase == Phase::dialing && why.code == Errc::stream_closed && (!knows_run() || !may_retry)) {
+    if (phase == Phase::connected && why.code == Errc::stream_closed && (!knows_run() || !may_retry)) {
         on_run(0);
         breaks_ = 0;
         singles_until_ = now + fallback_time;
@@ -139,14 +146,29 @@ void Peer::on_closed(TimePoint now, const Error& why) {
         if (breaks_ > 1) paused_until_ = now + retry_pauses.after(breaks_);
         return;
     }
-    // If a member refuses streams that have worked before, it is gone, and packets would vanish.
-    if (!knows_run() || why.code == Errc::timed_out) fall_back_to_packets(now);
+    // If streams have worked before, the member may be gone, and packets would vanish unreported.
+    if (phase == Phase::dialing && !knows_run()) fall_back_to_packets(now);
+    packets_until_ =
+        std::max(packets_until_, now + (why.code == Errc::timed_out ? fallback_time : busy_time));
+    divert_calls();
     give_up(why);
 }
 
 void Peer::fall_back_to_packets(TimePoint now) {
-    if (now >= packets_until_) queue_.move_packets_to(commons_.packets);
+    if (now >= packets_until_) queue_.move_packets_to(commons_.packets, [](Outgoing&) { return true; });
     packets_until_ = now + fallback_time;
+}
+
+void Peer::divert_calls() {
+    queue_.move_packets_to(commons_.packets, [this](Outgoing& message) { return diverts(message); });
+}
+
+// Calls go on where only TCP is cut. Returns true for a request, which can be repeated later. An
+// answer cannot, so it goes both ways.
+bool Peer::diverts(Outgoing& message) {
+    if (!is_answer(message.message)) return is_of_call(message.message);
+    if (!std::exchange(message.is_spare, true)) commons_.add_copy(message);
+    return false;
 }
 
 void Peer::on_written(OpId single, Ticket ticket, const Error& result) {
@@ -161,8 +183,9 @@ void Peer::on_written(OpId single, Ticket ticket, const Error& result) {
 
 bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
     queue_.expire(now);
+    // A stream that makes progress may finish, because Go logs one that breaks off.
     for (const auto& [single, ticket] : singles_) {
-        if (!queue_.messages().contains(ticket)) wire.cancel_single(single);
+        if (now >= stalls_at() && !queue_.messages().contains(ticket)) wire.cancel_single(single);
     }
     if (phase_ == Phase::greeted && !has_work()) phase_ = Phase::ready;
     const bool yields = must_yield && phase_ == Phase::ready;
@@ -172,10 +195,11 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
     }
     if (!has_work() || now < paused_until_) return true;
     if (yields) return false;
-    if (takes_singles(now)) return send_singles(wire);
+    if (takes_singles(now)) return send_singles(now, wire);
     if (phase_ == Phase::closed) return !singles_.empty() || dial(now, wire);
     if (phase_ == Phase::greeted || phase_ == Phase::ready) send_batch(now, wire);
-    if (phase_ == Phase::dialing && !knows_run() && now >= last_heard_ + greeting_patience)
+    if (is_waiting() && now >= stalls_at() && !std::exchange(is_stalled_, true)) divert_calls();
+    if (phase_ == Phase::dialing && !knows_run() && now >= waiting_since_ + dial_patience)
         fall_back_to_packets(now);
     return true;
 }
@@ -184,7 +208,8 @@ TimePoint Peer::next_deadline(TimePoint now) const {
     TimePoint next = queue_.next_deadline();
     const auto consider = [&](TimePoint time) { next = time > now ? std::min(next, time) : next; };
     consider(paused_until_);
-    if (phase_ == Phase::dialing) consider(last_heard_ + greeting_patience);
+    if (phase_ == Phase::dialing) consider(waiting_since_ + dial_patience);
+    if (is_waiting() || !singles_.empty()) consider(stalls_at());
     if (phase_ == Phase::ready) consider(last_heard_ + idle_time);
     return next;
 }
@@ -199,7 +224,7 @@ bool Peer::dial(TimePoint now, Wire& wire) {
     commons_.connections.emplace(*dialed, member_.name);
     connection_ = *dialed;
     phase_ = Phase::dialing;
-    last_heard_ = now;
+    waiting_since_ = now;
     return true;
 }
 
@@ -231,10 +256,11 @@ void Peer::send_batch(TimePoint now, Wire& wire) {
     context.counters.count<&Stats::user_messages_sent>(fresh);
     const Bytes frame = encode_frame(batch);
     phase_ = Phase::sending;
+    waiting_since_ = now;
     wire.send_frame(connection_, frame, bytes > batch_.size() * compressed_from_bytes);
 }
 
-bool Peer::send_singles(Wire& wire) {
+bool Peer::send_singles(TimePoint now, Wire& wire) {
     while (singles_.size() < singles_max) {
         const auto next = queue_.messages().upper_bound(last_single_);
         if (next == queue_.messages().end()) break;
@@ -247,6 +273,7 @@ bool Peer::send_singles(Wire& wire) {
         next->second.may_have_arrived = true;
         const OpId single = wire.send_single(member_, std::move(next->second.message));
         commons_.singles.emplace(single, PeerCommons::Single{member_.name, last_single_});
+        waiting_since_ = now;
         singles_.emplace(single, last_single_);
     }
     return true;

@@ -31,8 +31,11 @@ struct PeerCommons {
 
     explicit PeerCommons(Context& shared) : context(shared) {}
     bool has_free_stream() const { return connections.size() + singles.size() < streams_max; }
+    // Queues a copy of the message among the packets.
+    void add_copy(const Outgoing& message) { packets.add(++last_ticket, {message.to, message.message}); }
 
     Context& context;
+    Ticket last_ticket = 0;
     std::deque<Outcome> outcomes;
     std::deque<NewRun> new_runs;
     MessageQueue packets{outcomes};
@@ -43,8 +46,8 @@ struct PeerCommons {
 class Peer {
 public:
     static constexpr Duration idle_time = std::chrono::seconds(30);
-    // More would fill the member's socket buffer while one of its handlers is slow.
-    static constexpr std::size_t burst_packets = 64;
+    // Per quarter of a second. More, from many senders, would fill the member's socket buffer.
+    static constexpr std::size_t burst_packets = 16;
     // A member may refuse a crowd (NodeLimits::accepted_streams_per_source).
     static constexpr std::size_t singles_max = 16;
 
@@ -54,7 +57,9 @@ public:
     // Queues the message here, or among the packets.
     void add(TimePoint now, Ticket ticket, Outgoing message);
     // Learns the member's run, even if there is nothing to send.
-    void check_run(TimePoint now) { wants_run_ |= !takes_singles(now) && now >= packets_until_; }
+    void check_run(TimePoint now) {
+        wants_run_ |= !takes_singles(now) && (knows_run() || now >= packets_until_);
+    }
     // Its incarnation has risen, perhaps because it has restarted.
     void on_renewed();
     void on_gone(bool has_left);
@@ -76,19 +81,25 @@ public:
     bool knows_run() const { return run_ != 0 && !was_gone_; }
 
 private:
-    enum class Phase : std::uint8_t { closed, dialing, greeted, sending, ready, closing };
+    enum class Phase : std::uint8_t { closed, dialing, connected, greeted, sending, ready, closing };
 
     bool has_work() const { return wants_run_ || !queue_.empty(); }
+    bool is_waiting() const {
+        return phase_ == Phase::dialing || phase_ == Phase::connected || phase_ == Phase::sending;
+    }
+    TimePoint stalls_at() const { return waiting_since_ + 2 * commons_.context.probe_timeout; }
     bool takes_singles(TimePoint now) const { return now < singles_until_; }
     bool prefers_connection(TimePoint now, const Outgoing& message);
     void on_greeting(TimePoint now, const Greeting& greeting);
     void on_confirmation(TimePoint now, BytesView verdicts);
     void on_run(std::uint64_t run);
     void fall_back_to_packets(TimePoint now);
+    void divert_calls();
+    bool diverts(Outgoing& message);
     void give_up(const Error& why);
     bool dial(TimePoint now, Wire& wire);
     void send_batch(TimePoint now, Wire& wire);
-    bool send_singles(Wire& wire);
+    bool send_singles(TimePoint now, Wire& wire);
     void forget_connection();
 
     PeerCommons& commons_;
@@ -102,17 +113,20 @@ private:
     StreamId connection_{};
     Tokens tokens_;
     std::vector<Ticket> batch_;
-    TimePoint last_heard_{};  // or when we dialed
+    TimePoint last_heard_{};
+    TimePoint waiting_since_{};  // for a greeting, a confirmation or the newest single
+    bool is_stalled_ = false;
     TimePoint paused_until_ = TimePoint::min();
     unsigned breaks_ = 0;    // of connections, since the last confirmation
     unsigned refusals_ = 0;  // of batches, in a row
 
-    RateLimit packet_rate_{burst_packets};
+    RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
     TimePoint busy_until_ = TimePoint::min();     // small messages take the connection
     TimePoint packets_until_ = TimePoint::min();  // they do not, because it has failed
     TimePoint singles_until_ = TimePoint::min();
     std::map<OpId, Ticket> singles_;
     Ticket last_single_ = 0;
+    Ticket last_bulk_ = 0;
 };
 
 }  // namespace memberlist::messaging

@@ -5,15 +5,14 @@
 namespace memberlist::messaging {
 
 Quota::Share Quota::take(std::string_view receiver, std::size_t bytes) const {
-    const auto fits = [&](const Amount& held, std::uint64_t sixteenths) {
-        return held.messages < limit_.messages * sixteenths / 16 &&
-               held.bytes + bytes <= limit_.bytes * sixteenths / 16;
-    };
     Share share;
     const std::lock_guard lock(accounts_->mutex);
     auto account = accounts_->receivers.find(receiver);
     const bool is_new = account == accounts_->receivers.end();
-    if (!fits(accounts_->total, fits(is_new ? Amount{} : account->second, 1) ? 20 : 16)) return share;
+    const Amount own = is_new ? Amount{} : account->second;
+    if (!has_room(limit_.messages, accounts_->total.messages + 1, own.messages + 1) ||
+        !has_room(limit_.bytes, accounts_->total.bytes + bytes, own.bytes + bytes))
+        return share;
     if (is_new) account = accounts_->receivers.emplace(receiver, Amount{}).first;
     for (Amount* held : {&accounts_->total, &account->second}) {
         ++held->messages;

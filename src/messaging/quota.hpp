@@ -41,6 +41,10 @@ public:
 
     explicit Quota(Amount limit) : limit_(limit) {}
 
+    // Whether all receivers may hold `total` while one of them holds `own`.
+    static bool has_room(std::size_t limit, std::size_t total, std::size_t own) {
+        return total <= limit || (own <= limit / 16 && total - limit <= limit / 4);
+    }
     // Returns an empty share if there is no room.
     Share take(std::string_view receiver, std::size_t bytes) const;
 

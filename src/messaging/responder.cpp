@@ -7,9 +7,14 @@ namespace memberlist::messaging {
 namespace {
 
 // The memory that a remembered request takes besides its answer.
-constexpr std::size_t remembered_bytes = 128;
+constexpr std::size_t remembered_bytes = 160;
 // The part of NodeLimits::held_bytes that all of them may take.
 constexpr std::size_t remembered_part = 8;
+
+// Other callers take every failure for a missing handler. They wait for our leave or their timeout.
+bool may_tell(Verdict verdict, RequestId id) {
+    return understands_verdicts(id.call) || verdict == Verdict::no_handler || verdict == Verdict::failed;
+}
 
 }  // namespace
 
@@ -21,7 +26,6 @@ Verdict Responder::on_request(TimePoint now, CallPart part, TopicMessage request
         open_
             .emplace(id, Open{.sender = request.sender,
                               .topic = request.topic,
-                              .arrived = now,
                               .is_on_connection = arrival.is_on_connection,
                               .may_come_again = !arrival.is_on_connection || arrival.first_sent})
             .first;
@@ -32,7 +36,7 @@ Verdict Responder::on_request(TimePoint now, CallPart part, TopicMessage request
     const Verdict verdict = is_leaving ? Verdict::leaving : Verdict::no_handler;
     const auto refused = open_.extract(open);
     // Always in a packet, so that a stranger cannot make us dial.
-    if (!arrival.is_on_connection && refusals_.take(now))
+    if (!arrival.is_on_connection && may_tell(verdict, id) && refusals_.take(now))
         outbox_.add_notice(now, refused.mapped().sender, failure(refused.mapped(), id, verdict, {}));
     return verdict;
 }
@@ -60,11 +64,11 @@ void Responder::answer(TimePoint now, RequestId id, Outgoing reply) {
     if (reply.route == Route::packet_unless_busy && (request.is_on_connection || is_draining_))
         reply.route = Route::connection_first;
     if (request.may_come_again)
-        remember(now, id, {request.arrived, reply.may_be_packet() ? reply.message : Bytes()});
+        remember(now, id, {now, request.sender.name, reply.may_be_packet() ? reply.message : Bytes()});
     open_.erase(found);
     // We do not know the caller's timeout. This is the longest that one stream may take.
     reply.deadline = now + 3 * context_.tcp_timeout;
-    if (reply.share) outbox_.add(now, std::move(reply));
+    if (reply.share && !reply.message.empty()) outbox_.add(now, std::move(reply));
 }
 
 void Responder::fail(TimePoint now, RequestId id, Verdict verdict, std::string_view text) {
@@ -75,8 +79,26 @@ void Responder::fail(TimePoint now, RequestId id, Verdict verdict, std::string_v
     const auto member = context_.host.find_member(request.sender.name);
     Outgoing notice{member ? member->to_node() : request.sender, failure(request, id, verdict, text),
                     Route::packet_unless_busy};
+    if (!may_tell(verdict, id)) notice.message.clear();
     notice.share = context_.packet_quota.take(notice.to.name, notice.message.size());
     answer(now, id, std::move(notice));
+}
+
+// Our last answers may have been lost, and we will not be here when their requests are repeated.
+void Responder::begin_drain(TimePoint now) {
+    is_draining_ = true;
+    const Duration repeat_time = context_.probe_timeout;
+    for (auto id = order_.rbegin(); id != order_.rend(); ++id) {
+        const auto found = answered_.find(*id);
+        if (found == answered_.end() || now - found->second.time > repeat_time) return;
+        const auto caller = context_.host.find_member(found->second.sender);
+        if (!caller || found->second.answer.empty() || !understands_verdicts(id->call)) continue;
+        outbox_.add(now, {.to = caller->to_node(),
+                          .message = found->second.answer,
+                          .route = Route::connection_first,
+                          .deadline = now + repeat_time,
+                          .is_spare = true});
+    }
 }
 
 void Responder::fail_all(TimePoint now) {
@@ -97,7 +119,7 @@ Bytes Responder::failure(const Open& request, RequestId id, Verdict verdict, std
 
 void Responder::remember(TimePoint now, RequestId id, Answered answered) {
     if (order_.empty()) period_end_ = now + memory_period;
-    const std::size_t bytes = remembered_bytes + answered.answer.size();
+    const std::size_t bytes = remembered_bytes + answered.sender.size() + answered.answer.size();
     order_.push_back(id);
     answered_.emplace(id, std::move(answered));
     bytes_ += bytes;
@@ -109,8 +131,8 @@ void Responder::forget_oldest() {
     order_.pop_front();
     if (of_earlier_period_ > 0) --of_earlier_period_;
     if (oldest.empty()) return;  // there was no memory for it
-    bytes_ -= remembered_bytes + oldest.mapped().answer.size();
-    forgotten_until_ = std::max(forgotten_until_, oldest.mapped().arrived);
+    bytes_ -= remembered_bytes + oldest.mapped().sender.size() + oldest.mapped().answer.size();
+    forgotten_until_ = std::max(forgotten_until_, oldest.mapped().time);
 }
 
 // A pause of the process ends one period at most, because duplicates may wait in its socket.

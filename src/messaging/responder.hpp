@@ -31,8 +31,9 @@ public:
     void fail(TimePoint now, RequestId id, Verdict verdict, std::string_view text = {});
     void fail_all(TimePoint now);
 
-    // While it is set, new requests are refused, and answers take the connection.
-    void set_draining(bool is_draining) { is_draining_ = is_draining; }
+    // Between these two, new requests are refused, and answers take the connection.
+    void begin_drain(TimePoint now);
+    void end_drain() { is_draining_ = false; }
     std::size_t open_count() const { return open_.size(); }
 
     void on_deadline(TimePoint now);
@@ -42,12 +43,12 @@ private:
     struct Open {
         Node sender;
         std::string topic;
-        TimePoint arrived;
         bool is_on_connection = false;
         bool may_come_again = false;
     };
     struct Answered {
-        TimePoint arrived;
+        TimePoint time;
+        std::string sender;
         Bytes answer;  // empty if it cannot have been lost
     };
     // A sender chooses its numbers, but does not know the key.

@@ -108,6 +108,8 @@ bool is_of_call(BytesView message) {
     return message[5] >= CallPart::request && message[5] <= CallPart::failure;
 }
 
+bool is_answer(BytesView message) { return is_of_call(message) && message[5] >= CallPart::reply; }
+
 void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number) {
     for (std::size_t i = 0; i < sizeof number; ++i)
         message[number_at + i] = static_cast<std::uint8_t>(number >> (56 - 8 * i));

@@ -41,8 +41,12 @@ Result<TopicEnvelope> decode_topic_envelope(BytesView message);
 // The lengths of topic, key and sender must have been checked.
 Bytes encode_topic_envelope(const TopicEnvelope& envelope);
 
-// Whether an encoded envelope is a request or an answer.
+// Whether an encoded envelope is a request or an answer, and whether it is an answer.
 bool is_of_call(BytesView message);
+bool is_answer(BytesView message);
+
+// A caller that tells failures apart chooses even numbers.
+inline bool understands_verdicts(std::uint64_t call) { return call % 2 == 0; }
 
 // Changes the number of an encoded broadcast or request.
 void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number);

@@ -50,6 +50,7 @@ void check_node(BytesView frame) {
     peer.name = "b";
     node.send(now, {.to = peer, .message = {1}, .route = Route::stream, .operation = OpId{1}});
     take_turn();
+    node.outbox().on_frame(now, StreamId{host.streams}, {});
     node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, 1, "b"}));
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, answering(host.last_frame, frame));

@@ -21,7 +21,7 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     void on_restart(std::string_view) override {}
     void finish(OpId, Error error, Bytes) override { finished.push_back(error.code); }
 
-    void send_packet(const Node&, BytesView) override {}
+    void send_packet(const Node&, BytesView) override { ++packets; }
     OpId send_single(const Node&, Bytes) override { return OpId{++streams}; }
     void cancel_single(OpId) override {}
     std::optional<StreamId> dial(const Node&) override { return StreamId{++streams}; }
@@ -32,6 +32,7 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     std::vector<messaging::RequestId> requests;
     std::vector<std::error_code> finished;
     std::uint64_t streams = 0;
+    std::size_t packets = 0;
     std::size_t closed = 0;
     Bytes last_frame;
 };

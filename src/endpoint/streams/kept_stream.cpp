@@ -8,6 +8,7 @@ namespace memberlist::endpoint {
 
 Result<Next> KeptStream::open(StreamHandle& stream) {
     stream.send([](Bytes& out) { append(out, wire::keep_request); });
+    stream.report_kept({});
     return Next::listen;
 }
 

@@ -90,6 +90,7 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
     };
     settle();
     for (std::uint64_t i = 1; i <= count; ++i) {
+        node.outbox().on_frame(now, StreamId{i}, {});
         node.outbox().on_frame(now, StreamId{i}, encode_frame(Greeting{1, 1, std::to_string(i)}));
         settle();
         const Tokens tokens{decode_batch(host.last_frame).value().tokens.fresh, 1};
@@ -97,6 +98,38 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
         settle();
     }
     CHECK(host.finished == std::vector(count, make_error_code(Errc::ok)));
+}
+
+TEST_CASE_METHOD(Bench, "a burst waits for a member that is slow to greet, but not for blocked TCP") {
+    const bool is_connected = GENERATE(true, false);
+    for (int i = 0; i < 100; ++i) node.send(now, {member("b"), message, Route::packet_unless_busy});
+    take_turn();
+    if (is_connected) node.outbox().on_frame(now, StreamId{1}, {});
+    now += 3s;
+    take_turn();
+    take_turn();
+    CHECK(host.packets == (is_connected ? Peer::burst_packets : 100));
+}
+
+TEST_CASE_METHOD(Bench, "requests and answers take packets while the connection stalls") {
+    for (const auto role : {CallPart::request, CallPart::reply})
+        node.send(now, {member("b"), envelope({role, 2}), Route::connection_first});
+    take_turn();
+    node.outbox().on_frame(now, StreamId{1}, {});
+    CHECK(host.packets == 0);
+    now += 1s;
+    take_turn();
+    take_turn();
+    CHECK(host.packets == 2);
+}
+
+TEST_CASE_METHOD(Bench, "only callers that understand it are told that we are leaving") {
+    node.begin_drain(now, now + 1s);
+    const std::uint64_t call = GENERATE(1U, 2U);
+    UserMessage packet{envelope({CallPart::request, call}), {}};
+    CHECK(node.receiver().on_message(now, packet) == Verdict::leaving);
+    take_turn();
+    CHECK(host.packets == call - 1);
 }
 
 TEST_CASE("a receiver that fills the quota does not block the others") {

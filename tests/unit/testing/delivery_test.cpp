@@ -177,6 +177,42 @@ TEST_CASE_METHOD(Pair, "a leave refuses new requests, and gives open ones half o
     CHECK(b.stats().posts_failed == 1);
 }
 
+TEST_CASE_METHOD(Pair, "a leave waits for our own requests, and begins no more") {
+    ask("keep");
+    a.start_leave(10s, [&](std::error_code) { a.shutdown(); });
+    ask("keep");
+    network.run_for(3s);
+    REQUIRE(kept.size() == 1);
+    REQUIRE(kept.front().reply("late"));
+    network.run_for(3s);
+    CHECK((ended[Errc::ok] == 1 && ended[Errc::shutting_down] == 1));
+}
+
+TEST_CASE_METHOD(Pair, "a small request does not wait behind large messages") {
+    ask("keep");  // its repeat moves requests to the connection
+    network.run_for(1s);
+    for (int i = 0; i < 5; ++i) REQUIRE(a.post("n1", "m", '0' + std::string(1 << 20, ' ')));
+    REQUIRE(a.request("n1", "echo", "", 1s));
+    CHECK(received.size() < 3);
+}
+
+TEST_CASE_METHOD(Pair, "a reply that is lost just before a leave arrives nevertheless") {
+    network.set_quality("n1", "n0", {.loss = 1});
+    ask("echo");
+    network.run_for(10ms);
+    network.heal();
+    REQUIRE(b.leave());
+    b.shutdown();
+    CHECK(ended[Errc::ok] == 1);
+}
+
+TEST_CASE_METHOD(Pair, "small messages that are posted just before a shutdown go out") {
+    for (const int i : numbers(150)) REQUIRE(a.post("n1", "m", std::to_string(i)));
+    a.shutdown();
+    network.run_for(1s);
+    CHECK(received == numbers(150));
+}
+
 TEST_CASE_METHOD(Pair, "a message that its sender's leave has overtaken is accepted") {
     network.set_quality({.delay = 2s});
     REQUIRE(a.post("n1", "m", "0"));
