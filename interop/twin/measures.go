@@ -67,13 +67,12 @@ type figures map[measure]float64
 // A process is one life of a node: the truth about it, and its view of the others.
 type process struct {
 	name, address, meta string
-	cluster             string        // the same for all that the script has joined, even in vain
-	end                 string        // "crash" or "leave"; empty while it runs
-	isDetected          bool          // somebody has dropped it since its end
-	wasAway             bool          // it was restarted or cut off, so its death is no mistake
-	wasUpdated          bool          // in this life or an earlier one
-	isOrphan            bool          // it was restarted, and has not joined or listed anybody
-	topicEnds           time.Duration // when its last broadcast on a topic has spread
+	cluster             string // the same for all that the script has joined, even in vain
+	end                 string // "crash" or "leave"; empty while it runs
+	isDetected          bool   // somebody has dropped it since its end
+	wasAway             bool   // it was restarted or cut off, so its death is no mistake
+	wasUpdated          bool   // in this life or an earlier one
+	isOrphan            bool   // it was restarted, and has not joined or listed anybody
 	list                map[string]entry
 	got                 map[string]bool
 }
@@ -160,7 +159,6 @@ func (r *referee) onStep(s step) {
 			}
 		}
 		if s.verb == "topic" {
-			p.topicEnds = r.now + time.Second
 			r.figures[topicReceivers] += float64(len(r.processes))
 		}
 	case "update":
@@ -195,9 +193,6 @@ func (r *referee) onEnd(p *process, how string) {
 		} else {
 			r.figures[firstDetection], r.figures[detectionTime] = math.NaN(), math.NaN()
 		}
-	}
-	if how == "leave" && r.now < p.topicEnds {
-		r.figures[unknownSenders]++
 	}
 	if how == "leave" {
 		r.figures[leaves]++
