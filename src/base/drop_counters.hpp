@@ -34,9 +34,9 @@ class DropMeter {
 public:
     explicit DropMeter(Metrics metrics) : metrics_(std::move(metrics)) {}
 
-    void count(Errc reason) {
-        counters_.count(reason);
-        metrics_.count("memberlist.drops", {"reason", errc_name(reason)});
+    void count(Errc reason, std::uint64_t times = 1) {
+        counters_.count(reason, times);
+        metrics_.count("memberlist.drops", {"reason", errc_name(reason)}, times);
     }
     // A code that is not an Errc (a system error) counts as a closed stream.
     void count_code(const std::error_code& code) {

@@ -50,6 +50,8 @@ void Prober::start_to_forget(TimePoint now) {
 void Prober::forget_the_long_gone(TimePoint now) {
     constexpr std::size_t seen_per_step = 4'096;
     constexpr std::size_t removed_per_step = 1'024;
+    // Sending this much gossip takes minutes. Beyond it, a member's last news is forgotten with it.
+    constexpr std::size_t backlog_max = 4'096;
     constexpr Duration pause = std::chrono::milliseconds(1);
     MemberTable& members = context_.members;
     std::size_t seen = 0;
@@ -64,6 +66,7 @@ void Prober::forget_the_long_gone(TimePoint now) {
         const bool is_old = now - members[id].state_changed > context_.config.gossip_to_the_dead_time;
         const bool is_probed = round_ && round_->target == id;
         if (!is_old || is_probed || id == context_.self) continue;
+        if (context_.broadcasts.size() > backlog_max) context_.broadcasts.remove(members[id].name());
         context_.answers.forget(id);
         members.remove(id);
         context_.needs_room = false;

@@ -65,6 +65,8 @@ public:
     // Makes room for the names of `members` members at once. A table that grows by itself needs
     // long steps for that.
     void expect(std::size_t members) { by_name_.reserve(std::max(members, size())); }
+    // Frees that room if far fewer have come.
+    void expect_no_more() { by_name_.shrink(); }
     // Invalidates `id`. The caller must have canceled the member's timers.
     void remove(MemberId id);
 

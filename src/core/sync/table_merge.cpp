@@ -11,8 +11,7 @@ namespace memberlist::core {
 
 namespace {
 
-// Entries about members that the merge has already changed are applied in their order, as in Go, up
-// to this many.
+// Further entries about the same members are applied in their order, as in Go, up to this many.
 constexpr std::size_t repeated_in_order_max = 64;
 
 // nullopt: a state that does not exist. Go ignores such entries.
@@ -69,6 +68,7 @@ Result<bool> TableMerger::advance(TimePoint now, const SocketAddress& peer, cons
         merge.next_ = 0;
     }
     if (!apply_repeated(now, remote, merge, out)) return false;
+    if (remote.nodes.size() > context_.members.size()) context_.members.expect_no_more();
     // Behind a sidecar, the source of a connection is not its sender.
     if (merge.join_ && merge.role_ == StreamRole::accepted && remote.nodes.size() == 1)
         merge.partner_ = context_.members.find(remote.nodes.front().name);
@@ -171,15 +171,13 @@ bool TableMerger::apply(TimePoint now, const wire::PushPull& remote, TableMerge&
             if (merge.seeks_partner()) note_answer(node, merge);
             continue;
         }
-        const std::size_t effects = out.list().size();
         const std::uint64_t news = context_.counters.news();
         apply_entry(now, node, name, known, out);
         if (merge.seeks_partner()) note_answer(node, merge);
-        const bool is_news = context_.counters.news() != news;
-        merge.had_news_ = merge.had_news_ || is_news;
-        if (!is_news && out.list().size() == effects) continue;
-        if (const auto id = known ? known : context_.members.find(name)) mark_changed(*id, merge);
+        merge.had_news_ = merge.had_news_ || context_.counters.news() != news;
+        if (const auto id = known ? known : context_.members.find(name)) mark_seen(*id, merge);
     }
+    if (merge.skipped_ > 0) context_.drops.count(Errc::limit_exceeded, std::exchange(merge.skipped_, 0));
     return merge.next_ == remote.nodes.size();
 }
 
@@ -200,31 +198,31 @@ bool TableMerger::apply_repeated(TimePoint now, const wire::PushPull& remote, Ta
     return merge.next_ == merge.marks_.size();
 }
 
-// Whether the next entry must wait, because earlier ones have changed its member and many others.
+// Whether the next entry must wait, because it repeats a member, as many before it did.
 // If so, notes it if it is the newest about the member since.
 bool TableMerger::is_repeated(const wire::PushPull& remote, const std::optional<MemberId>& known,
-                              TableMerge& merge) const {
+                              TableMerge& merge) {
     const auto index = known ? static_cast<std::size_t>(*known) : merge.marks_.size();
-    if (index >= merge.marks_.size() || merge.marks_[index] == TableMerge::unchanged) return false;
+    if (index >= merge.marks_.size() || merge.marks_[index] == TableMerge::unseen) return false;
     if (merge.repeated_in_order_ < repeated_in_order_max) {
         ++merge.repeated_in_order_;
         return false;
     }
     std::uint32_t& mark = merge.marks_[index];
     // An earlier entry is already waiting; only the newer of the two will be applied.
-    if (mark != TableMerge::changed) context_.peer_log.count(Errc::limit_exceeded);
+    if (mark != TableMerge::seen) ++merge.skipped_;
     const bool is_newest =
-        mark == TableMerge::changed ||
+        mark == TableMerge::seen ||
         remote.nodes[merge.next_].incarnation >= remote.nodes[mark - TableMerge::first_repeated].incarnation;
     if (is_newest) mark = static_cast<std::uint32_t>(merge.next_) + TableMerge::first_repeated;
     merge.has_repeated_ = true;
     return true;
 }
 
-void TableMerger::mark_changed(MemberId id, TableMerge& merge) {
+void TableMerger::mark_seen(MemberId id, TableMerge& merge) {
     const auto index = static_cast<std::size_t>(id);
-    if (index >= merge.marks_.size()) merge.marks_.resize(index + 1, TableMerge::unchanged);
-    merge.marks_[index] = TableMerge::changed;
+    if (index >= merge.marks_.size()) merge.marks_.resize(index + 1, TableMerge::unseen);
+    merge.marks_[index] = TableMerge::seen;
 }
 
 // A peer that we dialed has answered at that address. That proves one member, however many the peer

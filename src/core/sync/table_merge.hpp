@@ -3,8 +3,8 @@
 //
 // A slice looks at no more entries than SwimConfig::merge_entries_per_step and causes about
 // merge_effects_per_step effects, so the node answers pings between slices, whatever it was sent.
-// The events of one merge are bounded, too: after 64 entries about members that the merge had
-// already changed, only the newest of the further ones about each member is applied, at the end.
+// The events of one merge are bounded, too: after 64 entries about members that the table has
+// already listed, only the newest of the further ones about each member is applied, at the end.
 // The others are counted as `limit_exceeded`. Honest peers list each member once. Not thread-safe.
 #pragma once
 
@@ -61,14 +61,15 @@ private:
     std::vector<Node> peers_;            // for the merge policy
     std::size_t peer_bytes_ = 0;
 
-    // By MemberId: `unchanged`, `changed`, or `first_repeated` plus the position of the newest
-    // further entry. Empty until an entry changes something.
-    static constexpr std::uint32_t unchanged = 0;
-    static constexpr std::uint32_t changed = 1;
+    // By MemberId: `unseen`, `seen`, or `first_repeated` plus the position of the newest
+    // further entry. Empty until an entry differs from what we know.
+    static constexpr std::uint32_t unseen = 0;
+    static constexpr std::uint32_t seen = 1;
     static constexpr std::uint32_t first_repeated = 2;
     std::vector<std::uint32_t> marks_;
     bool has_repeated_ = false;
-    std::size_t repeated_in_order_ = 0;  // applied although an earlier entry changed the member
+    std::size_t repeated_in_order_ = 0;  // applied although an earlier entry named the member
+    std::size_t skipped_ = 0;            // in this slice
 };
 
 class TableMerger {
@@ -96,9 +97,9 @@ private:
 
     bool apply(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
     bool apply_repeated(TimePoint now, const wire::PushPull& remote, TableMerge& merge, Effects& out);
-    bool is_repeated(const wire::PushPull& remote, const std::optional<MemberId>& known,
-                     TableMerge& merge) const;
-    static void mark_changed(MemberId id, TableMerge& merge);
+    static bool is_repeated(const wire::PushPull& remote, const std::optional<MemberId>& known,
+                            TableMerge& merge);
+    static void mark_seen(MemberId id, TableMerge& merge);
     bool is_known(const wire::PushNodeState& node, MemberId known) const;
     void apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
                      const std::optional<MemberId>& known, Effects& out);

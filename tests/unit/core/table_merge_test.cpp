@@ -137,6 +137,21 @@ TEST_CASE("many entries about one member cause a few events, and the newest coun
     CHECK(s.events.size() == 3 + 64);  // the first update, those in their order, the newest, and n3
 }
 
+TEST_CASE("many refused entries about one member cost little work and no lasting memory", "[core][merge]") {
+    constexpr std::size_t entries = 30'000;
+    Table table;
+    for (std::size_t i = 0; i < entries; ++i) table.add("n2", NodeState::alive, 1, 66);
+    SwimScript s;
+    s.alive("n2");
+    // The second merge causes no event, because the conflict has just been reported.
+    for (std::size_t merges = 1; merges <= 2; ++merges) {
+        REQUIRE(merge_all(s.swim, s.now, at("10.0.0.99:7946"), table.message(), false, s.effects));
+        CHECK(s.swim.state().counters.name_conflicts == merges * (2 + 64));
+        CHECK(s.swim.state().drops.total() == merges * entries);
+        CHECK(s.swim.state().members.by_name().places() < entries);
+    }
+}
+
 TEST_CASE("a few entries about members that have changed are merged in their order", "[core][merge]") {
     Table table;
     table.add("new", NodeState::alive, 1, 3);
@@ -181,4 +196,19 @@ TEST_CASE("our state leaves out members that are removed while it is encoded", "
     const auto& told = std::get<wire::PushPull>(*decoded);
     CHECK(told.nodes.size() < 9);
     for (const auto& node : told.nodes) CHECK(node.name.size() > 1);
+}
+
+TEST_CASE("only a large backlog of gossip is forgotten with its members", "[core][merge]") {
+    const std::size_t members = GENERATE(2'000U, 10'000U);
+    Table table;
+    for (const NodeState state : {NodeState::alive, NodeState::left}) {
+        for (std::size_t i = 0; i < members; ++i) table.add("new-" + std::to_string(i), state, 1);
+    }
+    SwimScript s;
+    REQUIRE(merge_all(s.swim, s.now, at("10.0.0.99:7946"), table.message(), false, s.effects));
+    const std::size_t queued = s.queued();
+    REQUIRE(queued >= members);
+    s.run_for(60s);
+    REQUIRE(s.swim.state().members.size() == 1);
+    CHECK(s.queued() == std::min<std::size_t>(queued, 4'096));
 }
