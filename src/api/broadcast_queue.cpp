@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <mutex>
 #include <string>
 #include <unordered_map>
@@ -20,6 +21,9 @@ static_assert(BroadcastQueueLimits{}.message_bytes == frame::PacketBudget::datag
 
 // The upper bound of Config::retransmit_mult.
 constexpr std::uint32_t mult_max = 100;
+
+// A message is dropped after this many calls of take() if no call has ever offered room for it.
+constexpr std::uint64_t takes_without_room_max = 1'000;
 
 // The prefixes keep the application's names apart from the keys of unnamed messages.
 std::string named(std::string_view name) { return "=" + std::string(name); }
@@ -70,6 +74,12 @@ private:
         std::size_t bytes = 0;
         BroadcastFinished on_finished;
     };
+    // A message that was larger than `room_max_` when it was queued.
+    struct Oversized {
+        std::string key;
+        std::size_t message_bytes = 0;
+        std::uint64_t last_take = 0;
+    };
     // Callbacks to run after the lock is released, because they may call the queue.
     using Ended = std::vector<std::pair<BroadcastFinished, BroadcastEnd>>;
     static void tell(const Ended& ended) {
@@ -78,6 +88,7 @@ private:
 
     void note_ended(BroadcastEnd end, Ended& ended);
     void make_room(std::size_t bytes, Ended& ended);
+    void drop_oversized(Ended& ended);
 
     const std::uint32_t retransmit_mult_;
     const BroadcastQueueLimits limits_;
@@ -87,6 +98,9 @@ private:
     core::BroadcastQueue queue_;
     std::unordered_map<OpId, Waiting> waiting_;  // one entry per queued message
     std::vector<OpId> finished_;                 // scratch buffer of note_ended()
+    std::map<OpId, Oversized> oversized_;        // oldest first
+    std::size_t room_max_ = 0;                   // the largest message that any take() had room for
+    std::uint64_t takes_ = 0;
     std::size_t bytes_ = 0;
     std::uint64_t last_id_ = 0;
     std::uint64_t dropped_ = 0;
@@ -108,6 +122,8 @@ Result<void> api::SharedBroadcasts::add(std::string_view name, BytesView message
         waiting_.emplace(id, Waiting{bytes, std::move(on_finished)});
         bytes_ += bytes;
         queue_.add(TimePoint{}, key, message, core::Urgency::patient, id);
+        if (message.size() > room_max_)
+            oversized_.emplace(id, Oversized{key, message.size(), takes_ + takes_without_room_max});
     }
     tell(ended);
     return {};
@@ -125,6 +141,9 @@ std::vector<Bytes> api::SharedBroadcasts::take(std::size_t overhead, std::size_t
                     [&](BytesView message) { taken.push_back(to_bytes(message)); });
         queue_.end_packet();
         note_ended(BroadcastEnd::sent, ended);
+        ++takes_;
+        if (limit > overhead) room_max_ = std::max(room_max_, limit - overhead);
+        drop_oversized(ended);
     }
     tell(ended);
     return taken;
@@ -150,10 +169,21 @@ void api::SharedBroadcasts::make_room(std::size_t bytes, Ended& ended) {
     }
 }
 
+void api::SharedBroadcasts::drop_oversized(Ended& ended) {
+    while (!oversized_.empty() && oversized_.begin()->second.last_take <= takes_) {
+        const auto oldest = oversized_.extract(oversized_.begin());
+        if (oldest.mapped().message_bytes <= room_max_) continue;
+        queue_.remove(oldest.mapped().key);
+        ++dropped_;
+        note_ended(BroadcastEnd::dropped, ended);
+    }
+}
+
 void api::SharedBroadcasts::note_ended(BroadcastEnd end, Ended& ended) {
     finished_.clear();
     queue_.take_finished(finished_);
     for (const OpId id : finished_) {
+        oversized_.erase(id);
         auto gone = waiting_.extract(id);
         bytes_ -= gone.mapped().bytes;
         if (gone.mapped().on_finished) ended.emplace_back(std::move(gone.mapped().on_finished), end);

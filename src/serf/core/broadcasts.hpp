@@ -40,8 +40,11 @@ public:
     // As Delegate::broadcasts().
     std::vector<Bytes> take(std::size_t overhead, std::size_t limit, std::size_t members) {
         std::vector<Bytes> all;
+        const std::size_t whole = limit;
         for (BroadcastQueue* const queue : {&intents_, &queries_, &events_}) {
-            for (Bytes& message : queue->take(overhead, limit, members)) {
+            // A queue that only ever saw what the others left would take its messages for too large.
+            const std::size_t room = queue->size() == 0 ? whole : limit;
+            for (Bytes& message : queue->take(overhead, room, members)) {
                 limit -= message.size() + overhead;
                 all.push_back(std::move(message));
             }

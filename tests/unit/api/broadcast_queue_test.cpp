@@ -234,3 +234,21 @@ TEST_CASE(
         CHECK(handed_out == 2);
     }
 }
+
+TEST_CASE("a broadcast that fits no packet is dropped, and one that waits for room is not") {
+    BroadcastQueue queue;
+    Ends ends;
+    REQUIRE(queue.queue("large", Bytes(98), ends.of("large")));
+    REQUIRE(queue.queue("fitting", Bytes(200), ends.of("replaced")));
+    REQUIRE(queue.queue("fitting", Bytes(97), ends.of("fitting")));
+    CHECK(taken(queue, 100).size() == 1);
+    for (int i = 0; i < 998; ++i) taken(queue, 50);
+    CHECK(queue.size() == 2);
+    taken(queue, 0);
+    CHECK(ends.all == EndList{{"replaced", BroadcastEnd::invalidated}, {"large", BroadcastEnd::dropped}});
+
+    REQUIRE(queue.queue_unique(Bytes(97)));
+    for (int i = 0; i < 5'000; ++i) taken(queue, 50);
+    CHECK(queue.dropped() == 1);
+    CHECK(taken(queue, 200).size() == 2);
+}
