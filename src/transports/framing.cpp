@@ -169,6 +169,10 @@ Result<Bytes> packet_frame(Framing framing, const SocketAddress& from, BytesView
     return alertmanager_frame(address, packet);
 }
 
+BytesView packet_in(Framing framing, BytesView frame, std::size_t packet_bytes) {
+    return frame.last(packet_bytes + (framing == Framing::dskit ? Digest().size() : 0)).first(packet_bytes);
+}
+
 BytesView stream_opening(Framing framing) {
     return framing == Framing::dskit ? BytesView(dskit_opening) : as_bytes(alertmanager_opening);
 }

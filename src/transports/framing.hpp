@@ -31,6 +31,8 @@ Result<std::optional<Frame>> read_frame(Framing framing, BytesView bytes, bool h
 
 // Error: `encryption_failed` if OpenSSL offers no MD5.
 Result<Bytes> packet_frame(Framing framing, const SocketAddress& from, BytesView packet);
+// The packet of `packet_bytes` in a frame from packet_frame().
+BytesView packet_in(Framing framing, BytesView frame, std::size_t packet_bytes);
 
 BytesView stream_opening(Framing framing);
 

@@ -17,7 +17,7 @@ public:
         ++peer.writers;
     }
     ~Writer() {
-        owner->release(peer, frame.size());
+        if (frame) owner->release(peer, *frame);
         if (--peer.writers == 0) drop_waiting();
         owner->forget_if_idle(to);
     }
@@ -26,29 +26,31 @@ public:
 
     bool take_next() {
         if (peer.waiting.empty() || owner->is_closed_) return false;
-        owner->release(peer, frame.size());
+        if (frame) owner->release(peer, *frame);
         frame = std::move(peer.waiting.front());
         peer.waiting.pop_front();
         return true;
     }
     void drop_waiting() {
-        for (const Bytes& waiting : peer.waiting) owner->release(peer, waiting.size());
+        for (const auto& waiting : peer.waiting) owner->release(peer, *waiting);
         peer.waiting.clear();
     }
 
     const std::shared_ptr<Outbound> owner;
     const SocketAddress to;
     Peer& peer;
-    Bytes frame;  // being sent
+    std::shared_ptr<SharedFrame> frame;  // being sent
 };
 
-void Outbound::send(const SocketAddress& to, Bytes frame) {
+void Outbound::send(const SocketAddress& to, const std::shared_ptr<SharedFrame>& frame) {
     constexpr std::size_t waiting_max = 1'024;
     if (is_closed_) return;
     Peer& peer = peers_[to];
     const std::size_t limit = channel_.limits.held_bytes;
-    const bool is_peer_full = peer.held > 0 && peer.held + frame.size() > limit / 4;
-    if (is_peer_full || held_ + frame.size() > limit) {
+    const std::size_t size = frame->bytes.size();
+    const std::size_t added = frame->holders == 0 ? size : 0;
+    const bool is_peer_full = peer.held > 0 && peer.held + size > limit / 4;
+    if (is_peer_full || held_ + added > limit) {
         forget_if_idle(to);
         return channel_.on_drop(
             to, {Errc::limit_exceeded, "packet not sent: too much waits; see TransportLimits::held_bytes"});
@@ -57,9 +59,10 @@ void Outbound::send(const SocketAddress& to, Bytes frame) {
         return channel_.on_drop(to, {Errc::limit_exceeded, "packet not sent: " + std::to_string(waiting_max) +
                                                                " packets already wait for this peer"});
     }
-    peer.waiting.push_back(std::move(frame));
-    peer.held += peer.waiting.back().size();
-    held_ += peer.waiting.back().size();
+    peer.waiting.push_back(frame);
+    ++frame->holders;
+    peer.held += size;
+    held_ += added;
     // With a connection for each packet, one writer would manage only one per handshake.
     const std::size_t writers_max = channel_.framing == Framing::dskit ? 4 : 1;
     if (peer.writers < writers_max)
@@ -67,13 +70,15 @@ void Outbound::send(const SocketAddress& to, Bytes frame) {
                        asio::detached);
 }
 
-std::error_code Outbound::post(const SocketAddress& to, Bytes frame) {
+std::error_code Outbound::post(const SocketAddress& to, std::shared_ptr<SharedFrame> frame) {
     if (std::cmp_greater(posted_.load(), channel_.limits.held_bytes))
         return std::make_error_code(std::errc::no_buffer_space);
-    const auto size = static_cast<std::int64_t>(frame.size());
-    asio::post(executor_, [self = shared_from_this(), to, size, bytes = std::move(frame)]() mutable {
+    // A frame with another owner has been counted, so only its task adds memory.
+    constexpr std::size_t task_bytes = 256;
+    const auto size = static_cast<std::int64_t>(frame.use_count() > 1 ? task_bytes : frame->bytes.size());
+    asio::post(executor_, [self = shared_from_this(), to, size, kept = std::move(frame)] {
         self->posted_ -= size;
-        self->send(to, std::move(bytes));
+        self->send(to, kept);
     });
     posted_ += size;
     return {};
@@ -84,9 +89,9 @@ asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
     std::error_code error;
     while (!error && writer->take_next()) {
         if (self.channel_.framing == Framing::dskit) {
-            error = co_await self.write_alone(writer->to, writer->frame);
+            error = co_await self.write_alone(writer->to, writer->frame->bytes);
         } else {
-            error = co_await self.write_lasting(writer->to, writer->peer, writer->frame);
+            error = co_await self.write_lasting(writer->to, writer->peer, writer->frame->bytes);
         }
     }
     if (error) writer->drop_waiting();
@@ -166,9 +171,9 @@ std::shared_ptr<Link> Outbound::new_link() {
     return link;
 }
 
-void Outbound::release(Peer& peer, std::size_t bytes) {
-    peer.held -= bytes;
-    held_ -= bytes;
+void Outbound::release(Peer& peer, SharedFrame& frame) {
+    peer.held -= frame.bytes.size();
+    if (--frame.holders == 0) held_ -= frame.bytes.size();
 }
 
 void Outbound::forget_if_idle(const SocketAddress& address) {

@@ -15,15 +15,26 @@
 
 namespace memberlist::transports {
 
+// A result of packet_frame(). Its bytes count once, however many peers it waits for.
+struct SharedFrame {
+    explicit SharedFrame(Bytes bytes_) : bytes(std::move(bytes_)) {}
+
+    const Bytes bytes;
+    std::size_t holders = 0;  // entries in the peers' queues, and writers
+};
+
 class Outbound : public std::enable_shared_from_this<Outbound> {
 public:
     Outbound(asio::any_io_executor executor, Channel channel)
         : executor_(std::move(executor)), channel_(std::move(channel)), last_call_(executor_) {}
 
     // `frame` comes from packet_frame().
-    void send(const SocketAddress& to, Bytes frame);
+    void send(const SocketAddress& to, Bytes frame) {
+        send(to, std::make_shared<SharedFrame>(std::move(frame)));
+    }
+    void send(const SocketAddress& to, const std::shared_ptr<SharedFrame>& frame);
     // The same for any thread. std::errc::no_buffer_space: the executor is too far behind.
-    std::error_code post(const SocketAddress& to, Bytes frame);
+    std::error_code post(const SocketAddress& to, std::shared_ptr<SharedFrame> frame);
     // Drops what waits, and closes the connections. Nothing is reported afterwards.
     void close();
     // Closes when all is sent, or after this time.
@@ -31,7 +42,7 @@ public:
 
 private:
     struct Peer {
-        std::deque<Bytes> waiting;
+        std::deque<std::shared_ptr<SharedFrame>> waiting;
         std::size_t held = 0;  // bytes that wait or are being sent
         std::size_t writers = 0;
         std::shared_ptr<Link> lasting;  // Alertmanager's framing only
@@ -44,7 +55,7 @@ private:
     static asio::awaitable<void> await_end(std::shared_ptr<Outbound> self, SocketAddress to,
                                            std::shared_ptr<Link> link);
     std::shared_ptr<Link> new_link();
-    void release(Peer& peer, std::size_t bytes);
+    void release(Peer& peer, SharedFrame& frame);
     bool is_idle() const { return held_ == 0 && posted_ == 0; }
     void forget_if_idle(const SocketAddress& address);
 

@@ -82,9 +82,15 @@ public:
 
     std::error_code send_packet(const SocketAddress& to, BytesView packet) {
         if (!advertised_) advertised_ = node_.advertised();
-        auto frame = packet_frame(channel_.framing, advertised_.value_or(inbound_->address()), packet);
-        if (!frame) return frame.error().code;
-        return outbound_->post(to, std::move(*frame));
+        // A relayed packet of megabytes goes to many peers in a row.
+        auto frame = packet.size() == last_packet_bytes_ ? last_frame_.lock() : nullptr;
+        if (!frame || as_text(packet) != as_text(packet_in(channel_.framing, frame->bytes, packet.size()))) {
+            auto bytes = packet_frame(channel_.framing, advertised_.value_or(inbound_->address()), packet);
+            if (!bytes) return bytes.error().code;
+            last_frame_ = frame = std::make_shared<SharedFrame>(std::move(*bytes));
+            last_packet_bytes_ = packet.size();
+        }
+        return outbound_->post(to, std::move(frame));
     }
 
     std::unique_ptr<TransportStream> open_stream(const SocketAddress& to, const StreamPort& port) {
@@ -104,6 +110,8 @@ private:
     NodePort node_;
     Channel channel_;
     std::optional<SocketAddress> advertised_;  // the node's thread only
+    std::weak_ptr<SharedFrame> last_frame_;    // the node's thread only
+    std::size_t last_packet_bytes_ = 0;        // in `last_frame_`
     std::optional<asio::io_context> io_;       // with a thread of its own only
     asio::any_io_executor executor_;
     const std::shared_ptr<Pipe::Group> pipes_ = std::make_shared<Pipe::Group>();

@@ -75,6 +75,21 @@ TEST_CASE("a guest of dskit takes a packet of 11 MiB, and passes it on") {
     CHECK(a.notes("see limits.packet_bytes"));
 }
 
+TEST_CASE("a packet that is passed on to several peers is held once") {
+    TransportLimits limits = patient;
+    limits.held_bytes = 4'400'000;
+    const TestNode a("a", dskit_config(nullptr, limits));
+    std::list<TestNode> peers;
+    for (const char* name : {"b", "c", "d", "e", "f", "g"}) {
+        Config config = dskit_config(nullptr, patient);
+        config.relay = {};
+        REQUIRE_FALSE(peers.emplace_back(name, config).join(a));
+    }
+    REQUIRE(test::eventually([&] { return a.list.member_count() == 7; }));
+    RawPeer(a, message_frame(Framing::dskit, 1'000'000)).end();
+    for (const TestNode& peer : peers) CHECK(peer.notes("message of 1000000 bytes"));
+}
+
 TEST_CASE("Alertmanager's frames may arrive merged or in pieces") {
     const TestNode node("a", Framing::alertmanager, nullptr);
     Bytes bytes;
@@ -251,7 +266,7 @@ TEST_CASE("the last packets leave before the end, but a peer that stalls does no
         Channel{.framing = framing, .tls = tls, .limits = {.timeout = std::chrono::hours(1)}});
     const bool stalls = GENERATE(false, true);
     const SocketAddress to = stalls ? address_of(deaf.local_endpoint()) : node.list.bound_address();
-    REQUIRE_FALSE(outbound->post(to, message_frame(framing, 7)));
+    REQUIRE_FALSE(outbound->post(to, std::make_shared<SharedFrame>(message_frame(framing, 7))));
     outbound->close_within(stalls ? Duration(std::chrono::milliseconds(1)) : std::chrono::hours(1));
     io.run_for(test::patience);
     CHECK(io.stopped());
