@@ -278,6 +278,7 @@ bool Endpoint::remove_failed_node(TimePoint now, std::string_view name, Actions&
 // --- effects to actions --------------------------------------------------------------------------
 
 void Endpoint::perform_effects(TimePoint now, Actions& out) {
+    last_datagram_.reset();  // `out` may have been cleared
     // By position: a stream that cannot be opened may add effects. After a lack of memory, the next
     // call goes on from there. An event or a result is taken only when there is room for it.
     while (performed_ < effects_.list().size()) {
@@ -353,6 +354,17 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
 
 void Endpoint::send_packet(const core::SendPacket& packet, Actions& out) {
     if (packet.message_count == 0) return;  // there was no memory for its message
+    if (!packet.is_repeat || !last_datagram_) write_packet(packet, out);
+    if (!last_datagram_) return;
+    // Go adds the label header after it has counted.
+    swim_.state().metrics.count("memberlist.udp.sent",
+                                last_datagram_->size - wire::label_overhead(config_.frame.label));
+    last_datagram_->to = packet.to;
+    out.push(*last_datagram_);
+}
+
+void Endpoint::write_packet(const core::SendPacket& packet, Actions& out) {
+    last_datagram_.reset();
     effects_.messages(packet, packet_messages_);
     const std::size_t offset = out.bytes().size();
     if (auto written = packet_writer_.write(packet_messages_, packet.with_crc, out.bytes()); !written) {
@@ -361,10 +373,7 @@ void Endpoint::send_packet(const core::SendPacket& packet, Actions& out) {
                                 {{"error", written.error()}, {"to", packet.to}});
         return;
     }
-    const std::size_t size = out.bytes().size() - offset;
-    // Go adds the label header after it has counted.
-    swim_.state().metrics.count("memberlist.udp.sent", size - wire::label_overhead(config_.frame.label));
-    out.push(SendDatagram{packet.to, offset, size});
+    last_datagram_ = SendDatagram{packet.to, offset, out.bytes().size() - offset};
 }
 
 }  // namespace memberlist::endpoint

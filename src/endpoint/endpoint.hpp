@@ -130,6 +130,7 @@ private:
     void begin_push_pull(TimePoint now, const core::StartPushPull& request, Actions& out);
     void perform(TimePoint now, core::Effect& effect, Actions& out);
     void send_packet(const core::SendPacket& packet, Actions& out);
+    void write_packet(const core::SendPacket& packet, Actions& out);
     OperationContext operation_context(TimePoint now, Actions& out);
 
     const EndpointConfig config_;
@@ -140,7 +141,8 @@ private:
     frame::PacketWriter packet_writer_;
     frame::PacketReader packet_reader_;
     core::Effects effects_;
-    std::size_t performed_ = 0;  // effects of this step, from the first on
+    std::size_t performed_ = 0;                  // effects of this step, from the first on
+    std::optional<SendDatagram> last_datagram_;  // for SendPacket::is_repeat
     JoinOperations joins_;
     SeedMemory seeds_;
     SeedGuard seed_guard_{config_, swim_.state()};

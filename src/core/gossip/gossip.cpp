@@ -118,7 +118,14 @@ void Gossip::pass_on_alone(const wire::UserData& message, Effects& out) {
     pick_random(
         context_.members, context_.members.live(), transmit_limit() + mult, context_.rng,
         [&](const Member& member) { return context_.is_alive_peer(member); }, receivers_);
-    for (const MemberId id : receivers_) send_alone(context_.members[id].address(), message, out);
+    if (receivers_.empty()) return;
+    // The message may have megabytes, so all receivers share one packet.
+    const auto address_of = [&](MemberId id) { return context_.members[id].address(); };
+    const bool with_crc =
+        std::ranges::all_of(receivers_, [&](MemberId id) { return understands_crc(address_of(id)); });
+    out.begin_packet(address_of(receivers_.front()), with_crc);
+    out.add_message(message);
+    for (const MemberId id : std::span(receivers_).subspan(1)) out.repeat_packet(address_of(id));
 }
 
 void Gossip::hand_on(std::span<const Bytes> messages, const SocketAddress& from, Effects& out) {

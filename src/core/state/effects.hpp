@@ -31,6 +31,7 @@ struct SendPacket {
     bool with_crc = false;  ///< The receiver is known to understand a CRC.
     std::size_t first_message = 0;
     std::size_t message_count = 0;
+    bool is_repeat = false;  ///< It differs from the packet before it only in `to`.
 };
 
 // What a push/pull sends, and what becomes of the reply. To a Go peer, all are alike.
@@ -93,6 +94,14 @@ public:
     void begin_another_packet() {
         const SendPacket last = std::get<SendPacket>(effects_[packet_]);
         begin_packet(last.to, last.with_crc);
+    }
+
+    // Sends the last packet, which is complete, to `to` as well. Both share their bytes.
+    void repeat_packet(const SocketAddress& to) {
+        SendPacket same = std::get<SendPacket>(effects_[packet_]);
+        same.to = to;
+        same.is_repeat = true;
+        effects_.emplace_back(same);
     }
 
     template <class Message>
