@@ -67,6 +67,14 @@ public:
     // Dialing failed, the stream broke, or FinishStream is done (`error` is zero).
     void on_stream_closed(TimePoint now, StreamId id, std::error_code error, Actions& out);
 
+    // --- what a shell asks if it can leave streams unread; it asks again while they wait ---
+    // Before on_stream_accepted().
+    Admission admission(TimePoint now, const IpAddress& from) const {
+        return allows_source(from) ? streams_.pressure(now).admission(from) : Admission::open;
+    }
+    // Before on_stream_data(). A stream that may not be read does not time out.
+    bool may_read(TimePoint now, StreamId id) { return streams_.may_read(now, id); }
+
     // --- what time did ---
     void on_deadline(TimePoint now, Actions& out);
     std::optional<TimePoint> next_deadline() const;
@@ -120,6 +128,9 @@ public:
 private:
     void read_message(TimePoint now, const SocketAddress& from, BytesView message);
     void count_drop(const SocketAddress& from, const Error& error);
+    bool allows_source(const IpAddress& ip) const {
+        return !config_.allowed_sources || any_contains(*config_.allowed_sources, ip);
+    }
     bool refuses_source(const SocketAddress& from, std::string_view message);
     void complete_step(TimePoint now, Actions& out);
     void perform_effects(TimePoint now, Actions& out);

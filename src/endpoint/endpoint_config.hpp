@@ -14,8 +14,8 @@ struct StreamLimits {
     /// For the dial, and again for each direction of the exchange (Go: TCPTimeout).
     Duration timeout = std::chrono::seconds(10);
     /// Accepted streams that are open at a time. At the limit, a newcomer replaces the oldest one
-    /// if that has been open for `accepted_grace`; otherwise the newcomer is refused. Go: 127
-    /// push/pulls.
+    /// that is not busy (BackPressure), if that has been open for `accepted_grace`; otherwise the
+    /// newcomer waits or is refused. Go: 127 push/pulls.
     std::size_t accepted_max = 256;
     Duration accepted_grace = std::chrono::seconds(1);
     /// How long a kept stream may be silent. At any limit, it is closed without `accepted_grace`.

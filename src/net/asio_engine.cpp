@@ -112,7 +112,8 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
     if (!sockets) return sockets.error();
     fit_streams(config);
     const SocketAddress bound = sockets->address;
-    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), config.log), bound};
+    const std::size_t waiting_max = waiting_streams_max(config.endpoint.streams, os::descriptors_max());
+    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, config.log), bound};
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
 // Carrier: transports a node's packets and streams, over sockets (SocketCarrier) or over the
 // application's Transport (TransportCarrier).
 //
-// Lives on one strand. Never reports to its observer from inside a call, and never after close().
+// Lives on one strand. Never reports to its observer from inside a call other than resume(), and
+// never after close().
 #pragma once
 
 #include <optional>
@@ -11,6 +12,7 @@
 
 #include "base/function_ref.hpp"
 #include "base/strong_id.hpp"
+#include "endpoint/streams/back_pressure.hpp"
 #include "net/datagram.hpp"
 #include "net/engine.hpp"
 
@@ -35,6 +37,10 @@ public:
         virtual void on_closed(StreamId id, std::error_code error) = 0;
         // See NodePort::dropped().
         virtual void on_dropped(const SocketAddress& peer, const Error& why) = 0;
+
+        // See the functions of Endpoint. If a stream has to wait, a call of resume() follows soon.
+        virtual endpoint::Admission admission(const IpAddress& from) = 0;
+        virtual bool may_read(StreamId id) = 0;
     };
 
     Carrier() = default;
@@ -60,6 +66,9 @@ public:
     virtual void finish(StreamId id) = 0;
     virtual void abort(StreamId id) = 0;
 
+    // Goes on with the streams that need not wait any longer. Returns whether others still wait.
+    virtual bool resume() = 0;
+
     virtual void stop_accepting() = 0;
     virtual void close() = 0;
     // How many packets and streams it has refused for lack of room.
@@ -67,6 +76,7 @@ public:
 
 protected:
     Observer& observer() { return *observer_; }
+    bool has_place(const IpAddress& from) { return observer_->admission(from) == endpoint::Admission::open; }
 
 private:
     Observer* observer_ = nullptr;

@@ -12,4 +12,10 @@ endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::si
     return limits;
 }
 
+std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_t descriptors) {
+    constexpr std::size_t socket_buffer_bytes = 128 * 1024;  // Linux's default
+    const std::size_t spare = descriptors / 2 - std::min(descriptors / 2, limits.accepted_max);
+    return std::min(spare, limits.held_bytes_max / socket_buffer_bytes);
+}
+
 }  // namespace memberlist::net

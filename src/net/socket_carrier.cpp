@@ -2,18 +2,31 @@
 
 #include <utility>
 
+#include "base/reserve_room.hpp"
+#include "wire/message.hpp"
+
 namespace memberlist::net {
 
 namespace {
 
 constexpr std::size_t read_buffer_bytes = 64 * 1024;
 
+// Whether the peer may take its message for delivered. That of a push/pull awaits our answer.
+bool has_sent_message(asio::ip::tcp::socket& socket) {
+    std::error_code error;
+    std::uint8_t type = 0;
+    return socket.available(error) > 0 &&
+           socket.receive(asio::buffer(&type, 1), asio::socket_base::message_peek, error) == 1 &&
+           type != static_cast<std::uint8_t>(wire::MessageType::push_pull);
+}
+
 }  // namespace
 
-SocketCarrier::SocketCarrier(BoundSockets sockets, const Logger& log)
+SocketCarrier::SocketCarrier(BoundSockets sockets, std::size_t waiting_max, const Logger& log)
     : udp_(std::make_shared<UdpSocket>(std::move(sockets.udp), *this, log)),
       acceptor_(std::make_shared<Listener>(std::move(sockets.acceptor), *this, log)),
-      read_buffer_(std::make_unique_for_overwrite<std::uint8_t[]>(read_buffer_bytes)) {}
+      read_buffer_(std::make_unique_for_overwrite<std::uint8_t[]>(read_buffer_bytes)),
+      waiting_(waiting_max) {}
 
 void SocketCarrier::start() {
     udp_->start();
@@ -29,6 +42,7 @@ void SocketCarrier::stop_accepting() { acceptor_->close(); }
 
 void SocketCarrier::close() {
     udp_->close();
+    waiting_.clear();
     for (const auto& stream : std::exchange(streams_, {})) stream.second->abort();
 }
 
@@ -58,6 +72,7 @@ void SocketCarrier::finish(StreamId id) {
 }
 
 void SocketCarrier::abort(StreamId id) {
+    if (is_adopting_) with_stream(id, [](auto& stream) { stream.reset(); });
     with_stream(id, [](auto& stream) { stream.abort(); });
     streams_.erase(id);
 }
@@ -69,10 +84,42 @@ void SocketCarrier::on_datagrams(std::span<const InboundDatagram> datagrams) {
 }
 
 void SocketCarrier::on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) {
-    const auto id =
-        observer().on_accepted(from, [&](StreamId adopted) { add_stream(adopted, std::move(socket)); });
-    if (!id) return;  // refused: destroying the socket closes it
-    with_stream(*id, [](auto& stream) { stream.start_accepted(); });
+    using endpoint::Admission;
+    const Admission admission = observer().admission(from.ip);
+    const bool waits = admission == Admission::busy || waiting_.contains(from.ip) ||
+                       (admission == Admission::full && has_sent_message(socket));
+    Newcomer newcomer{std::move(socket), from};
+    if (!waits) return adopt(newcomer);
+    if (auto excess = waiting_.add(from.ip, std::move(newcomer))) adopt(*excess);
+}
+
+void SocketCarrier::adopt(Newcomer& newcomer) {
+    is_adopting_ = true;
+    const auto id = observer().on_accepted(
+        newcomer.from, [&](StreamId adopted) { add_stream(adopted, std::move(newcomer.socket)); });
+    is_adopting_ = false;
+    if (id) return with_stream(*id, [](auto& stream) { stream.start_accepted(); });
+    if (!has_place(newcomer.from.ip)) close_with_reset(newcomer.socket);
+}
+
+bool SocketCarrier::may_read(StreamId id) {
+    reserve_room(paused_);
+    if (observer().may_read(id)) return true;
+    paused_.push_back(id);
+    return false;
+}
+
+bool SocketCarrier::resume() {
+    for (std::size_t i = 0; i < paused_.size();) {
+        const StreamId id = paused_[i++];
+        if (!observer().may_read(id)) continue;
+        paused_[--i] = paused_.back();
+        paused_.pop_back();
+        with_stream(id, [](auto& stream) { stream.wait_for_data(); });
+    }
+    waiting_.admit([&](const IpAddress& from) { return has_place(from); },
+                   [&](Newcomer& next) { adopt(next); });
+    return !paused_.empty() || !waiting_.empty();
 }
 
 void SocketCarrier::on_connected(StreamId id) { observer().on_connected(id); }

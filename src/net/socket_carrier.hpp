@@ -9,6 +9,7 @@
 #include "net/listener.hpp"
 #include "net/stream_connection.hpp"
 #include "net/udp_socket.hpp"
+#include "net/waiting_streams.hpp"
 
 namespace memberlist::net {
 
@@ -17,7 +18,7 @@ class SocketCarrier final : public Carrier,
                             public Listener::Observer,
                             public StreamConnection::Observer {
 public:
-    SocketCarrier(BoundSockets sockets, const Logger& log);
+    SocketCarrier(BoundSockets sockets, std::size_t waiting_max, const Logger& log);
 
     void start() override;
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
@@ -26,17 +27,25 @@ public:
     void write(StreamId id, Bytes data) override;
     void finish(StreamId id) override;
     void abort(StreamId id) override;
+    bool resume() override;
     void stop_accepting() override;
     void close() override;
 
 private:
+    struct Newcomer {
+        asio::ip::tcp::socket socket;
+        SocketAddress from;
+    };
+
     void on_datagrams(std::span<const InboundDatagram> datagrams) override;
     void on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) override;
     void on_connected(StreamId id) override;
+    bool may_read(StreamId id) override;
     void on_data(StreamId id, BytesView data) override;
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
 
+    void adopt(Newcomer& newcomer);
     StreamConnection& add_stream(StreamId id, asio::ip::tcp::socket socket);
     template <class Call>
     void with_stream(StreamId id, Call call);
@@ -45,6 +54,9 @@ private:
     std::shared_ptr<Listener> acceptor_;
     std::unordered_map<StreamId, std::shared_ptr<StreamConnection>> streams_;
     std::unique_ptr<std::uint8_t[]> read_buffer_;
+    WaitingStreams<Newcomer> waiting_;
+    std::vector<StreamId> paused_;  // some may have ended
+    bool is_adopting_ = false;      // a stream that is aborted now makes room for a newcomer
 };
 
 }  // namespace memberlist::net

@@ -37,6 +37,7 @@ StepLoop::StepLoop(Machine machine, EngineConfig config, EngineListener& listene
       clock_(std::move(machine.clock)),
       carrier_(std::move(machine.carrier)),
       timer_(machine.strand),
+      resume_timer_(machine.strand),
       resolver_(config.lookup ? std::move(config.lookup) : look_up) {
     carrier_->attach(*this);
     failed_.reserve(failed_max);
@@ -70,6 +71,7 @@ void StepLoop::stop() {
         run_step(end);
     }
     timer_.cancel();
+    resume_timer_.cancel();
     carrier_->close();
     deliver();
     listener_.on_stopped();
@@ -324,6 +326,36 @@ void StepLoop::on_closed(StreamId id, std::error_code error) {
 
 void StepLoop::on_dropped(const SocketAddress& peer, const Error& why) {
     step([&](Endpoint& endpoint, TimePoint, Actions&) { endpoint.on_transport_drop(peer, why); });
+}
+
+// --- streams that wait unread --------------------------------------------------------------------
+
+endpoint::Admission StepLoop::admission(const IpAddress& from) {
+    const endpoint::Admission verdict = endpoint_.admission(clock_->now(), from);
+    if (verdict != endpoint::Admission::open) resume_soon();
+    return verdict;
+}
+
+bool StepLoop::may_read(StreamId id) {
+    bool is_readable = true;
+    shortage_.attempt([&] { is_readable = endpoint_.may_read(clock_->now(), id); });
+    if (!is_readable) resume_soon();
+    return is_readable || !is_resuming_;
+}
+
+// Polls, because a wait may end with any step, or merely because another stream stalls.
+void StepLoop::resume_soon() {
+    if (is_resuming_) return;
+    is_resuming_ = shortage_.attempt([&] {
+        resume_timer_.expires_after(std::chrono::milliseconds(2));
+        resume_timer_.async_wait([self = shared_from_this()](const std::error_code&) {
+            if (self->is_stopped_) return;
+            bool has_waiting = true;
+            self->shortage_.attempt([&] { has_waiting = self->carrier_->resume(); });
+            self->is_resuming_ = false;
+            if (has_waiting) self->resume_soon();
+        });
+    });
 }
 
 // --- names ---------------------------------------------------------------------------------------

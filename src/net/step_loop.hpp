@@ -1,4 +1,4 @@
-// StepLoop: runs the endpoint, its carrier and its one timer on one strand.
+// StepLoop: runs the endpoint, its carrier and its timer on one strand.
 //
 // Each input is one step: call the endpoint, perform its actions in order, arm the timer for its
 // next deadline, then report what it announced. Steps never nest: work triggered by a report is
@@ -93,6 +93,9 @@ private:
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
     void on_dropped(const SocketAddress& peer, const Error& why) override;
+    endpoint::Admission admission(const IpAddress& from) override;
+    bool may_read(StreamId id) override;
+    void resume_soon();
     void on_timer();
     void on_alarm(TimePoint due);
 
@@ -125,6 +128,7 @@ private:
     asio::steady_timer timer_;
     std::optional<TimePoint> timer_due_;  // deadline the timer is armed for
     std::set<TimePoint> alarms_;          // pending alarms of the application's clock
+    asio::steady_timer resume_timer_;     // runs only while streams wait unread
     Resolver resolver_;
 
     std::vector<OutboundDatagram> outbound_;  // reused
@@ -133,6 +137,7 @@ private:
     MemoryShortage shortage_;
     std::vector<endpoint::Action> failed_;  // for lack of memory, not yet reported to the endpoint
     bool is_unfinished_ = false;            // the endpoint has not recovered yet
+    bool is_resuming_ = false;              // `resume_timer_` runs
     bool is_open_ = false;
     bool is_stopped_ = false;
 };

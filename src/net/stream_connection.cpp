@@ -68,6 +68,7 @@ void StreamConnection::wait_for_data() {
 
 void StreamConnection::take_data() {
     for (int i = 0; i < reads_per_turn && !is_finishing_; ++i) {
+        if (!observer_.may_read(id_)) return;
         std::error_code error;
         const std::size_t size =
             socket_.read_some(asio::buffer(read_buffer_.data(), read_buffer_.size()), error);

@@ -15,11 +15,20 @@
 
 namespace memberlist::net {
 
+// After an orderly close, the peer's next write would succeed although nobody reads it.
+inline void close_with_reset(asio::ip::tcp::socket& socket) {
+    std::error_code ignored;
+    socket.set_option(asio::socket_base::linger(true, 0), ignored);
+    socket.close(ignored);
+}
+
 class StreamConnection : public std::enable_shared_from_this<StreamConnection> {
 public:
     struct Observer {
         virtual ~Observer() = default;
         virtual void on_connected(StreamId id) = 0;
+        // After false, nothing is read until wait_for_data() is called.
+        virtual bool may_read(StreamId id) = 0;
         // `data` is valid only during the call.
         virtual void on_data(StreamId id, BytesView data) = 0;
         // The peer will send no more data.
@@ -38,16 +47,18 @@ public:
     void dial(const SocketAddress& to);
     void start_accepted();
 
+    void wait_for_data();
     void write(Bytes data);
     // Sends all data written so far, then closes and reports it.
     void finish();
     // Closes at once; nothing more is reported.
     void abort();
+    // Call before abort(), so that the peer cannot write any more.
+    void reset() { close_with_reset(socket_); }
 
 private:
     void open_and_connect(const SocketAddress& to, std::error_code& error);
     void on_connect(const std::error_code& error);
-    void wait_for_data();
     void take_data();
     void write_next();
     void on_written(const std::error_code& error);

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/overloaded.hpp"
+#include "net/descriptor_limit.hpp"
+#include "os/process.hpp"
 
 namespace memberlist::net {
 
@@ -19,7 +21,9 @@ TransportCarrier::TransportCarrier(std::shared_ptr<Transport> transport, const e
               .largest_packet = packet_bytes},
           std::move(mailbox))),
       log_(std::move(telemetry.log)),
-      metrics_(std::move(telemetry.metrics)) {}
+      metrics_(std::move(telemetry.metrics)),
+      waiting_(waiting_streams_max(limits, os::descriptors_max())),
+      backlog_room_(limits.held_bytes_max / 2) {}
 
 TransportCarrier::~TransportCarrier() { TransportCarrier::close(); }
 
@@ -43,6 +47,8 @@ void TransportCarrier::stop_accepting() {
 void TransportCarrier::close() {
     inbox_->close();
     streams_.clear();
+    waiting_.clear();
+    backlogs_.clear();
     if (std::exchange(is_started_, false)) transport_->stop();
     transport_.reset();  // it may hold a Memberlist of this node
 }
@@ -108,33 +114,37 @@ void TransportCarrier::on_items(std::deque<TransportInbox::Item> items) {
     // An empty step, to publish the counters.
     if (note_dropped() && items.empty()) observer().on_datagrams({});
     std::vector<TransportInbox::Packet> packets;
-    const auto report = [&](const TransportInbox::Stream& stream, auto call) {
-        if (stream->id && streams_.contains(*stream->id)) call(*stream->id);
-    };
     for (TransportInbox::Item& item : items) {
         if (auto* packet = std::get_if<TransportInbox::Packet>(&item)) {
             packets.push_back(std::move(*packet));
             continue;
         }
         flush_datagrams(packets);
-        std::visit(Overloaded{
-                       [](TransportInbox::Packet&) {},
-                       [&](TransportInbox::Accepted& accepted) { on_accepted(accepted); },
-                       [&](TransportInbox::Connected& connected) {
-                           report(connected.stream, [&](StreamId id) { observer().on_connected(id); });
-                       },
-                       [&](TransportInbox::Data& data) {
-                           report(data.stream, [&](StreamId id) { observer().on_data(id, data.bytes); });
-                       },
-                       [&](TransportInbox::Ended& ended) {
-                           report(ended.stream, [&](StreamId id) { observer().on_end(id); });
-                       },
-                       [&](TransportInbox::Closed& closed) { on_closed(closed); },
-                       [&](TransportInbox::Drop& drop) { observer().on_dropped(drop.peer, drop.why); },
-                   },
-                   item);
+        if (!hold_back(item)) report(item);
     }
     flush_datagrams(packets);
+}
+
+void TransportCarrier::report(TransportInbox::Item& item) {
+    const auto if_open = [&](const TransportInbox::Stream& stream, auto call) {
+        if (stream->id && streams_.contains(*stream->id)) call(*stream->id);
+    };
+    std::visit(Overloaded{
+                   [](TransportInbox::Packet&) {},
+                   [&](TransportInbox::Accepted& accepted) { on_accepted(accepted); },
+                   [&](TransportInbox::Connected& connected) {
+                       if_open(connected.stream, [&](StreamId id) { observer().on_connected(id); });
+                   },
+                   [&](TransportInbox::Data& data) {
+                       if_open(data.stream, [&](StreamId id) { observer().on_data(id, data.bytes); });
+                   },
+                   [&](TransportInbox::Ended& ended) {
+                       if_open(ended.stream, [&](StreamId id) { observer().on_end(id); });
+                   },
+                   [&](TransportInbox::Closed& closed) { on_closed(closed); },
+                   [&](TransportInbox::Drop& drop) { observer().on_dropped(drop.peer, drop.why); },
+               },
+               item);
 }
 
 void TransportCarrier::flush_datagrams(std::vector<TransportInbox::Packet>& packets) {
@@ -147,6 +157,54 @@ void TransportCarrier::flush_datagrams(std::vector<TransportInbox::Packet>& pack
 }
 
 void TransportCarrier::on_accepted(TransportInbox::Accepted& accepted) {
+    const IpAddress from = accepted.from.ip;
+    if (observer().admission(from) != endpoint::Admission::busy && !waiting_.contains(from))
+        return adopt(accepted);
+    const TransportInbox::Stream stream = accepted.stream;
+    const auto excess = waiting_.add(from, stream);
+    backlogs_.emplace(stream, Backlog{std::move(accepted)});
+    if (excess) end_wait(*excess);
+}
+
+// Returns false unless the item is about a stream that goes on waiting.
+bool TransportCarrier::hold_back(TransportInbox::Item& item) {
+    if (backlogs_.empty()) return false;
+    const auto found = std::visit(Overloaded{[&](const TransportInbox::Packet&) { return backlogs_.end(); },
+                                             [&](const TransportInbox::Drop&) { return backlogs_.end(); },
+                                             [&](const auto& about) { return backlogs_.find(about.stream); }},
+                                  std::as_const(item));
+    if (found == backlogs_.end()) return false;
+    const auto* data = std::get_if<TransportInbox::Data>(&item);
+    const std::size_t bytes = data == nullptr ? 0 : 2 * sizeof(item) + data->bytes.size();
+    if (bytes > backlog_room_) {
+        end_wait(found->first);
+        return false;
+    }
+    found->second.items.push_back(std::move(item));
+    found->second.bytes += bytes;
+    backlog_room_ -= bytes;
+    return true;
+}
+
+// Without a place, the endpoint refuses the stream and counts it.
+void TransportCarrier::end_wait(const TransportInbox::Stream& stream) {
+    const auto backlog = backlogs_.extract(stream);
+    if (!backlog) return;
+    backlog_room_ += backlog.mapped().bytes;
+    adopt(backlog.mapped().accepted);
+    for (TransportInbox::Item& item : backlog.mapped().items) report(item);
+}
+
+bool TransportCarrier::resume() {
+    // Limits how long backlogs can occupy the strand.
+    constexpr std::size_t bytes_per_turn = 1024 * 1024;
+    const std::size_t enough = backlog_room_ + bytes_per_turn;
+    waiting_.admit([&](const IpAddress& from) { return backlog_room_ < enough && has_place(from); },
+                   [&](const TransportInbox::Stream& next) { end_wait(next); });
+    return !waiting_.empty();
+}
+
+void TransportCarrier::adopt(TransportInbox::Accepted& accepted) {
     observer().on_accepted(accepted.from, [&](StreamId adopted) {
         accepted.stream->id = adopted;
         streams_.emplace(adopted, std::move(accepted.hold));

@@ -1,4 +1,7 @@
 // TransportCarrier: packets and streams over the application's Transport.
+//
+// A Transport cannot be told to stop reading. What it reports about streams that wait for a place
+// is therefore kept here, up to half of StreamLimits::held_bytes_max.
 #pragma once
 
 #include <memory>
@@ -7,6 +10,7 @@
 #include "base/telemetry.hpp"
 #include "net/carrier.hpp"
 #include "net/transport_inbox.hpp"
+#include "net/waiting_streams.hpp"
 
 namespace memberlist::net {
 
@@ -28,15 +32,27 @@ public:
     void write(StreamId id, Bytes data) override;
     void finish(StreamId id) override;
     void abort(StreamId id) override;
+    bool resume() override;
     void stop_accepting() override;
     void close() override;
     std::uint64_t over_limit() const override { return over_limit_; }
 
 private:
+    // What has been reported about a stream that waits.
+    struct Backlog {
+        TransportInbox::Accepted accepted;
+        std::vector<TransportInbox::Item> items = {};
+        std::size_t bytes = 0;
+    };
+
     void on_items(std::deque<TransportInbox::Item> items) override;
     bool note_dropped();
     void flush_datagrams(std::vector<TransportInbox::Packet>& packets);
+    void report(TransportInbox::Item& item);
+    bool hold_back(TransportInbox::Item& item);
+    void end_wait(const TransportInbox::Stream& stream);
     void on_accepted(TransportInbox::Accepted& accepted);
+    void adopt(TransportInbox::Accepted& accepted);
     void on_closed(const TransportInbox::Closed& closed);
     template <class Call>
     void with_stream(StreamId id, Call call);
@@ -48,6 +64,9 @@ private:
     bool is_started_ = false;  // the transport is started and not stopped
     // Null if the transport could not open the stream.
     std::unordered_map<StreamId, std::unique_ptr<TransportStream>> streams_;
+    WaitingStreams<TransportInbox::Stream> waiting_;
+    std::unordered_map<TransportInbox::Stream, Backlog> backlogs_;
+    std::size_t backlog_room_;  // bytes
     std::uint64_t over_limit_ = 0;
 };
 

@@ -38,11 +38,12 @@ std::optional<StreamId> StreamDriver::accept(TimePoint now, const SocketAddress&
     swim_.state().log.debug("Stream connection", {{"from", from}});
     const StreamLimits& limits = config_.streams;
     const StreamPlaces& places = table_.accepted();
-    const bool has_place = (places.of_source(from.ip) < limits.accepted_per_source_max ||
-                            make_room(now, places.oldest_of_busiest(from.ip), from,
-                                      "Too many pending streams from one source", out)) &&
-                           (places.total() < limits.accepted_max ||
-                            make_room(now, places.oldest(), from, "Too many pending streams", out));
+    const bool has_place =
+        (places.of_source(from.ip) < limits.accepted_per_source_max ||
+         make_room(now, pressure(now).candidate(from.ip), from, "Too many pending streams from one source",
+                   out)) &&
+        (places.total() < limits.accepted_max ||
+         make_room(now, pressure(now).candidate(from.ip), from, "Too many pending streams", out));
     if (!has_place) {
         swim_.state().metrics.count(metric_of<&Stats::streams_accepted>);  // Go counts it, too
         return std::nullopt;
@@ -102,6 +103,7 @@ void StreamDriver::on_data(TimePoint now, StreamId id, BytesView data, Actions& 
     if (session == nullptr || session->state != SessionState::listening || session->is_at_work()) return;
     session->has_spoken |= !data.empty();
     if (auto held = hold(now, id, data.size(), out); !held) return fail(now, id, held.error(), out);
+    if (session->received_bytes % progress_bytes + data.size() >= progress_bytes) session->progressed = now;
     session->received_bytes += data.size();
     if (!read(now, id, *session, data, out)) return wait_for_turn(now, id, *session);
     run(now, id, out);
@@ -154,7 +156,7 @@ void StreamDriver::on_deadline(TimePoint now, Actions& out) {
         // In case that memory runs out below.
         table_.renew_deadline(*id, now + config_.streams.timeout);
         // The peer is not to blame for our own work. That is bounded, so it ends.
-        if (session.is_at_work() || session.outgoing) continue;
+        if (session.is_at_work() || session.outgoing || session.is_paused) continue;
         if (session.state == SessionState::awaiting_end) {
             StreamHandle stream(*this, now, *id, session, out);
             session.conversation->on_end(stream);
@@ -221,6 +223,7 @@ bool StreamDriver::read(TimePoint now, StreamId id, Session& session, BytesView 
     }
     if (!*message) return !session.reader.has_work();
     session.message = std::move(**message);
+    session.progressed = now;
     proceed(now, id, session, dispatch(now, id, session, out), out);
     return true;
 }
@@ -374,6 +377,17 @@ void StreamDriver::cancel_all(TimePoint now, const Error& reason, Actions& out) 
 }
 
 // --- the guards ----------------------------------------------------------------------------------
+
+bool StreamDriver::may_read(TimePoint now, StreamId id) {
+    Session* session = table_.find(id);
+    if (session == nullptr) return true;
+    const bool was_paused = std::exchange(session->is_paused, pressure(now).must_pause(id));
+    if (was_paused && !session->is_paused) {
+        session->progressed = now;
+        table_.renew_deadline(id, now + config_.streams.timeout);
+    }
+    return !session->is_paused;
+}
 
 // Closes `candidate` to make room for `newcomer`, unless it is too young to go. False: refuse the
 // newcomer.

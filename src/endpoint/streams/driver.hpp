@@ -21,6 +21,7 @@
 #include "core/swim.hpp"
 #include "endpoint/actions.hpp"
 #include "endpoint/endpoint_config.hpp"
+#include "endpoint/streams/back_pressure.hpp"
 #include "endpoint/streams/session_table.hpp"
 #include "endpoint/streams/stream_handle.hpp"
 #include "endpoint/streams/stream_places.hpp"
@@ -89,6 +90,9 @@ public:
     // appended to `effects`.
     StreamDriver(const EndpointConfig& config, core::Swim& swim, security::MessageCipher& cipher,
                  core::Effects& effects);
+
+    BackPressure pressure(TimePoint now) const { return {config_.streams, table_, now}; }
+    bool may_read(TimePoint now, StreamId id);
 
     // The shell's reports. An id that we no longer know is ignored.
     std::optional<StreamId> accept(TimePoint now, const SocketAddress& from, Actions& out);

@@ -76,11 +76,13 @@ struct Session {
     std::optional<Outgoing> outgoing;            // until it is written
     std::optional<wire::StreamMessage> message;  // while the conversation works on it
     TimePoint opened{};
+    TimePoint progressed = TimePoint::min();  // see BackPressure
     TimerId deadline;
     std::size_t held_bytes = 0;      // received and still needed, or written and not yet sent
     std::size_t received_bytes = 0;  // of these, the received ones
     bool has_spoken = false;         // the peer has sent something
     bool is_push_pull = false;       // accepted, and its peer has begun a push/pull
+    bool is_paused = false;          // the shell leaves it unread
     bool has_failed = false;         // the conversation has been told
 
     // How the stream ended while we were still at work on its message.
@@ -99,6 +101,7 @@ class SessionTable {
 public:
     StreamId add(TimePoint now, TimePoint deadline, Session session);
     Session* find(StreamId id);
+    const Session& at(StreamId id) const { return sessions_.at(id); }
     void erase(StreamId id);
 
     void renew_deadline(StreamId id, TimePoint due);

@@ -35,6 +35,13 @@ const std::map<IpAddress, StreamPlaces::Ids>& StreamPlaces::by_address(const IpA
     return source == sources_.end() ? none : source->second;
 }
 
+const StreamPlaces::Ids& StreamPlaces::of_address(const IpAddress& ip) const {
+    static const Ids none;
+    const auto& addresses = by_address(ip);
+    const auto address = addresses.find(ip);
+    return address == addresses.end() ? none : address->second;
+}
+
 std::size_t StreamPlaces::of_source(const IpAddress& ip) const {
     std::size_t count = 0;
     for (const auto& address : by_address(ip)) count += address.second.size();
@@ -54,8 +61,7 @@ std::optional<StreamPlaces::Candidate> StreamPlaces::oldest_of_busiest(const IpA
     };
     const auto busiest = std::max_element(addresses.begin(), addresses.end(), is_less_busy);
     if (busiest == addresses.end()) return std::nullopt;
-    const auto own = addresses.find(ip);
-    const std::size_t with_one_more = 1 + (own == addresses.end() ? 0 : own->second.size());
+    const std::size_t with_one_more = 1 + of_address(ip).size();
     return Candidate{.id = *busiest->second.begin(), .at_once = busiest->second.size() > with_one_more};
 }
 

@@ -23,6 +23,8 @@ public:
     void remove(const IpAddress& ip, StreamId id);
 
     std::size_t total() const { return all_.size(); }
+    const Ids& all() const { return all_; }
+    const Ids& of_address(const IpAddress& ip) const;
     std::size_t of_source(const IpAddress& ip) const;
     // The streams of the source of `ip`, by address.
     const std::map<IpAddress, Ids>& by_address(const IpAddress& ip) const;

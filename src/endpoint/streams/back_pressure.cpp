@@ -1,0 +1,60 @@
+#include "endpoint/streams/back_pressure.hpp"
+
+#include <algorithm>
+
+namespace memberlist::endpoint {
+
+namespace {
+
+// Nobody waits for a kept stream: it may never end, and its peer repeats what we do not confirm.
+auto busy_since(const SessionTable& table, TimePoint since) {
+    return [&table, since](StreamId id) {
+        const Session& session = table.at(id);
+        return !session.conversation->is_kept() &&
+               (session.is_at_work() || session.is_paused || session.progressed > since);
+    };
+}
+
+}  // namespace
+
+Admission BackPressure::admission(const IpAddress& from) const {
+    const StreamPlaces& places = table.accepted();
+    const auto is_busy = busy_since(table, now - limits.accepted_grace);
+    if (places.of_source(from) < limits.accepted_per_source_max && places.total() < limits.accepted_max) {
+        // The last quarter of the places is for addresses that have few busy streams.
+        constexpr int few = 4;
+        const bool is_crowded = places.total() >= limits.accepted_max - limits.accepted_max / 4;
+        return is_crowded && std::ranges::count_if(places.of_address(from), is_busy) >= few ? Admission::busy
+                                                                                            : Admission::open;
+    }
+    const auto idle = candidate(from);
+    if (!idle) return Admission::busy;
+    const Session& session = table.at(idle->id);
+    if (idle->at_once || session.conversation->is_kept() || now - session.opened >= limits.accepted_grace)
+        return Admission::open;
+    return std::ranges::any_of(places.of_address(from), is_busy) ? Admission::busy : Admission::full;
+}
+
+std::optional<StreamPlaces::Candidate> BackPressure::candidate(const IpAddress& from) const {
+    const StreamPlaces& places = table.accepted();
+    const bool is_source_full = places.of_source(from) >= limits.accepted_per_source_max;
+    const auto oldest = is_source_full ? places.oldest_of_busiest(from) : places.oldest();
+    if (!oldest) return std::nullopt;
+    const auto& rivals = is_source_full ? places.of_address(table.at(oldest->id).peer.ip) : places.all();
+    const auto idle = std::ranges::find_if_not(rivals, busy_since(table, now - limits.accepted_grace));
+    if (idle == rivals.end()) return std::nullopt;
+    return StreamPlaces::Candidate{.id = *idle, .at_once = oldest->at_once};
+}
+
+bool BackPressure::must_pause(StreamId id) const {
+    const Session& session = table.at(id);
+    if (table.held_bytes() <= limits.held_bytes_max / 2 || session.received_bytes < progress_bytes)
+        return false;
+    if (!session.is_accepted() || session.is_at_work()) return false;
+    const auto& siblings = table.accepted().of_address(session.peer.ip);
+    // Passing a stream that stalls does it no harm, so that needs less patience than closing it.
+    return std::any_of(siblings.begin(), siblings.find(id),
+                       busy_since(table, now - limits.accepted_grace / 4));
+}
+
+}  // namespace memberlist::endpoint

@@ -1,0 +1,35 @@
+// Decides which accepted streams stay unread for now, so that none is closed because we are slow.
+//
+// A stream is busy while we work on its message or leave it unread, and while it brings
+// `progress_bytes` per StreamLimits::accepted_grace. A busy stream keeps its place, and newcomers
+// wait for it. Go reads all streams at once, without a bound.
+#pragma once
+
+#include "endpoint/endpoint_config.hpp"
+#include "endpoint/streams/session_table.hpp"
+
+namespace memberlist::endpoint {
+
+inline constexpr std::size_t progress_bytes = 16 * 1024;
+
+enum class Admission : std::uint8_t {
+    open,  ///< The newcomer need not wait.
+    busy,  ///< It should wait for busy streams to end.
+    full,  ///< It would be refused: the places are taken by streams that are idle, but young.
+};
+
+// A view of the table at one moment.
+struct BackPressure {
+    const StreamLimits& limits;
+    const SessionTable& table;
+    TimePoint now;
+
+    Admission admission(const IpAddress& from) const;
+    // The stream that would make room for one from `from`: the oldest that is not busy.
+    std::optional<StreamPlaces::Candidate> candidate(const IpAddress& from) const;
+    // Once half of StreamLimits::held_bytes_max is used, the large messages of each address are
+    // read one after the other. Otherwise they could fill the rest before any is complete.
+    bool must_pause(StreamId id) const;
+};
+
+}  // namespace memberlist::endpoint

@@ -1,0 +1,72 @@
+// Which streams a busy node leaves unread.
+#include "support/catch.hpp"
+#include "support/endpoint_bench.hpp"
+#include "wire/encode.hpp"
+
+namespace memberlist::endpoint::back_pressure_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Receiver : test::EndpointBench {
+    Receiver() : EndpointBench(limited()) { wire::encode_user_stream(Bytes(400'000), message); }
+    static EndpointConfig limited() {
+        EndpointConfig config;
+        config.streams.accepted_max = 16;
+        config.streams.accepted_per_source_max = 8;
+        config.streams.held_bytes_max = 1'000'000;
+        return config;
+    }
+    StreamId begin(const std::string& ip, std::size_t bytes) {
+        const StreamId id = accept(ip + ":1").value();
+        receive(id, BytesView(message).first(bytes));
+        return id;
+    }
+    Admission admission(std::string_view ip) const {
+        return endpoint.admission(now, IpAddress::parse(ip).value());
+    }
+
+    Bytes message;
+};
+
+TEST_CASE("a newcomer waits for streams that progress, and replaces one that trickles") {
+    Receiver node;
+    std::vector<StreamId> ids(8);
+    for (StreamId& id : ids) id = node.begin("10.0.0.2", 100);
+    CHECK(node.admission("10.0.0.2") == Admission::full);
+    node.now += 2s;
+    for (const StreamId id : ids) node.receive(id, Bytes(progress_bytes));
+    CHECK(node.admission("10.0.0.2") == Admission::busy);
+    CHECK(node.admission("10.0.0.3") == Admission::open);
+    node.now += 2s;
+    for (const StreamId id : ids) node.receive(id, Bytes(id == ids[5] ? 100 : progress_bytes));
+    CHECK(node.admission("10.0.0.2") == Admission::open);
+    CHECK(node.accept("10.0.0.2:1"));
+    CHECK(node.aborted_streams() == std::vector{ids[5]});
+}
+
+TEST_CASE("busy sources leave places for others") {
+    Receiver node;
+    for (int i = 0; i < 12; ++i) node.begin(i % 2 == 0 ? "10.0.0.2" : "10.0.0.3", progress_bytes);
+    CHECK(node.admission("10.0.0.2") == Admission::busy);
+    CHECK(node.admission("10.0.0.4") == Admission::open);
+}
+
+TEST_CASE(
+    "when bytes are scarce, a stream pauses behind an older one of its address, and does not time out") {
+    Receiver node;
+    const StreamId first = node.begin("10.0.0.2", 200'000);
+    const StreamId second = node.begin("10.0.0.2", 200'000);
+    CHECK(node.endpoint.may_read(node.now, second));
+    const StreamId other = node.begin("10.0.0.3", 200'000);
+    CHECK(node.endpoint.may_read(node.now, first));
+    CHECK(node.endpoint.may_read(node.now, other));
+    CHECK_FALSE(node.endpoint.may_read(node.now, second));
+    node.now += 1min;
+    node.finish_work();
+    CHECK(node.aborted_streams() == std::vector{first, other});
+    CHECK(node.endpoint.may_read(node.now, second));
+}
+
+}  // namespace
+}  // namespace memberlist::endpoint::back_pressure_test
