@@ -32,16 +32,16 @@ struct NodeLimits {
     std::size_t broadcasts = 65'536;
     /// Pings in flight on behalf of other members; 1 to 1048576.
     std::size_t relays = 4'096;
-    /// Accepted streams open at a time; 1 to 65535. At the limit, a new stream replaces the
-    /// oldest one if that has been open for a second, and is refused otherwise. Without a
-    /// Config::transport, the limit is capped at half of the process's soft limit on open file
-    /// descriptors (RLIMIT_NOFILE), which is read when the node is created. If that lowers the
-    /// limit, the next two limits shrink in proportion. Go limits only push/pulls.
+    /// Accepted streams open at a time; 1 to 65535. At the limit, a new stream replaces the oldest
+    /// idle one if that has been open for a second. Otherwise it waits unread, within the bounds
+    /// that docs/security.md states, or is refused. Without a Config::transport, the limit is
+    /// capped at half of the process's soft limit on open file descriptors (RLIMIT_NOFILE), which
+    /// is read when the node is created. If that lowers the limit, the next two limits shrink in
+    /// proportion. Go limits only push/pulls.
     std::size_t accepted_streams = 256;
     /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or
-    /// an IPv6 /64 network. At the limit, a new stream replaces the source's oldest one if that
-    /// has been open for a second, and is refused otherwise. In a /64 network, the address with
-    /// the most streams gives up its oldest one.
+    /// an IPv6 /64 network. At the limit, the same rule applies among the source's streams. In a
+    /// /64 network, the address with the most streams gives up its oldest one.
     ///
     /// As long as this limit is below `accepted_streams`, no single source can shut out the
     /// others. Nodes that share an address (one host, NAT) share this limit. Go: no limit.
