@@ -210,9 +210,9 @@ public:
 
     // --- messages on topics: see topic.hpp; docs/topics.md describes the wire format ---
     // Sends a message on a topic to the member `node`. If the message needs a stream, the call
-    // blocks until the member has confirmed it or, for Go nodes, until it is written; in a callback,
-    // use post(). If it fits a packet, the call is post(). Success does not mean that the member
-    // has a handler. Go has no counterpart.
+    // blocks until the member has confirmed it or, for Go nodes, until it is written; in a
+    // callback, use post(). If it fits a packet, the call is post(). Success does not mean that the
+    // member has a handler. Go has no counterpart.
     //
     // - `topic`: 1 to 255 bytes.
     // - `mode`: as a packet, over a stream, or whichever fits; see SendMode.

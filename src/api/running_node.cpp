@@ -90,7 +90,7 @@ OpId RunningNode::open(OpId id, Done done, Task start) {
                 operations_.try_emplace(id).first->second = std::move(done);
                 return start();
             });
-            if (done) return report_end(done, id, std::move(error));  // there was no memory to keep it
+            if (done) return report_end(done, id, std::move(error));  // no memory to keep it
             if (error.code) complete({.operation = id, .error = std::move(error)});
             messenger_.wake();
         });

@@ -20,8 +20,9 @@ struct StreamLimits {
     Duration accepted_grace = std::chrono::seconds(1);
     /// How long a kept stream may be silent. At any limit, it is closed without `accepted_grace`.
     Duration kept_timeout() const { return std::chrono::minutes(1) + 2 * timeout; }
-    /// Accepted streams of one source (StreamPlaces::source_of). At the limit, the busiest address of that
-    /// source gives way. While this is below `accepted_max`, no source can shut out the others.
+    /// Accepted streams of one source (StreamPlaces::source_of). At the limit, the busiest address
+    /// of that source gives way. While this is below `accepted_max`, no source can shut out the
+    /// others.
     std::size_t accepted_per_source_max = 64;
     /// Accepted streams that carry a push/pull at a time, with the same rule among these (Go:
     /// maxPushPullRequests, which refuses the newcomer).

@@ -3,7 +3,8 @@
 //
 // - Every request and every send ends once. A reply is the one to its request.
 // - A request is handled at most once per run of a node, and not at all if its caller was told so.
-// - A message on a connection arrives at most once, and in order. If it does not, its sender is told.
+// - A message on a connection arrives at most once, and in order. If it does not, its sender is
+//   told.
 // - When the faults are over, everything succeeds.
 #include <array>
 #include <iostream>

@@ -42,7 +42,8 @@ public:
         std::vector<Bytes> all;
         const std::size_t whole = limit;
         for (BroadcastQueue* const queue : {&intents_, &queries_, &events_}) {
-            // A queue that only ever saw what the others left would take its messages for too large.
+            // A queue that only ever saw what the others left would take its messages for too
+            // large.
             const std::size_t room = queue->size() == 0 ? whole : limit;
             for (Bytes& message : queue->take(overhead, room, members)) {
                 limit -= message.size() + overhead;
