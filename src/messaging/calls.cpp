@@ -90,7 +90,13 @@ void Calls::on_outcome(const Outcome& outcome) {
         end(outcome.operation, error_of(outcome.verdict, call.member.name));
     } else if (outcome.error.code && !call.is_repeated) {
         context_.counters.count<&Stats::posts_failed>();
-        end(outcome.operation, outcome.error);
+        // The caller of a small request does not expect the errors of a stream.
+        const std::error_code& code = outcome.error.code;
+        const bool is_small =
+            !call.request.empty() && (code.category() != error_category() || code == Errc::stream_closed);
+        end(outcome.operation, is_small ? about_member(Errc::no_response, call.member.name,
+                                                       " was not reached: " + outcome.error.message())
+                                        : outcome.error);
     }
 }
 

@@ -24,7 +24,7 @@ void check_node(BytesView frame) {
     }();
     const TimePoint now(std::chrono::seconds(1));
     test::MessagingHost host;
-    Context context(config, {}, host, {});
+    Context context(config, {}, host, Telemetry(Logger()));
     Messaging node(context, 1'000);
     const auto take_turn = [&] {
         while (node.deliver_next(now)) {

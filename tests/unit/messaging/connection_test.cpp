@@ -42,7 +42,7 @@ struct Bench {
     TimePoint now{1s};
     Duration handler_time{};
     test::MessagingHost host;
-    Context context{config(), {}, host, {}};
+    Context context{config(), {}, host, Telemetry(Logger())};
     Messaging node{context, 1'000};
     const Bytes message = envelope();
 };

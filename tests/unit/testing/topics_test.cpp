@@ -280,9 +280,9 @@ TEST_CASE("a message too large for a packet fails or goes by stream, depending o
     CHECK(nodes[0].send("n1", "news", as_bytes(large), SendMode::stream));
     CHECK(nodes[0].stats().streams_dialed == dialed + 1);
     CHECK(nodes[0].send("n1", "news", as_bytes(large)));
-    CHECK(nodes[0].stats().streams_dialed == dialed + 2);
+    CHECK(nodes[0].stats().streams_dialed == dialed + 1);
     CHECK(nodes[0].send("n1", "news", as_bytes("small")));
-    CHECK(nodes[0].stats().streams_dialed == dialed + 2);
+    CHECK(nodes[0].stats().streams_dialed == dialed + 1);
     network.run_for(1s);
     std::vector<std::size_t> sizes;
     for (const TopicMessage& message : inbox.messages) sizes.push_back(message.payload.size());
@@ -375,11 +375,16 @@ TEST_CASE("stats and metrics both report queued and dropped topic broadcasts") {
     Config config = named("a");
     config.metrics = sink;
     config.limits.broadcasts = 16;
+    config.on_message["news"] = [](const TopicMessage&) {};
     Memberlist a = *network.create(config);
     Memberlist b = create(network, "b");
     REQUIRE(b.join({"a"}));
     network.run_for(5s);
-    for (int i = 0; i < 20; ++i) REQUIRE(a.broadcast("news", as_bytes("x")));
+    for (int i = 0; i < 16; ++i) REQUIRE(a.broadcast("news", as_bytes("x")));
+    CHECK(a.broadcast("news", "x").error().code == Errc::limit_exceeded);
+    network.run_for(1min);
+    for (std::uint64_t i = 0; i < 20; ++i) forge(b, a, {"b", number_of_now(network) + i, "x"});
+    network.run_for(1ms);
     CHECK(a.stats().queued_topic_broadcasts == 16);
     CHECK(a.stats().topic_broadcasts_dropped == 4);
     CHECK(sink->gauges("memberlist.topics.queue").back() == 16);
@@ -393,7 +398,7 @@ TEST_CASE("stats and metrics both report queued and dropped topic broadcasts") {
     // reported only when it changes
     CHECK(sink->gauges("memberlist.topics.queue").size() == reported);
 
-    REQUIRE(b.send("a", "news", {}));
+    REQUIRE(b.send("a", "other", {}));
     forge(b, a, {"outsider", {}, "x"});
     forge(b, a, {"b", number_of_now(network) + 25 * hour, "x"});
     network.run_for(3s);
