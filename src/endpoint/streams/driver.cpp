@@ -223,7 +223,6 @@ bool StreamDriver::read(TimePoint now, StreamId id, Session& session, BytesView 
     }
     if (!*message) return !session.reader.has_work();
     session.message = std::move(**message);
-    session.progressed = now;
     proceed(now, id, session, dispatch(now, id, session, out), out);
     return true;
 }
@@ -243,6 +242,7 @@ Result<Next> StreamDriver::dispatch(TimePoint now, StreamId id, Session& session
 void StreamDriver::proceed(TimePoint now, StreamId id, Session& session, const Result<Next>& next,
                            Actions& out) {
     if (!next) return fail(now, id, next.error(), out);
+    session.progressed = now;
     switch (*next) {
         case Next::listen: return;
         case Next::more: session.state = SessionState::working; return;

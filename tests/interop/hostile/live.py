@@ -231,7 +231,11 @@ class Agent:
     def say(self, data, timeout=PATIENCE, source="127.0.0.1", read_after=0):
         """Writes `data` to a new stream, half closes it, and returns everything that it answers.
         Reads nothing for the first `read_after` seconds."""
-        with self.connect(timeout, source) as stream:
+        try:
+            stream = self.connect(timeout, source)
+        except ConnectionResetError:
+            return b""  # it has no place for the stream
+        with stream:
             answer = b""
             try:
                 stream.sendall(data)

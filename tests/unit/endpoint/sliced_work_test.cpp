@@ -230,7 +230,7 @@ TEST_CASE("a peer that sends many large tables delays others by one of them", "[
     CHECK(merged_before_answer("10.9.9.9:1000", "10.9.9.9:1001") == 10);
 }
 
-TEST_CASE("a peer that replaces the stream that we work on loses its turn", "[endpoint][slices]") {
+TEST_CASE("a peer cannot prolong its turn by replacing the stream that we work on", "[endpoint][slices]") {
     endpoint::EndpointConfig config = plain();
     config.streams.accepted_per_source_max = 2;
     EndpointBench bench(config);
@@ -242,12 +242,11 @@ TEST_CASE("a peer that replaces the stream that we work on loses its turn", "[en
     const StreamId reader = *bench.accept("10.0.0.3:7946");
     bench.endpoint.on_stream_data(bench.now, reader, table_of(0), bench.out);
     bench.out.clear();
-    const auto has_written = [&] { return !bench.asked<endpoint::WriteStream>().empty(); };
-    for (int steps = 0; !has_written(); ++steps) {
-        REQUIRE(steps < 100);
-        bench.now += config.streams.accepted_grace;
-        send_table("10.9.9.9:1000");  // replaces its oldest stream
-        bench.endpoint.on_deadline(bench.now, bench.out);
-    }
-    CHECK(bench.asked<endpoint::WriteStream>().front().id == reader);
+    bench.now += config.streams.accepted_grace;
+    CHECK_FALSE(bench.accept("10.9.9.9:1000"));
+    bench.finish_work();
+    CHECK(bench.aborted() == 0);
+    const auto answers = bench.asked<endpoint::WriteStream>();
+    REQUIRE(answers.size() == 3);
+    CHECK(answers[1].id == reader);
 }
