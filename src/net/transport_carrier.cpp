@@ -4,10 +4,19 @@
 #include <utility>
 
 #include "base/overloaded.hpp"
+#include "base/pausable_stream.hpp"
 #include "net/descriptor_limit.hpp"
 #include "os/process.hpp"
 
 namespace memberlist::net {
+
+namespace {
+
+void set_paused(TransportStream* stream, bool is_paused) {
+    if (auto* pausable = dynamic_cast<PausableStream*>(stream)) pausable->set_paused(is_paused);
+}
+
+}  // namespace
 
 TransportCarrier::TransportCarrier(std::shared_ptr<Transport> transport, const endpoint::StreamLimits& limits,
                                    std::size_t packet_bytes, std::shared_ptr<Mailbox> mailbox,
@@ -136,7 +145,7 @@ void TransportCarrier::report(TransportInbox::Item& item) {
                        if_open(connected.stream, [&](StreamId id) { observer().on_connected(id); });
                    },
                    [&](TransportInbox::Data& data) {
-                       if_open(data.stream, [&](StreamId id) { observer().on_data(id, data.bytes); });
+                       if_open(data.stream, [&](StreamId id) { on_data(id, data.bytes); });
                    },
                    [&](TransportInbox::Ended& ended) {
                        if_open(ended.stream, [&](StreamId id) { observer().on_end(id); });
@@ -162,6 +171,7 @@ void TransportCarrier::on_accepted(TransportInbox::Accepted& accepted) {
         return adopt(accepted);
     const TransportInbox::Stream stream = accepted.stream;
     const auto excess = waiting_.add(from, stream);
+    set_paused(accepted.hold.get(), true);
     backlogs_.emplace(stream, Backlog{std::move(accepted)});
     if (excess) end_wait(*excess);
 }
@@ -191,17 +201,23 @@ void TransportCarrier::end_wait(const TransportInbox::Stream& stream) {
     const auto backlog = backlogs_.extract(stream);
     if (!backlog) return;
     backlog_room_ += backlog.mapped().bytes;
+    set_paused(backlog.mapped().accepted.hold.get(), false);
     adopt(backlog.mapped().accepted);
     for (TransportInbox::Item& item : backlog.mapped().items) report(item);
 }
 
 bool TransportCarrier::resume() {
+    std::erase_if(paused_, [&](StreamId id) {
+        if (!observer().may_read(id)) return false;
+        with_stream(id, [](TransportStream& stream) { set_paused(&stream, false); });
+        return true;
+    });
     // Limits how long backlogs can occupy the strand.
     constexpr std::size_t bytes_per_turn = 1024 * 1024;
     const std::size_t enough = backlog_room_ + bytes_per_turn;
     waiting_.admit([&](const IpAddress& from) { return backlog_room_ < enough && has_place(from); },
                    [&](const TransportInbox::Stream& next) { end_wait(next); });
-    return !waiting_.empty();
+    return !paused_.empty() || !waiting_.empty();
 }
 
 void TransportCarrier::adopt(TransportInbox::Accepted& accepted) {
@@ -209,6 +225,14 @@ void TransportCarrier::adopt(TransportInbox::Accepted& accepted) {
         accepted.stream->id = adopted;
         streams_.emplace(adopted, std::move(accepted.hold));
     });
+}
+
+void TransportCarrier::on_data(StreamId id, BytesView data) {
+    observer().on_data(id, data);
+    // First, so that a lack of memory leaves no stream paused for good.
+    if (!paused_.insert(id).second) return;
+    if (observer().may_read(id)) return void(paused_.erase(id));
+    with_stream(id, [](TransportStream& stream) { set_paused(&stream, true); });
 }
 
 void TransportCarrier::on_closed(const TransportInbox::Closed& closed) {

@@ -1,10 +1,11 @@
 // TransportCarrier: packets and streams over the application's Transport.
 //
-// A Transport cannot be told to stop reading. What it reports about streams that wait for a place
-// is therefore kept here, up to half of StreamLimits::held_bytes_max.
+// Only a PausableStream can be left unread. What is reported about streams that wait for a place
+// is kept here, up to half of StreamLimits::held_bytes_max.
 #pragma once
 
 #include <memory>
+#include <set>
 #include <unordered_map>
 
 #include "base/telemetry.hpp"
@@ -53,6 +54,7 @@ private:
     void end_wait(const TransportInbox::Stream& stream);
     void on_accepted(TransportInbox::Accepted& accepted);
     void adopt(TransportInbox::Accepted& accepted);
+    void on_data(StreamId id, BytesView data);
     void on_closed(const TransportInbox::Closed& closed);
     template <class Call>
     void with_stream(StreamId id, Call call);
@@ -66,7 +68,8 @@ private:
     std::unordered_map<StreamId, std::unique_ptr<TransportStream>> streams_;
     WaitingStreams<TransportInbox::Stream> waiting_;
     std::unordered_map<TransportInbox::Stream, Backlog> backlogs_;
-    std::size_t backlog_room_;  // bytes
+    std::set<StreamId> paused_;  // some may have ended
+    std::size_t backlog_room_;   // bytes
     std::uint64_t over_limit_ = 0;
 };
 

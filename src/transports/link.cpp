@@ -85,7 +85,8 @@ asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
 asio::awaitable<std::error_code> Link::read(Bytes& into) {
     // Most packets are small, and many connections wait for long.
     const std::size_t start = into.size();
-    into.resize(start + std::clamp<std::size_t>(start, 4 * 1024, secure_ ? 16 * 1024 : 256 * 1024));
+    const std::size_t wanted = start == 0 ? into.capacity() : start;
+    into.resize(start + std::clamp<std::size_t>(wanted, 4 * 1024, secure_ ? 16 * 1024 : 256 * 1024));
     const auto room = asio::buffer(into.data() + start, into.size() - start);
     std::error_code error;
     std::size_t bytes = 0;

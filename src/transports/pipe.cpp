@@ -3,10 +3,13 @@
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 #include <asio/post.hpp>
+#include <utility>
+
+#include "base/pausable_stream.hpp"
 
 namespace memberlist::transports {
 
-class Pipe::Handle final : public TransportStream {
+class Pipe::Handle final : public PausableStream {
 public:
     explicit Handle(std::shared_ptr<Pipe> pipe) : pipe_(std::move(pipe)) {}
     ~Handle() override {
@@ -23,6 +26,9 @@ public:
             pipe.unsent_.push_back(std::move(bytes));
             pipe.start_writing();
         });
+    }
+    void set_paused(bool is_paused) override {
+        post(pipe_, [is_paused](Pipe& pipe) { pipe.set_paused(is_paused); });
     }
     void finish() override {
         post(pipe_, [](Pipe& pipe) {
@@ -94,10 +100,22 @@ asio::awaitable<void> Pipe::read_all(std::shared_ptr<Pipe> self, StreamPort port
     std::error_code error;
     while (!error) {
         if (!self->is_lingering_ && !port.received(bytes)) co_return self->link_->close();
+        self->has_stopped_reading_ = self->is_paused_;
+        if (self->is_paused_) co_return;
+        // In small pieces, a busy node would not read a large message before its deadline.
+        constexpr std::size_t piece_bytes_max = 64 * 1024;
+        const std::size_t next_piece = std::min(2 * bytes.size(), piece_bytes_max);
         bytes.clear();
+        bytes.reserve(next_piece);
         error = co_await self->link_->read(bytes);
     }
     error == Errc::stream_closed ? port.ended() : port.closed(error);
+}
+
+void Pipe::set_paused(bool is_paused) {
+    is_paused_ = is_paused;
+    if (!is_paused && std::exchange(has_stopped_reading_, false) && port_)
+        asio::co_spawn(executor_, read_all(shared_from_this(), *port_, {}), asio::detached);
 }
 
 void Pipe::start_writing() {

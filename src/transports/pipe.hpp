@@ -47,6 +47,7 @@ private:
                                       Route route);
     static asio::awaitable<void> read_all(std::shared_ptr<Pipe> self, StreamPort port, Bytes bytes);
     static asio::awaitable<void> write_all(std::shared_ptr<Pipe> self);
+    void set_paused(bool is_paused);
     void start_writing();
     void linger();
 
@@ -55,6 +56,8 @@ private:
     const std::shared_ptr<Group> group_;
     std::optional<StreamPort> port_;
     std::deque<Bytes> unsent_;
+    bool is_paused_ = false;
+    bool has_stopped_reading_ = false;  // because of the pause
     bool is_writing_ = false;
     bool is_finishing_ = false;
     bool is_lingering_ = false;

@@ -8,7 +8,9 @@
 #include "memberlist/asio.hpp"
 #include "transports/framing.hpp"
 #include "transports/outbound.hpp"
+#include "unit/net/hand_clock.hpp"
 #include "unit/transports/test_nodes.hpp"
+#include "wire/encode.hpp"
 
 namespace memberlist::transports::tcp_transport_test {
 namespace {
@@ -88,6 +90,32 @@ TEST_CASE("a packet that is passed on to several peers is held once") {
     REQUIRE(test::eventually([&] { return a.list.member_count() == 7; }));
     RawPeer(a, message_frame(Framing::dskit, 1'000'000)).end();
     for (const TestNode& peer : peers) CHECK(peer.notes("message of 1000000 bytes"));
+}
+
+TEST_CASE("streams that wait for a place stay unread, and then arrive") {
+    Config config = dskit_config(nullptr, patient);
+    config.clock = std::make_shared<test::HandClock>();
+    config.limits.accepted_streams_per_source = 1;
+    config.limits.held_bytes = 1 << 20;
+    const TestNode node("a", config);
+    const auto stream_of = [](std::size_t bytes) {
+        Bytes stream = to_bytes(stream_opening(Framing::dskit));
+        wire::encode_user_stream(Bytes(bytes), stream);
+        return stream;
+    };
+    RawPeer busy(node, BytesView(stream_of(30'000)).first(20'000));
+    // Each packet takes the node's thread a turn, in which it also reads the streams.
+    const auto let_it_read = [&](std::size_t first, std::size_t end) {
+        for (std::size_t i = first; i < end; ++i) {
+            RawPeer(node, message_frame(Framing::dskit, i)).end();
+            REQUIRE(node.notes("message of " + std::to_string(i) + " bytes"));
+        }
+    };
+    let_it_read(1, 10);
+    const auto sender = std::async(std::launch::async, [&] { RawPeer(node, stream_of(900'000)).end(); });
+    let_it_read(10, 60);
+    busy.end();
+    CHECK(node.notes("message of 900000 bytes"));
 }
 
 TEST_CASE("Alertmanager's frames may arrive merged or in pieces") {
