@@ -32,6 +32,8 @@ endif()
 
 # scripts/bench --live with few nodes, to see that it works.
 benchmark_program(live_packets live/packets.cpp)
+benchmark_program(live_requests live/requests.cpp)
+target_link_libraries(live_requests PRIVATE memberlist)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
     add_test(NAME "bench: running nodes can be measured"
         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/live/measure.py --quick --bin ${CMAKE_BINARY_DIR}/bin)

@@ -1,10 +1,12 @@
 """What the kernel knows about processes and the network."""
+import contextlib
 import os
 import pathlib
 import re
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 
 
 def cpu_seconds(pid):
@@ -48,6 +50,20 @@ def sent_bytes():
 
 def loopback_counters():
     return [int(number) for number in re.search(r"^ *lo:(.*)", pathlib.Path("/proc/net/dev").read_text(), re.MULTILINE)[1].split()]
+
+
+@contextlib.contextmanager
+def without_port_reuse() -> Iterator[int]:
+    """Makes the ports of closed connections wait on loopback, as on other networks. That takes a
+    namespace of our own, so it yields the value of tcp_tw_reuse that is in effect."""
+    setting = pathlib.Path("/proc/sys/net/ipv4/tcp_tw_reuse")
+    with contextlib.ExitStack() as stack:
+        if "OWN_NETWORK" in os.environ and os.access(setting, os.W_OK):
+            stack.callback(setting.write_text, setting.read_text())
+            setting.write_text("0")
+        else:
+            print("cannot set tcp_tw_reuse to 0, so a waste of ports may not show", file=sys.stderr)
+        yield int(setting.read_text())
 
 
 def use_own_network():

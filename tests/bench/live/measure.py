@@ -9,6 +9,7 @@ import tempfile
 import time
 import traceback
 
+import calls
 import clusters
 import kernel
 import peers
@@ -26,6 +27,7 @@ ROWS = {
     "rest": peers.measure_rest,
     "table": peers.measure_table,
     "messages": single.measure_messages,
+    "requests": calls.measure_requests,
     "start": single.measure_start,
     "steps": single.measure_steps,
     "changes-mixed": functools.partial(clusters.measure_changes, column="mixed", kinds=("C++", "Go")),

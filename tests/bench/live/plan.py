@@ -14,6 +14,8 @@ class Plan:
     # Members, and seconds until the memory is read. Go collects its garbage every 120.
     table: tuple = (10_000, 150)
     crowd: int = 1_000  # members in the table of a node that is flooded
+    requests_seconds: float = 15
+    requests_long_seconds: float = 300
     starts: int = 11
     # Of idle clusters, each with the seconds to watch it.
     sizes: tuple = ((10, 20), (30, 60), (100, 20), (300, 15), (1_000, 15))
@@ -30,7 +32,7 @@ class Plan:
 # Only shows that everything works. In so small a cluster, gossip reaches all nodes at once.
 QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=((3, 0.3),), changing=3, changes=1, pause=0.2,
              changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
-             table=(10, 0))
+             table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5)
 
 
 @dataclasses.dataclass(frozen=True)

@@ -61,6 +61,25 @@ most of them; [the computed figures](performance.md#scale) include them.
 
 {stops}![CPU time and traffic by number of nodes](benchmarks-sizes.svg)
 """
+REQUESTS = """\
+
+## Requests
+
+`scripts/bench --live --only requests` runs a caller and a responder on loopback, each on one core, with `tcp_tw_reuse={reuse}`. The caller
+starts a request whenever one ends, and the replies are random bytes. The C++ nodes use `Config::production()`, an AES-256 key and a timeout
+of 5 s. Go uses `net/rpc` on one TLS connection, without timeouts. Each row is a single run on: {machine}.
+
+{rates}
+
+The resident memory (RSS) is read early, after a fifth of the run, and at its end. The C++ responder remembers the requests that came in
+packets, so that it handles none twice. Its memory grows until they are 30 s old or count as 32 MiB.
+
+{memory}
+"""
+REQUEST_RATES = {"duration": "seconds", "requests per second": "rate", "in the slowest fifth of the run": "slowest",
+                 "share of the rate with 64 B": "share", "failures": "failed"}
+REQUEST_MEMORY = {"caller, early": "caller/early", "caller, at the end": "caller/late",
+                  "responder, early": "responder/early", "responder, at the end": "responder/late"}
 
 
 def origins(results: dict) -> list[dict]:
@@ -75,10 +94,13 @@ def summary(results: dict) -> dict[str, str]:
 def reference(results: dict) -> str:
     columns = by_column(results)
     text = f"## Running nodes\n\n{table(columns, OTHER_LINES)}\n"
-    if not measured_sizes(columns):
-        return text
-    stops = "".join(f"{name} was not measured with {columns[name]['stop']}.\n\n" for name in PROGRAMS if "stop" in columns[name])
-    return text + SIZES.format(table=sizes_table(columns), stops=stops)
+    if measured_sizes(columns):
+        stops = "".join(f"{name} was not measured with {columns[name]['stop']}.\n\n" for name in PROGRAMS if "stop" in columns[name])
+        text += SIZES.format(table=sizes_table(columns), stops=stops)
+    if "requests" in results:
+        text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], machine=results["requests"]["machine"],
+                                rates=requests_table(columns, REQUEST_RATES), memory=requests_table(columns, REQUEST_MEMORY))
+    return text
 
 
 def section(results):
@@ -124,6 +146,18 @@ def sizes_table(columns):
     for size in measured_sizes(columns):
         cells = [shown(columns[name], f"sizes/{size}/{quantity}") for quantity in ("cpu", "bytes") for name in PROGRAMS]
         lines.append(f"| {size:,} | {' | '.join(cells)} |")
+    return "\n".join(lines)
+
+
+def requests_table(columns: dict, wanted: dict[str, str]) -> str:
+    lines = [f"| | open requests | reply | {' | '.join(wanted)} |", "|---|" + "---:|" * (2 + len(wanted))]
+    for name in PROGRAMS:
+        runs = columns[name]["requests"]
+        small_rates = {run["open"]: run["rate"]["median"] for run in runs if run["bytes"] == 64}
+        for run in runs:
+            share = {"unit": "%", "median": 100 * run["rate"]["median"] / small_rates[run["open"]]}
+            cells = [shown(run | {"share": share}, path) for path in wanted.values()]
+            lines.append(f"| {name} | {run['open']} | {run['bytes']:,} B | {' | '.join(cells)} |")
     return "\n".join(lines)
 
 

@@ -1,0 +1,109 @@
+// rpc-peer is one side of net/rpc over TLS, the baseline for requests in scripts/bench --live. It
+// has the arguments, input and output of tests/bench/live/requests.cpp.
+package main
+
+import (
+	"bufio"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"log"
+	"math/big"
+	"net"
+	"net/rpc"
+	"os"
+	"strconv"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	serverName      = "responder"
+	distinctReplies = 256
+)
+
+var succeeded, failed atomic.Uint64
+
+// Responder answers with its replies in turn.
+type Responder struct {
+	replies [distinctReplies][]byte
+	next    atomic.Uint64
+}
+
+func (r *Responder) Get(_ string, reply *[]byte) error {
+	*reply = r.replies[r.next.Add(1)%distinctReplies]
+	return nil
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+// tlsConfig derives a certificate from the key, so that both sides know it.
+func tlsConfig(key string) *tls.Config {
+	seed := sha256.Sum256([]byte(key))
+	private := ed25519.NewKeyFromSeed(seed[:])
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1),
+		DNSNames:     []string{serverName},
+		NotAfter:     time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC),
+	}
+	certificate := must(x509.CreateCertificate(rand.Reader, template, template, private.Public(), private))
+	roots := x509.NewCertPool()
+	roots.AddCert(must(x509.ParseCertificate(certificate)))
+	return &tls.Config{
+		Certificates: []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: private}},
+		RootCAs:      roots,
+		ServerName:   serverName,
+	}
+}
+
+func answer(listener net.Listener, replyBytes int) {
+	responder := new(Responder)
+	for i := range responder.replies {
+		responder.replies[i] = make([]byte, replyBytes)
+		must(rand.Read(responder.replies[i]))
+	}
+	if err := rpc.Register(responder); err != nil {
+		log.Fatal(err)
+	}
+	go rpc.Accept(listener)
+}
+
+// ask makes one request after the other, until the connection is closed.
+func ask(client *rpc.Client, replyBytes int) {
+	for err := error(nil); err != rpc.ErrShutdown; {
+		var reply []byte
+		if err = client.Call("Responder.Get", "key", &reply); err == nil && len(reply) == replyBytes {
+			succeeded.Add(1)
+		} else {
+			failed.Add(1)
+		}
+	}
+}
+
+func main() {
+	args := os.Args
+	asks := len(args) == 7 && args[1] == "ask"
+	if !asks && (len(args) != 6 || args[1] != "answer") {
+		log.Fatal("rpc-peer: unknown arguments")
+	}
+	config, replyBytes, address := tlsConfig(args[2]), must(strconv.Atoi(args[3])), net.JoinHostPort(args[4], args[5])
+	if asks {
+		client := rpc.NewClient(must(tls.Dial("tcp", address, config)))
+		for range must(strconv.Atoi(args[6])) {
+			go ask(client, replyBytes)
+		}
+	} else {
+		answer(must(tls.Listen("tcp", address, config)), replyBytes)
+	}
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		fmt.Println(succeeded.Load(), failed.Load())
+	}
+}
