@@ -51,9 +51,9 @@ struct BroadcastQueueLimits {
     std::size_t messages = 65'536;
     /// Bytes of all messages and their names.
     std::size_t bytes = 16 * 1024 * 1024;
-    /// Bytes of one message, without its name. A message that is too large for a packet is never
-    /// sent. A message of up to Config::udp_buffer_size - 100 - (length of Config::label) bytes
-    /// always fits.
+    /// Bytes of one message, without its name. A message is dropped if 1,000 calls of take() pass
+    /// and no call has ever offered room for it. A message of up to Config::udp_buffer_size - 100 -
+    /// (length of Config::label) bytes always fits.
     std::size_t message_bytes = 65'507;
 };
 

@@ -55,7 +55,8 @@ struct NodeLimits {
     /// sent; 1 MiB to 64 GiB. Above this limit, an accepted stream is closed. It is chosen in
     /// three steps: first the source that holds the most bytes, then the address of that source
     /// that holds the most, then the largest stream of that address. An eighth as much may be used
-    /// to remember answered requests, so that their repeats are recognized.
+    /// to remember answered requests, so that their repeats are recognized. Above half of this
+    /// limit, the large messages of one address are read one after the other.
     std::size_t held_bytes = 256 * 1024 * 1024;
     /// Addresses that one join dials at a time; 1 to 256. Go: one.
     std::size_t join_parallel = 8;

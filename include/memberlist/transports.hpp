@@ -97,7 +97,8 @@ struct TransportLimits {
     /// The same for one IPv4 address or IPv6 /64 network.
     std::size_t connections_per_source = 128;
     /// Bytes of incomplete incoming packets; above it, the largest is dropped. As many may wait to
-    /// be sent, and a quarter of that, or a single larger packet, to one peer.
+    /// be sent, and a quarter of that, or a single larger packet, to one peer. A packet for several
+    /// peers counts once.
     std::size_t held_bytes = 64 * 1024 * 1024;
     /// Time for a connection with its handshake, for receiving a packet, and for sending one. With
     /// Framing::dskit, Linux holds a silent connection back for a second before any limit applies.
