@@ -374,6 +374,17 @@ struct MEMBERLIST_API Config {
     /// request can arrive. Released by shutdown().
     std::map<std::string, RequestHandler, std::less<>> on_request{};
 
+    // --- for guests in the clusters of other programs ---
+    /// Accepts every label, or none, while a running cluster changes its label. We still send
+    /// `label`, and decrypt only what was encrypted under it. Grafana's fork of memberlist does
+    /// this for SkipInboundLabelCheck.
+    bool accept_any_label = false;
+    /// Returns whether a node that joins through this one gets the application's state of another
+    /// member, which is then fetched and passed on unchanged. Null: never. Called only if other
+    /// members have a state and we have none, under the rules for Delegate functions. Released by
+    /// shutdown(). Go has no counterpart.
+    std::function<bool()> relay_state{};
+
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:
     // - `invalid_argument`: the detail names the field, its value and the allowed range.

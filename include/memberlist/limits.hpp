@@ -89,6 +89,10 @@ struct NodeLimits {
     /// 16 MiB. Further calls fail with `limit_exceeded`. So that one slow member does not block the
     /// others, messages to members with short queues may exceed these limits by a quarter.
     std::size_t open_calls = 4'096;
+    /// Bytes of the application's state in a push/pull that we receive; 1 MiB to 1 GiB. Keep
+    /// `held_bytes` above twice this. An encrypted push/pull has at most 20 MiB in any case. Go:
+    /// 20 MiB, but Alertmanager uses a release without a limit.
+    std::size_t state_bytes = 32 * 1024 * 1024;
 };
 
 }  // namespace memberlist

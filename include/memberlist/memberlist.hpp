@@ -94,9 +94,9 @@ public:
     //
     // - `seeds`: each "host", "host:port" or "[v6%zone]:port", preceded by "name/" if
     //   Config::require_node_names is set. Without a port, Config::bind_port is used. A host that
-    //   begins with `_`, such as "_gossip._tcp.example.com", is a service; its SRV records name the
-    //   hosts and ports. Names are resolved in parallel, and all their addresses are tried, a few
-    //   at a time. An empty list succeeds with nothing joined.
+    //   begins with `_`, `dnssrv+` or `dnssrvnoa+` is a service, whose SRV records name the hosts
+    //   and ports; `dns+` is ignored. Names are resolved in parallel, and all their addresses are
+    //   tried, a few at a time. An empty list succeeds with nothing joined.
     // - `timeout`: when it expires, attempts that are still open fail with `timed_out`. Without
     //   one, each exchange with an address may take up to three times Config::tcp_timeout, and name
     //   lookups take as long as the resolver needs.

@@ -46,6 +46,8 @@ frame::FrameConfig to_frame_config(const Config& config) {
     frame::FrameConfig frame;
     frame.label = config.label;
     frame.skip_inbound_label_check = config.skip_inbound_label_check;
+    frame.accept_any_label = config.accept_any_label;
+    frame.limits.accept_states_of(config.limits.state_bytes);
     frame.compression = to_compression(config.compression);
     frame.accept_lz4 = config.accept_lz4;
     frame.decompressor = config.decompressor;
@@ -139,6 +141,7 @@ core::Questions questions_of(const Config& config) {
     };
     if (config.disable_tcp_pings_for_node)
         questions.disables_stream_pings = &config.disable_tcp_pings_for_node;
+    if (config.relay_state) questions.relays_state = &config.relay_state;
     return questions;
 }
 

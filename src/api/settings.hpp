@@ -94,6 +94,8 @@ inline constexpr Setting<Config> of_node[] = {
      "Bytes in the largest gossip packet"},
     {"Messages", "skip_inbound_label_check", &Config::skip_inbound_label_check, {},
      "Expect messages without a label, because a proxy strips it"},
+    {"Messages", "accept_any_label", &Config::accept_any_label, {},
+     "Accept messages with any label or none, while the cluster changes its label"},
     {"Messages", "topics", &Config::topics, {}, "Send and recognize messages on topics", not_with_serf},
 
     {"Output", "queue_check_interval", &Config::queue_check_interval, {0ms, 1h},
@@ -114,6 +116,8 @@ inline constexpr Setting<NodeLimits> of_limits[] = {
      "Bytes that all streams hold"},
     {"Limits", "packet_bytes", &NodeLimits::packet_bytes, {65'535, 32 * mebibyte},
      "Bytes of a packet that does not arrive by UDP"},
+    {"Limits", "state_bytes", &NodeLimits::state_bytes, {mebibyte, 1'024 * mebibyte},
+     "Bytes of the application's state in a push/pull, such as Alertmanager's silences"},
     {"Limits", "open_calls", &NodeLimits::open_calls, {1, 1'048'576}, "Own requests that wait for a reply"},
     {"Limits", "join_parallel", &NodeLimits::join_parallel, {1, 256}, "Addresses that a join dials at once"},
     {"Limits", "incarnation_jump", &NodeLimits::incarnation_jump, jump,

@@ -70,6 +70,7 @@ public:
     bool encode(LocalState& state) { return push_pull_.encode(state); }
     // Estimates the size of that message.
     std::size_t expected_state_bytes() const { return push_pull_.expected_bytes(); }
+    bool lacks_state_of_peers() const { return push_pull_.lacks_state_of_peers(); }
     // Appends the message for PushPullPurpose::leave.
     void encode_leave(Bytes& out) { push_pull_.encode_leave(out); }
     // Appends the message for PushPullPurpose::suspect.

@@ -55,6 +55,12 @@ Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> a
     if (error.code == Errc::decrypt_failed ||
         (error.code == Errc::remote_error && is_about_encryption(error)))
         return explained(error, error.message() + "; do both nodes have the same encryption key?");
+    if (error.code == Errc::limit_exceeded && error.detail.starts_with("streams hold"))
+        return explained(error, error.message() + "; raise limits.held_bytes");
+    if (error.code == Errc::limit_exceeded && !error.detail.starts_with("number of nodes") &&
+        !error.detail.starts_with("remote node state"))
+        return explained(
+            error, error.message() + "; if the cluster's state is that large, raise limits.state_bytes");
     if (error.code == Errc::not_encrypted)
         return explained(error,
                          error.message() + "; this node has an encryption key, the peer seems to have none");

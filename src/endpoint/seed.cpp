@@ -14,10 +14,17 @@ Result<Seed> Seed::parse(std::string_view text, std::uint16_t default_port) {
         if (seed.name.empty())
             return Error{Errc::invalid_argument, "seed '" + seed.text + "': empty node name provided"};
     }
+    for (const std::string_view prefix : {"dns+", "dnssrv+", "dnssrvnoa+"}) {
+        if (!address.starts_with(prefix)) continue;
+        address.remove_prefix(prefix.size());
+        seed.has_service_prefix = prefix != "dns+";
+        break;
+    }
     auto parts = HostPort::parse(address);
     if (!parts) return Error{Errc::invalid_argument, "seed " + parts.error().message()};
     seed.host = std::move(parts->host);
     seed.port = parts->port.value_or(default_port);
+    seed.has_port = parts->port.has_value();
     return seed;
 }
 

@@ -1,6 +1,8 @@
 // Seed: where to find the cluster, as the user writes it. SeedMemory: the seeds of the last joins.
 //
 //   [name/]host[:port]        (Go: memberlist.go resolveAddr)
+//
+// The host may have one of dskit's prefixes: `dns+`, or for a service `dnssrv+` or `dnssrvnoa+`.
 #pragma once
 
 #include <deque>
@@ -19,6 +21,8 @@ struct Seed {
     std::string name;  ///< The node's name, if given.
     std::string host;  ///< A host name or an IP literal, a zone included.
     std::uint16_t port = 0;
+    bool has_service_prefix = false;
+    bool has_port = false;  ///< With a service prefix, it then replaces the ports of the records.
 
     // Error: `invalid_argument`, with the text and what is wrong with it.
     static Result<Seed> parse(std::string_view text, std::uint16_t default_port);
@@ -26,7 +30,7 @@ struct Seed {
     // Whether the host is the name of a service, whose SRV records name hosts and ports:
     // "_gossip._tcp.example.com", "_gossip._tcp" for the resolver's search domain, or Consul's
     // "_name._tag.service.consul".
-    bool is_service() const { return host.starts_with('_'); }
+    bool is_service() const { return has_service_prefix || host.starts_with('_'); }
 
     // The address of an IP literal; nullopt for a host name. Error: `resolve_failed`, this host
     // does not have the zone.

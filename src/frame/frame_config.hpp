@@ -20,6 +20,7 @@ struct FrameConfig {
     /// Refuses inbound labels; something in front of us has removed them. `label` still goes into
     /// the associated data.
     bool skip_inbound_label_check = false;
+    bool accept_any_label = false;
     wire::Compression compression = wire::Compression::lzw;
     /// Whether to decompress LZ4. Absent: only if `compression` is lz4.
     std::optional<bool> accept_lz4;

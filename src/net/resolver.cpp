@@ -57,6 +57,9 @@ Result<std::vector<SocketAddress>> look_up_targets(const std::string& service) {
 Result<std::vector<SocketAddress>> look_up(const endpoint::Seed& seed) {
     auto found = seed.is_service() ? look_up_targets(seed.host) : look_up_host(seed.host, seed.port);
     if (!found) return seed.resolve_error(found.error().message());
+    if (seed.has_service_prefix && seed.has_port) {
+        for (SocketAddress& address : *found) address.port = seed.port;
+    }
     return found;
 }
 

@@ -10,6 +10,7 @@ Config guest_config(Framing framing, std::shared_ptr<Tls> tls, const TransportLi
     Config config = Config::lan();
     config.transport = make_transport(framing, std::move(tls), limits);
     config.relay = [](BytesView) { return true; };
+    config.relay_state = [] { return true; };
     config.topics = false;
     return config;
 }

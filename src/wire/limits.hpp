@@ -2,6 +2,7 @@
 // wait.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -39,6 +40,14 @@ struct Limits {
     /// A node with all its keys takes 50 bytes, and Go omits none.
     std::size_t push_node_bytes_min = 32;
     std::size_t push_nodes_unweighed = 1'024;
+
+    // Sets `user_state_bytes`, and raises the limits of the layers around it.
+    void accept_states_of(std::size_t bytes) {
+        user_state_bytes = bytes;
+        decompressed_bytes = std::max(decompressed_bytes, bytes + bytes / 4);
+        compressed_bytes = std::max(compressed_bytes, decompressed_bytes);
+        stream_message_bytes = std::max(stream_message_bytes, 2 * bytes);
+    }
 };
 
 // Peers up to v0.2.3 mis-parse a compound of 128 or more parts, although the format allows 255.

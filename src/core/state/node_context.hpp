@@ -50,6 +50,8 @@ struct Questions {
     /// Sees each user message that arrives in a packet, and so may be gossip. Returns whether to
     /// pass it on at once, because it is too large to be queued.
     const std::function<bool(TimePoint now, BytesView message)>* on_user_packet = nullptr;
+    /// Config::relay_state.
+    const std::function<bool()>* relays_state = nullptr;
 };
 
 enum class TimerKind : std::uint8_t {

@@ -117,6 +117,7 @@ void PushPull::begin(LocalState& state) {
     if (context_.questions.delegate != nullptr)
         state.user_state = context_.questions.delegate->local_state(state.join);
     user_state_bytes_ = state.user_state.size();
+    if (state.relayed && state.user_state.empty()) state.user_state = *state.relayed;
     state.message.reserve(context_.members.bytes() + state.user_state.size());
     const auto all = context_.members.all();
     state.members.assign(all.begin(), all.end());

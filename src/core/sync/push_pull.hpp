@@ -3,6 +3,7 @@
 // comes back. The endpoint handles the streams.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -16,6 +17,8 @@ struct LocalState {
     explicit LocalState(bool join_) : join(join_) {}
 
     bool join;
+    /// Another member's application state, which is sent if we have none; may be null.
+    std::shared_ptr<const Bytes> relayed;
     /// The message so far; complete once PushPull::encode() has returned true.
     Bytes message;
 
@@ -58,6 +61,10 @@ public:
     // Estimates the size of our next full state, assuming that the application's part is as large
     // as last time.
     std::size_t expected_bytes() const { return context_.members.bytes() + user_state_bytes_; }
+    // Whether other members run an application with a state, and we do not.
+    bool lacks_state_of_peers() const {
+        return user_state_bytes_ == 0 && (peer_state_bytes_ > 0 || context_.counters.relayed_messages > 0);
+    }
 
     // Appends a PUSH_PULL message with our own record and the application's state. To a Go peer it
     // is an exchange like any other.

@@ -31,10 +31,12 @@ Result<Next> Answering::on_message(StreamHandle& stream, const wire::StreamMessa
         message);
 }
 
-// As in Go, our state goes out as it was before the merge, with the join flag of the request.
+// As in Go, our state goes out as it was before the merge, with the join flag of the request. A
+// relayed state follows the merge, so that a waiting stream holds no unpacked message.
 Next Answering::answer_push_pull(StreamHandle& stream, const wire::PushPull& remote) {
     stream.renew_deadline();
-    stream.send_local_state(remote.join);
+    is_answer_relayed_ = relay_.is_needed_for(remote);
+    if (!is_answer_relayed_) stream.send_local_state(remote.join);
     merge_.emplace(remote.join, StreamRole::accepted);
     return Next::more;
 }
@@ -43,7 +45,12 @@ Result<Next> Answering::resume(StreamHandle& stream, const wire::StreamMessage& 
     if (const auto* user = std::get_if<wire::UserData>(&message)) return deliver(stream, *user);
     const auto& remote = std::get<wire::PushPull>(message);
     const auto merged = swim_.merge(stream.now(), stream.peer(), remote, *merge_, effects_);
+    if (merged && *merged && is_answer_relayed_) {
+        relay_.add_joiner(stream.now(), stream.id(), remote);
+        return Next::rest;
+    }
     if (merged) return *merged ? Next::finish : Next::more;
+    if (is_answer_relayed_) stream.send_local_state(remote.join);
     swim_.peer_log().drop_error(merged.error(), LogLevel::error, "Failed push/pull merge: {error}",
                                 stream.peer());
     return Next::finish;

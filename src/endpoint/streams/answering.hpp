@@ -6,14 +6,15 @@
 
 #include "core/swim.hpp"
 #include "endpoint/streams/conversation.hpp"
+#include "endpoint/streams/state_relay.hpp"
 
 namespace memberlist::endpoint {
 
 class Answering final : public Conversation {
 public:
-    // `own_name`, `swim` and `effects` outlive this object.
-    Answering(const std::string& own_name, core::Swim& swim, core::Effects& effects)
-        : own_name_(own_name), swim_(swim), effects_(effects) {}
+    // All arguments outlive this object.
+    Answering(const std::string& own_name, core::Swim& swim, core::Effects& effects, StateRelay& relay)
+        : own_name_(own_name), swim_(swim), effects_(effects), relay_(relay) {}
 
     Result<Next> on_message(StreamHandle& stream, const wire::StreamMessage& message) override;
     Result<Next> resume(StreamHandle& stream, const wire::StreamMessage& message) override;
@@ -27,6 +28,8 @@ private:
     const std::string& own_name_;
     core::Swim& swim_;
     core::Effects& effects_;
+    StateRelay& relay_;
+    bool is_answer_relayed_ = false;
     std::optional<core::TableMerge> merge_;  // of a push/pull
     Bytes payload_;                          // the part of a user message that has been copied
 };

@@ -50,7 +50,7 @@ std::optional<StreamId> StreamDriver::accept(TimePoint now, const SocketAddress&
     }
     swim_.counters().count<&Stats::streams_accepted>();
     Session session(config_.frame, cipher_, frame::StreamRole::accepted, from, {},
-                    std::make_unique<Answering>(config_.local.name, swim_, effects_));
+                    std::make_unique<Answering>(config_.local.name, swim_, effects_, state_relay_));
     return table_.add(now, now + limits.timeout, std::move(session));
 }
 
@@ -82,6 +82,16 @@ void StreamDriver::send_kept(TimePoint now, StreamId id, BytesView payload, bool
     std::construct_at(&session->reader, kept_frame_, cipher_, session->role);
     session->state = SessionState::listening;
     run(now, id, out);
+}
+
+void StreamDriver::answer_join(TimePoint now, StreamId id, std::shared_ptr<const Bytes> relayed) {
+    Session* session = table_.find(id);
+    if (session == nullptr || session->state != SessionState::resting) return;
+    core::LocalState answer(true);
+    answer.relayed = std::move(relayed);
+    wait_for_turn(now, id, *session);
+    session->outgoing.emplace(config_.frame, cipher_, session->role, std::move(answer));
+    session->state = SessionState::over;
 }
 
 // --- what the shell reports ----------------------------------------------------------------------
@@ -165,7 +175,15 @@ void StreamDriver::on_deadline(TimePoint now, Actions& out) {
         }
         abort(*id, out);
     }
+    state_relay_.advance(now, *this, out);
     if (const auto id = work_.front()) run(now, *id, out);
+}
+
+std::optional<TimePoint> StreamDriver::next_deadline() const {
+    if (work_.front()) return work_due_;
+    const auto of_streams = table_.next_deadline();
+    const auto of_relay = state_relay_.next_deadline();
+    return of_relay && (!of_streams || *of_relay < *of_streams) ? of_relay : of_streams;
 }
 
 // --- how a session goes on -----------------------------------------------------------------------

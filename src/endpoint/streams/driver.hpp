@@ -23,6 +23,7 @@
 #include "endpoint/endpoint_config.hpp"
 #include "endpoint/streams/back_pressure.hpp"
 #include "endpoint/streams/session_table.hpp"
+#include "endpoint/streams/state_relay.hpp"
 #include "endpoint/streams/stream_handle.hpp"
 #include "endpoint/streams/stream_places.hpp"
 #include "frame/stream_writer.hpp"
@@ -101,9 +102,7 @@ public:
     void on_end(TimePoint now, StreamId id, Actions& out);
     void on_closed(TimePoint now, StreamId id, std::error_code error, Actions& out);
     void on_deadline(TimePoint now, Actions& out);
-    std::optional<TimePoint> next_deadline() const {
-        return work_.front() ? work_due_ : table_.next_deadline();
-    }
+    std::optional<TimePoint> next_deadline() const;
 
     // Dials `to` for `conversation`. When too many streams are open, its on_failure() is told
     // `limit_exceeded` before this returns.
@@ -114,6 +113,9 @@ public:
     void close_kept(StreamId id, Actions& out) {
         if (table_.find(id) != nullptr) abort(id, out);
     }
+
+    // Answers a join that has waited for the StateRelay. Ignores a stream that has ended.
+    void answer_join(TimePoint now, StreamId id, std::shared_ptr<const Bytes> relayed);
 
     // Closes the streams that exist only for `owner`, an OpId or a JoinId.
     template <class Owner>
@@ -153,6 +155,7 @@ private:
     core::Swim& swim_;
     security::MessageCipher& cipher_;
     core::Effects& effects_;
+    StateRelay state_relay_{swim_};
     SessionTable table_;
     WorkQueue work_;
     TimePoint work_due_{};  // of the first stream in `work_`: it is due at once

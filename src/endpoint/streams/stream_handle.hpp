@@ -14,6 +14,7 @@ public:
     StreamHandle(StreamDriver& driver, TimePoint now, StreamId id, Session& session, Actions& out)
         : driver_(driver), now_(now), id_(id), session_(session), out_(out) {}
 
+    StreamId id() const { return id_; }
     TimePoint now() const { return now_; }
     const SocketAddress& peer() const { return session_.peer; }
     // Of the member that we dialed; empty where it is not known.

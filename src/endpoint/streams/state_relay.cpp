@@ -1,0 +1,112 @@
+#include "endpoint/streams/state_relay.hpp"
+
+#include <algorithm>
+
+#include "endpoint/streams/driver.hpp"
+#include "endpoint/streams/push_pull_exchange.hpp"
+
+namespace memberlist::endpoint {
+
+class StateRelay::Question final : public Conversation {
+public:
+    explicit Question(StateRelay& relay) : relay_(relay), round_end_(relay.round_end_) {}
+
+    Result<Next> open(StreamHandle& stream) override {
+        stream.send_empty_state();
+        return Next::listen;
+    }
+    Result<Next> on_message(StreamHandle&, const wire::StreamMessage& message) override {
+        return expect_push_pull(message);
+    }
+    Result<Next> resume(StreamHandle& stream, const wire::StreamMessage& message) override {
+        const auto& reply = std::get<wire::PushPull>(message);
+        // Another cluster may have taken the member's address.
+        const auto own_name = relay_.swim_.state().self_member().name();
+        const bool lists_us =
+            std::ranges::any_of(reply.nodes, [&](const auto& node) { return node.name == own_name; });
+        relay_.on_answer(stream.now(), round_end_, stream.name(), lists_us ? reply.user_state : BytesView());
+        return Next::finish;
+    }
+    void on_failure(StreamHandle& stream, const Error&) override {
+        relay_.on_answer(stream.now(), round_end_, stream.name(), {});
+    }
+
+private:
+    StateRelay& relay_;
+    const TimePoint round_end_;  // tells the rounds apart
+};
+
+// A joiner that brings both members and a state has reached another seed already.
+bool StateRelay::is_needed_for(const wire::PushPull& request) const {
+    const auto* const is_wanted = swim_.state().questions.relays_state;
+    return request.join && (request.nodes.size() <= 1 || request.user_state.empty()) &&
+           is_wanted != nullptr && swim_.lacks_state_of_peers() && (*is_wanted)();
+}
+
+void StateRelay::add_joiner(TimePoint now, StreamId stream, const wire::PushPull& request) {
+    if (joiners_.empty() && (!state_ || now >= expiry_))
+        begin_round(now, request.nodes.size() == 1 ? request.nodes.front().name : std::string_view());
+    if (joiners_.empty()) due_ = now;
+    joiners_.push_back(stream);
+}
+
+void StateRelay::begin_round(TimePoint now, std::string_view joiner) {
+    const core::NodeContext& us = swim_.state();
+    const auto may_ask = [&](const core::Member& member) {
+        return us.is_alive_peer(member) && member.has_answered && member.name() != joiner;
+    };
+    std::vector<core::MemberId> picked;
+    Rng rng(us.rng);
+    core::pick_random(us.members, us.members.live(), asked_max, rng, may_ask, picked);
+    if (const auto last = us.members.find(last_source_); last && may_ask(us.members[*last])) {
+        std::erase(picked, *last);
+        picked.push_back(*last);
+    }
+    unasked_.clear();
+    for (const core::MemberId id : picked) unasked_.emplace_back(us.members[id].name());
+    state_.reset();
+    unanswered_ = 0;
+    round_end_ = now + us.config.tcp_timeout * 7 / 10;
+}
+
+void StateRelay::on_answer(TimePoint now, TimePoint round_end, const std::string& member, BytesView state) {
+    if (round_end != round_end_ || state_ || joiners_.empty()) return;
+    if (!state.empty()) {
+        last_source_ = member;
+        state_ = std::make_shared<const Bytes>(to_bytes(state));
+        expiry_ = now + reuse_time;
+    }
+    --unanswered_;
+    due_ = now;
+}
+
+void StateRelay::advance(TimePoint now, StreamDriver& streams, Actions& out) {
+    if (!due_ || now < *due_) return;
+    if (joiners_.empty()) {
+        state_.reset();
+        return due_.reset();
+    }
+    const core::NodeContext& us = swim_.state();
+    if (!state_ && now < round_end_ && (!unasked_.empty() || unanswered_ > 0)) {
+        // The next member is asked if this one stalls.
+        due_ = std::min(round_end_, now + us.config.tcp_timeout / 5);
+        if (unasked_.empty()) return;
+        const auto id = us.members.find(unasked_.back());
+        unasked_.pop_back();
+        if (!id) return;
+        ++unanswered_;
+        const core::Member& member = us.members[*id];
+        streams.open(now, member.address(), std::string(member.name()), std::make_unique<Question>(*this),
+                     out);
+        return;
+    }
+    if (!state_) {
+        us.log.warn("a node joins without the application's state, because no member has supplied one");
+        state_ = std::make_shared<const Bytes>();
+        expiry_ = now + reuse_time;
+    }
+    for (; !joiners_.empty(); joiners_.pop_back()) streams.answer_join(now, joiners_.back(), state_);
+    due_ = expiry_;
+}
+
+}  // namespace memberlist::endpoint

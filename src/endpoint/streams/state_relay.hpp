@@ -1,0 +1,51 @@
+// StateRelay: fetches the application's state from another member for nodes that join through us
+// (Config::relay_state). Go has no counterpart.
+//
+// It asks with an empty push/pull, which is no join, so one relay never gets its state from
+// another. Joiners share a round of questions and, for `reuse_time`, its result. A round asks only
+// members that have answered us, and ends before a joiner with our timeout gives up. Not
+// thread-safe.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "core/swim.hpp"
+#include "endpoint/actions.hpp"
+
+namespace memberlist::endpoint {
+
+class StreamDriver;
+
+class StateRelay {
+public:
+    static constexpr Duration reuse_time = std::chrono::seconds(1);
+    static constexpr std::size_t asked_max = 16;
+
+    // `swim` outlives this object.
+    explicit StateRelay(const core::Swim& swim) : swim_(swim) {}
+
+    bool is_needed_for(const wire::PushPull& request) const;
+    // The stream rests until advance() answers it.
+    void add_joiner(TimePoint now, StreamId stream, const wire::PushPull& request);
+    void advance(TimePoint now, StreamDriver& streams, Actions& out);
+    std::optional<TimePoint> next_deadline() const { return due_; }
+
+private:
+    class Question;
+
+    void begin_round(TimePoint now, std::string_view joiner);
+    void on_answer(TimePoint now, TimePoint round_end, const std::string& member, BytesView state);
+
+    const core::Swim& swim_;
+    std::vector<StreamId> joiners_;
+    std::vector<std::string> unasked_;  // the last is next
+    std::string last_source_;
+    std::size_t unanswered_ = 0;
+    TimePoint round_end_{};
+    std::shared_ptr<const Bytes> state_;  // empty if nobody has one; null until a round has ended
+    TimePoint expiry_{};
+    std::optional<TimePoint> due_;
+};
+
+}  // namespace memberlist::endpoint
