@@ -45,7 +45,9 @@ public:
     // NodeLimits::open_calls and NodeLimits::broadcasts state these limits.
     const Quota packet_quota{{.messages = 65'536, .bytes = 16 << 20}};
     const Quota stream_quota{{.messages = limits.open_calls, .bytes = limits.held_bytes}};
-    const Quota broadcast_quota{{.messages = limits.broadcasts, .bytes = 2 << 20}};
+    // Programs with a small limit on what others gossip may still broadcast in bursts.
+    const Quota broadcast_quota{
+        {.messages = std::max<std::size_t>(limits.broadcasts, 1'024), .bytes = 2 << 20}};
 
 private:
     const std::shared_ptr<Clock> clock_;

@@ -15,6 +15,7 @@ constexpr Duration busy_time = 5s;
 constexpr Duration fallback_time = 1min;
 // Small messages wait no longer for a first dial, because TCP may be blocked.
 constexpr Duration dial_patience = 2s;
+constexpr Duration redial_pause = 250ms;
 constexpr unsigned breaks_max = 4;
 // A member refuses batches until it has heard of us. These attempts take about four seconds.
 constexpr unsigned refusals_max = 10;
@@ -109,8 +110,11 @@ void Peer::on_greeting(TimePoint now, const Greeting& greeting) {
 
 void Peer::on_run(std::uint64_t run) {
     if (run != run_) {
+        // An answer may be for the new run, and does no harm otherwise.
         queue_.fail_if(about_member(Errc::no_response, member_.name, " has restarted"),
-                       [](const Outgoing& message) { return message.may_have_arrived; });
+                       [run](const Outgoing& message) {
+                           return message.may_have_arrived && (run == 0 || !is_answer(message.message));
+                       });
         if (run_ != 0 && run != 0) commons_.new_runs.push_back({member_.name, run, !was_gone_});
     }
     run_ = run;
@@ -151,7 +155,13 @@ void Peer::on_closed(TimePoint now, const Error& why) {
     packets_until_ =
         std::max(packets_until_, now + (why.code == Errc::timed_out ? fallback_time : busy_time));
     divert_calls();
-    give_up(why);
+    if (!knows_run()) return give_up(why);
+    // A caller cannot learn that its answer has failed, so answers wait until their deadline.
+    queue_.fail_if(why,
+                   [](const Outgoing& message) { return message.is_spare || !is_answer(message.message); });
+    wants_run_ = false;
+    breaks_ = refusals_ = 0;
+    if (has_work()) paused_until_ = now + redial_pause;
 }
 
 void Peer::fall_back_to_packets(TimePoint now) {
@@ -160,6 +170,9 @@ void Peer::fall_back_to_packets(TimePoint now) {
 }
 
 void Peer::divert_calls() {
+    for (auto& [ticket, message] : queue_.messages()) {
+        if (message.route < Route::stream && is_answer(message.message)) diverts(message);
+    }
     queue_.move_packets_to(commons_.packets, [this](Outgoing& message) { return diverts(message); });
 }
 

@@ -88,11 +88,11 @@ void Responder::fail(TimePoint now, RequestId id, Verdict verdict, std::string_v
 void Responder::begin_drain(TimePoint now) {
     is_draining_ = true;
     const Duration repeat_time = context_.probe_timeout;
-    for (auto id = order_.rbegin(); id != order_.rend(); ++id) {
-        const auto found = answered_.find(*id);
+    for (std::size_t i = order_.size(); i-- > 0;) {
+        const auto found = answered_.find(order_[i]);
         if (found == answered_.end() || now - found->second.time > repeat_time) return;
         const auto caller = context_.host.find_member(found->second.sender);
-        if (!caller || found->second.answer.empty() || !understands_verdicts(id->call)) continue;
+        if (!caller || found->second.answer.empty() || !understands_verdicts(found->first.call)) continue;
         outbox_.add(now, {.to = caller->to_node(),
                           .message = found->second.answer,
                           .route = Route::connection_first,

@@ -43,6 +43,11 @@ TEST_CASE("a cluster in trouble reports the released metrics", "[metrics]") {
     }
     for (int i = 0; i < 5; ++i) REQUIRE(nodes.front().broadcast("without a handler", "text"));
     network.run_for(1min);
+    // Only the broadcasts of others can overfill a queue.
+    for (int i = 0; i < 5; ++i) {
+        for (Memberlist& node : nodes) REQUIRE(node.broadcast("without a handler", "text"));
+    }
+    network.run_for(1min);
     network.partition({"a"});
     REQUIRE(network.run_until([&] { return !nodes.back().is_alive("a"); }, 1min));
     network.heal();

@@ -3,6 +3,7 @@
 //
 // - Every request and every send ends once. A reply is the one to its request.
 // - A request is handled at most once per run of a node, and not at all if its caller was told so.
+//   A run speaks only for itself: a late copy of a packet may reach another one.
 // - A message on a connection arrives at most once, and in order. If it does not, its sender is
 //   told.
 // - When the faults are over, everything succeeds.
@@ -24,6 +25,9 @@ struct Sent {
     std::size_t from = 0;  // the index of a run
     enum Kind : std::uint8_t { request, send, post } kind = request;
     bool must_succeed = false;
+    std::string to{};
+    TimePoint time{};
+    bool may_reach_two_runs = false;
     int handled = 0;
     int ended = 0;
     std::error_code error{};
@@ -77,6 +81,10 @@ private:
     }
 
     void start(std::size_t place) {
+        constexpr Duration packet_life = 410ms;
+        for (Sent& sent : sent_)
+            sent.may_reach_two_runs |= sent.kind == Sent::request && sent.to == name_of(place) &&
+                                       network_.now() - sent.time < packet_life;
         Config config = Config::lan();
         config.name = name_of(place);
         config.log = nullptr;
@@ -161,7 +169,7 @@ private:
             const auto kind = static_cast<Sent::Kind>(rng_.below(4) % 3);
             const Duration timeout =
                 must_succeed || rng_.below(8) > 0 ? 20s : 1ms + rng_.below(Duration(300ms));
-            sent_.push_back({from.run, kind, must_succeed});
+            sent_.push_back({from.run, kind, must_succeed, to, network_.now()});
             const auto end = [this, number](std::error_code error, const Bytes& reply = {}) {
                 ++sent_[number].ended;
                 sent_[number].error = error;
@@ -184,7 +192,8 @@ private:
         std::map<std::size_t, std::uint64_t> lost_posts;
         for (const Sent& sent : sent_) {
             expect(sent.handled <= 1, "a message arrived twice");
-            expect(sent.error != Errc::unknown_node || sent.handled == 0, "something refused was handled");
+            expect(sent.error != Errc::unknown_node || sent.handled == 0 || sent.may_reach_two_runs,
+                   "something refused was handled");
             expect(!sent.must_succeed || (!sent.error && sent.handled == 1),
                    "a failure without faults: " + sent.error.message());
             const bool is_lost = !sent.error && sent.handled == 0;

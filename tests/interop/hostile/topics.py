@@ -75,7 +75,7 @@ def numbers_far_ahead(context):
     last = wire.topic("peer-1", "t", b"the last", ahead)
     told_of(context, "the forged one", lambda: context.packet(last))
     before = heard(context)
-    for number in (1, ahead, ahead - 1024, number_in(0)):
+    for number in (1, ahead, ahead - 65536, number_in(0)):
         for _ in range(50):
             context.packet(wire.topic("peer-1", "t", b"old", number))
     context.next_stats()

@@ -106,8 +106,7 @@ TEST_CASE_METHOD(Bench, "a burst waits for a member that is slow to greet, but n
     take_turn();
     if (is_connected) node.outbox().on_frame(now, StreamId{1}, {});
     now += 3s;
-    take_turn();
-    take_turn();
+    for (int turn = 0; turn < 3; ++turn) take_turn();  // each sends only some
     CHECK(host.packets == (is_connected ? Peer::burst_packets : 100));
 }
 
@@ -121,6 +120,27 @@ TEST_CASE_METHOD(Bench, "requests and answers take packets while the connection 
     take_turn();
     take_turn();
     CHECK(host.packets == 2);
+}
+
+TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches a new run of its caller") {
+    const auto records_for = [&](std::uint64_t run) {
+        take_turn();
+        host.last_frame.clear();
+        node.outbox().on_frame(now, StreamId{host.streams}, {});
+        node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, run, "b"}));
+        take_turn();
+        return decode_batch(host.last_frame).value_or(Batch{}).records.size();
+    };
+    node.send(now, {member("b"), envelope({CallPart::reply, 2}), Route::stream});
+    node.send(now, {member("b"), message, Route::stream});
+    REQUIRE(records_for(1) == 2);
+    for (int i = 0; i < 8; ++i) {
+        take_turn();
+        node.outbox().on_closed(now, StreamId{host.streams},
+                                std::make_error_code(std::errc::connection_refused));
+        now += 1s;
+    }
+    CHECK(records_for(GENERATE(1U, 2U)) == 1);
 }
 
 TEST_CASE_METHOD(Bench, "only callers that understand it are told that we are leaving") {

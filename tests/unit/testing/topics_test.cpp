@@ -380,9 +380,9 @@ TEST_CASE("stats and metrics both report queued and dropped topic broadcasts") {
     Memberlist b = create(network, "b");
     REQUIRE(b.join({"a"}));
     network.run_for(5s);
-    for (int i = 0; i < 16; ++i) REQUIRE(a.broadcast("news", as_bytes("x")));
+    for (int i = 0; i < 1'024; ++i) REQUIRE(a.broadcast("news", as_bytes("x")));
     CHECK(a.broadcast("news", "x").error().code == Errc::limit_exceeded);
-    network.run_for(1min);
+    network.run_for(20min);
     for (std::uint64_t i = 0; i < 20; ++i) forge(b, a, {"b", number_of_now(network) + i, "x"});
     network.run_for(1ms);
     CHECK(a.stats().queued_topic_broadcasts == 16);
