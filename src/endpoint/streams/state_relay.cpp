@@ -20,11 +20,14 @@ public:
     }
     Result<Next> resume(StreamHandle& stream, const wire::StreamMessage& message) override {
         const auto& reply = std::get<wire::PushPull>(message);
-        // Another cluster may have taken the member's address.
-        const auto own_name = relay_.swim_.state().self_member().name();
-        const bool lists_us =
-            std::ranges::any_of(reply.nodes, [&](const auto& node) { return node.name == own_name; });
-        relay_.on_answer(stream.now(), round_end_, stream.name(), lists_us ? reply.user_state : BytesView());
+        // Another cluster may have taken the member's address. Ours lists us, or at least our seed.
+        const core::NodeContext& us = relay_.swim_.state();
+        const bool is_ours = std::ranges::any_of(reply.nodes, [&](const wire::PushNodeState& node) {
+            const auto id = us.members.find(node.name);
+            return id && (*id == us.self || (us.members[*id].has_answered && node.name != stream.name())) &&
+                   us.address_in(node.address.bytes, node.port) == us.members[*id].address();
+        });
+        relay_.on_answer(stream.now(), round_end_, stream.name(), is_ours ? reply.user_state : BytesView());
         return Next::finish;
     }
     void on_failure(StreamHandle& stream, const Error&) override {
@@ -53,11 +56,20 @@ void StateRelay::add_joiner(TimePoint now, StreamId stream, const wire::PushPull
 void StateRelay::begin_round(TimePoint now, std::string_view joiner) {
     const core::NodeContext& us = swim_.state();
     const auto may_ask = [&](const core::Member& member) {
-        return us.is_alive_peer(member) && member.has_answered && member.name() != joiner;
+        return us.is_alive_peer(member) && member.name() != joiner;
     };
     std::vector<core::MemberId> picked;
+    std::vector<core::MemberId> some;
     Rng rng(us.rng);
-    core::pick_random(us.members, us.members.live(), asked_max, rng, may_ask, picked);
+    for (const bool has_answered : {false, true}) {
+        core::pick_random(
+            us.members, us.members.live(), has_answered ? asked_max : asked_max / 2, rng,
+            [&](const core::Member& member) {
+                return may_ask(member) && member.has_answered == has_answered;
+            },
+            some);
+        picked.insert(picked.end(), some.begin(), some.end());
+    }
     if (const auto last = us.members.find(last_source_); last && may_ask(us.members[*last])) {
         std::erase(picked, *last);
         picked.push_back(*last);

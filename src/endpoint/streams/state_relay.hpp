@@ -2,9 +2,9 @@
 // (Config::relay_state). Go has no counterpart.
 //
 // It asks with an empty push/pull, which is no join, so one relay never gets its state from
-// another. Joiners share a round of questions and, for `reuse_time`, its result. A round asks only
-// members that have answered us, and ends before a joiner with our timeout gives up. Not
-// thread-safe.
+// another. Joiners share a round of questions and, for `reuse_time`, its result. A round first asks
+// members that have answered us, then a few others, because a new guest has met only its seed. It
+// ends before a joiner with our timeout gives up. Not thread-safe.
 #pragma once
 
 #include <memory>
