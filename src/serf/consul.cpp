@@ -18,7 +18,7 @@ Result<Config> consul_config(const ConsulClient& client) {
     if (client.datacenter.empty()) return refused("datacenter", "", "the name of a datacenter");
     if (!re2::RE2::FullMatch(client.node_id, "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}"))
         return refused("node_id", client.node_id, "a UUID such as 8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11");
-    if (!re2::RE2::FullMatch(client.build, R"(v?(\d+\.\d+\.\d+)(?:\+ent)?)", &version))
+    if (!re2::RE2::FullMatch(client.build, R"(v?(\d+\.\d+\.\d+)(?:[-+][-+.\w]+)?)", &version))
         return refused("build", client.build, "three numbers such as 1.20.1; 'consul version' prints them");
 
     constexpr std::uint16_t lan_port = 8301;

@@ -95,7 +95,9 @@ std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const
     const std::string_view role = value_of(tags, "role");
     if ((role == "node" || role == "consul") && differs("dc")) return code_of(Refusal::datacenter);
     if (differs("segment")) return code_of(Refusal::segment);
-    if (differs("ap")) return code_of(Refusal::partition);
+    // Servers are in the default partition, and the clients of all partitions know them.
+    const bool is_shared_server = role == "consul" && !value_of(tags_, "ap").empty();
+    if (differs("ap") && !is_shared_server) return code_of(Refusal::partition);
     return differs("fips") ? code_of(Refusal::fips) : std::error_code();
 }
 
@@ -103,8 +105,15 @@ std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const
 // is not repeated.
 std::error_code ConsulAdmission::refuse_merge(const Node& peer, std::error_code reason) {
     const std::string why = reason_of(static_cast<Refusal>(reason.value()));
-    if (std::exchange(last_logged_, reason) != reason)
-        log_.warn("refusing a join: the member '{node}' " + why, {{"node", peer.name}});
+    if (std::exchange(last_logged_, reason) == reason) return reason;
+    const std::string line = "refusing a join: the member '{node}' " + why;
+    if (reason != code_of(Refusal::datacenter)) {
+        log_.warn(line, {{"node", peer.name}});
+        return reason;
+    }
+    const Tags tags = decode_tags(peer.meta);
+    log_.warn(line + "; its datacenter is {datacenter}, ours is {ours} (--datacenter)",
+              {{"node", peer.name}, {"datacenter", value_of(tags, "dc")}, {"ours", value_of(tags_, "dc")}});
     return reason;
 }
 

@@ -4,7 +4,9 @@
 #include <iterator>
 #include <vector>
 
+#include "base/go_duration.hpp"
 #include "serf/core/codec.hpp"
+#include "serf/core/filters.hpp"
 #include "serf/core/snapshot.hpp"
 
 namespace memberlist::serf {
@@ -221,6 +223,20 @@ void Membership::end_intent(LamportTime time) { context_.outputs.push_back(Inten
 
 // --- what is due ---------------------------------------------------------------------------------
 
+namespace {
+
+// A client of Consul may ask for its own time (lib/serf/serf.go ReconnectOverride).
+Duration retention_of(const KnownMember& member, const CoreConfig& config) {
+    constexpr std::string_view tag = "rc_tm";
+    if (config.is_consul_client && as_text(member.metadata).find(tag) != std::string_view::npos) {
+        const auto wanted = parse_go_duration(value_of(decode_tags(member.metadata), tag));
+        if (wanted && *wanted != Duration::zero()) return *wanted;
+    }
+    return member.status == MemberStatus::failed ? config.reconnect_timeout : config.tombstone_timeout;
+}
+
+}  // namespace
+
 bool Membership::reap(TimePoint now) {
     constexpr std::size_t forgotten_per_step = 1'000;
     const CoreConfig& config = context_.config;
@@ -234,10 +250,10 @@ bool Membership::reap(TimePoint now) {
     std::vector<std::string> expired;
     for (const auto& [since, name] : context_.members.gone()) {
         if (expired.size() == forgotten_per_step) break;
-        if (now - since <= std::min(config.reconnect_timeout, config.tombstone_timeout)) break;
-        const bool has_failed = context_.members.find(name)->member.status == MemberStatus::failed;
-        if (now - since > (has_failed ? config.reconnect_timeout : config.tombstone_timeout))
-            expired.push_back(name);
+        if (!config.is_consul_client &&
+            now - since <= std::min(config.reconnect_timeout, config.tombstone_timeout))
+            break;
+        if (now - since > retention_of(context_.members.find(name)->member, config)) expired.push_back(name);
     }
     for (const std::string& name : expired) forget(now, name);
     return expired.size() < forgotten_per_step;

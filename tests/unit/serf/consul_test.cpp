@@ -89,6 +89,28 @@ TEST_CASE("a Consul client refuses a stranger in joins of either direction and i
     CHECK_THAT(log, Catch::Contains("'stranger'") && Catch::Contains(reason));
 }
 
+TEST_CASE("a Consul client of a partition accepts servers, but no clients of the default one") {
+    const std::string role = GENERATE("consul", "node");
+    Network network;
+    Config config = consul_config({.node_id = consul_id('1'), .build = "1.21.0-rc1+ent"}).value();
+    config.node = consul_client("us", '1').node;
+    config.tags["ap"] = "team";
+    const TestNode other =
+        create(network, careless_client("other", '2', {{"role", role}, {"ap", "default"}}));
+    CHECK(create(network, config).serf.join({"other"}).has_value() == (role == "consul"));
+}
+
+TEST_CASE("a Consul client forgets a failed member after the time in its tag rc_tm") {
+    const std::string time = GENERATE("2m", "0s", "soon");
+    Network network;
+    TestNode us = create(network, consul_client("us", '1'));
+    TestNode other = create(network, careless_client("other", '2', {{"rc_tm", time}}));
+    REQUIRE(us.serf.join({"other"}));
+    other.serf.shutdown();
+    network.run_for(5min);
+    CHECK(status_of(us, "other") == (time == "2m" ? MemberStatus::none : MemberStatus::failed));
+}
+
 TEST_CASE("a mistaken join through a Consul client does not connect two datacenters") {
     Network network;
     TestNode one = create(network, consul_client("one", '1'));
