@@ -10,7 +10,7 @@ from conan import ConanFile
 from conan.tools.cmake import CMake, CMakeDeps, CMakeToolchain, cmake_layout
 from conan.tools.files import load
 
-COMPONENTS = ("serf", "status", "transports")
+COMPONENTS = ("serf", "status", "transports", "consul")
 
 
 class Memberlist(ConanFile):
@@ -20,7 +20,7 @@ class Memberlist(ConanFile):
     topics = ("membership", "gossip", "swim", "failure-detection")
     settings = "os", "compiler", "build_type", "arch"
     options = {name: [True, False] for name in (*COMPONENTS, "system_packages")}
-    default_options = {**dict.fromkeys(COMPONENTS, True), "system_packages": False}
+    default_options = {**dict.fromkeys(COMPONENTS, True), "consul": False, "system_packages": False}
     package_type = "static-library"  # the shared one is in the package, too
     exports_sources = (
         "CMakeLists.txt", "include/*", "src/*", "scripts/cmake/*",
@@ -47,6 +47,7 @@ class Memberlist(ConanFile):
             (self.options.status, "prometheus-cpp/[>=1.0 <2]"),
             (self.options.transports, "snappy/[>=1.1 <2]"),
             (self.options.transports, "protozero/[>=1.7 <2]"),
+            (self.options.consul, "boost/[>=1.74 <2]"),
             (self.options.serf or self.options.status, "nlohmann_json/[>=3.11 <4]"),
             (True, "msgpack-cxx/[>=4 <8]"),
         ):

@@ -8,8 +8,11 @@ FROM debian:12 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends busybox-static ca-certificates ccache cmake dpkg-dev ninja-build python3-six python3-venv unicode-data
 COPY . /memberlist
 RUN /memberlist/scripts/platforms static
+# The control socket goes to /tmp, where commands such as `members` find it.
+RUN mkdir /image && mkdir -m 1777 /image/tmp
 
 FROM scratch
+COPY --from=build /image /
 COPY --from=build /bin/busybox /bin/sh
 COPY --from=build /memberlist/build/platforms/memberlist-agent /usr/bin/memberlist-agent
 USER 10001:10001

@@ -43,7 +43,15 @@ add_library(memberlist_asio INTERFACE)
 add_library(memberlist::asio ALIAS memberlist_asio)
 target_link_libraries(memberlist_asio INTERFACE memberlist::memberlist Asio::Asio)
 
-foreach(component status transports serf)
+set(coroutine_options
+    # GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators.
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>
+    # Asio 1.22 does not see that clang has coroutines.
+    $<$<CXX_COMPILER_ID:Clang>:-DASIO_HAS_CO_AWAIT=1> $<$<CXX_COMPILER_ID:Clang>:-DASIO_HAS_STD_COROUTINE=1>
+    # clang 14 cannot compile coroutines with this check of UBSan.
+    $<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>)
+add_subdirectory(files)
+foreach(component status transports serf consul)
     if(has_${component})
         add_subdirectory(${component})
     endif()

@@ -57,7 +57,7 @@ std::error_code make_error_code(TlsErrc code) noexcept;
 
 /// Files in PEM format, and whom to trust.
 struct TlsOptions {
-    /// This node's certificate, followed by any intermediate ones. It serves for dialing, too.
+    /// This node's certificate, followed by any intermediate ones.
     std::string certificate_file;
     /// Its private key, without a passphrase.
     std::string key_file;
@@ -68,9 +68,17 @@ struct TlsOptions {
     /// Whether those who dial us need a certificate. dskit asks for none, so turn this off if its
     /// nodes have certificates that are valid only for servers.
     bool verifies_clients = true;
+    /// Another certificate for the connections that we dial. Empty: `certificate_file`.
+    std::string client_certificate_file = {};
+    /// Its private key.
+    std::string client_key_file = {};
+    /// If false, a dialed member needs a certificate of `ca_file`, but with any name. Go's
+    /// InsecureSkipVerify checks neither.
+    bool verifies_names = true;
 };
 
-/// Certificates for TLS 1.2 and 1.3. Transports may share them. Thread-safe.
+/// Certificates for TLS 1.2 and 1.3. Transports may share them. A running transport looks for
+/// renewed files every five seconds, and warns before a certificate expires. Thread-safe.
 class Tls {
 public:
     /// Reads the files. Without a certificate and a key, it can only dial. Errors:
@@ -81,6 +89,8 @@ public:
     /// Reads the files again, for new connections. After an error, which is one of create(), the
     /// previous certificates stay in use.
     virtual Result<void> reload() = 0;
+    /// When the first of our certificates, or of those that have signed them, expires.
+    virtual std::chrono::sys_seconds expiry() const = 0;
 
 private:
     friend class TlsContexts;
@@ -94,7 +104,8 @@ struct TransportLimits {
     /// has yet to deliver a packet, or else the oldest. As many may be dialed for packets. With
     /// Framing::alertmanager, keep it above the number of members.
     std::size_t connections = 1'024;
-    /// The same for one IPv4 address or IPv6 /64 network.
+    /// The same for one address. Connections from its IPv6 /64 network count, too, until they have
+    /// delivered a packet.
     std::size_t connections_per_source = 128;
     /// Bytes of incomplete incoming packets; above it, the largest is dropped. As many may wait to
     /// be sent, and a quarter of that, or a single larger packet, to one peer. A packet for several

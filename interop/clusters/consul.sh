@@ -2,8 +2,8 @@
 # scripts/interop consul [OPTIONS]
 #
 # Runs a Consul server and `memberlist-agent --consul` on loopback, and checks what the server says
-# about our nodes (docs/consul.md). Takes two minutes. Not part of the matrix, because it takes
-# eight minutes of processor time to build Consul.
+# about our nodes and their services (docs/consul.md). Takes three minutes. Not part of the matrix,
+# because it takes eight minutes of processor time to build Consul.
 #
 #   --consul FILE  the program (default: build/consul, or else the one in $PATH)
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
@@ -32,4 +32,6 @@ is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan 
 [[ -n "$consul" ]] || consul=$(command -v consul) ||
     skip "there is no Consul; build it: (cd interop/consul && go build -ldflags=-checklinkname=0 -o ../../build/consul github.com/hashicorp/consul)"
 [[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent
+command -v dig >/dev/null || skip "there is no dig; Debian's package is called dnsutils"
+tests/interop/serf/consul_services.py "$bin" "$consul" || exit 1
 exec tests/interop/serf/consul.py --bin "$bin" --consul "$consul" "${arguments[@]}"

@@ -11,13 +11,15 @@
 #   - looking sends an Alertmanager no packets, and costs it neither descriptors nor gigabytes;
 #   - each side sees the other's leave as a leave, and its crash as a crash.
 #
+# Then, with large states, a Go node gets the state through an agent, and doctor finds nothing.
+#
 #   --seconds N    how long nothing fails (default 30)
 #   --cost         instead, print the CPU time and memory of agents beside dskit nodes that have the
 #                  same traffic, over --seconds
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
 #   --bin DIR      build nothing of ours; the agent and the debug tools are in DIR
 #
-# It takes about three minutes, in a network namespace with only loopback. The last line is `PASS`,
+# It takes about five minutes, in a network namespace with only loopback. The last line is `PASS`,
 # `FAIL: why` or `SKIPPED: why`, with exit code 0, 1 or 77.
 source "$(dirname "$0")/../../scripts/common.sh"
 for part in build sanitizers; do source "interop/clusters/lib/$part.sh"; done

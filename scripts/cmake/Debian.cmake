@@ -80,7 +80,7 @@ list(APPEND CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${generated}/conffiles)
 # Everything in the packages; `all` would build the tests, too.
 add_custom_target(package_files)
 add_dependencies(package_files memberlist memberlist_shared memberlist_testing_library
-    memberlist_status memberlist_transports memberlist_serf memberlist_serf_shared tool_manuals)
+    memberlist_status memberlist_transports memberlist_consul memberlist_serf memberlist_serf_shared tool_manuals)
 
 # Reproducible if SOURCE_DATE_EPOCH is set.
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)

@@ -18,7 +18,7 @@ install(TARGETS memberlist memberlist_shared memberlist_testing_library EXPORT m
 
 # Each has a file of its own, because only programs that use it need its libraries.
 set(static_modules)
-foreach(name status transports)
+foreach(name status transports consul)
     if(TARGET memberlist_${name})
         install(TARGETS memberlist_${name} EXPORT memberlist-${name}-targets
             ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)

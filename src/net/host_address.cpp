@@ -36,7 +36,7 @@ Result<IpAddress> host_address(std::string_view rule) {
         return Error{
             Errc::invalid_argument,
             "must be interface:NAME or cidr:ADDRESS/BITS, such as interface:eth0 or cidr:10.0.0.0/8"};
-    auto all = net::host_addresses();
+    auto all = net::host_addresses(rule.starts_with("cidr:"));
     std::stable_partition(all.begin(), all.end(), [](const HostAddress& any) { return any.ip.is_v4(); });
     const auto found = std::find_if(all.begin(), all.end(), fits);
     if (found != all.end()) return found->ip;

@@ -27,11 +27,12 @@ std::optional<IpAddress> source_towards(const char* remote) {
 
 }  // namespace
 
-std::vector<HostAddress> host_addresses() {
+std::vector<HostAddress> host_addresses(bool needs_carrier) {
     std::vector<HostAddress> addresses;
     for (os::InterfaceAddress& entry : os::interface_addresses()) {
         const SocketAddress address = from_raw(entry.address);
-        if (address.scope_id == 0) addresses.push_back({std::move(entry.name), address.ip});
+        if (address.scope_id == 0 && (entry.has_carrier || !needs_carrier))
+            addresses.push_back({std::move(entry.name), address.ip});
     }
     return addresses;
 }

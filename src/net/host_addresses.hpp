@@ -15,7 +15,8 @@ struct HostAddress {
 
 // The addresses of all interfaces that are up, without link-local ones. Empty if the system lists
 // none.
-std::vector<HostAddress> host_addresses();
+// A bridge has no carrier before its first container starts.
+std::vector<HostAddress> host_addresses(bool needs_carrier = true);
 
 // "10.0.0.5 (eth0), 127.0.0.1 (lo)"
 std::string to_string(const std::vector<HostAddress>& addresses);

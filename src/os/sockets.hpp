@@ -104,6 +104,7 @@ std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::er
 struct InterfaceAddress {
     std::string name;
     sockaddr_storage address;
+    bool has_carrier = true;
 };
 // The IPv4 and IPv6 addresses of all interfaces that are up.
 std::vector<InterfaceAddress> interface_addresses();

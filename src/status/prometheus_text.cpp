@@ -43,6 +43,7 @@ constexpr Help help_texts[] = {
     {"memberlist.size.remote", "Size of encrypted stream messages received, in bytes."},
     {"memberlist.tcp.connect", "Push/pulls whose stream was dialed successfully."},
     {"memberlist.tcp.sent", "Bytes sent over streams."},
+    {"memberlist.tls.expiry_timestamp_seconds", "When our TLS certificate or its CA expires, in Unix time."},
     {"memberlist.topics.renumbered", "Times that this node had to raise the numbers of its broadcasts."},
     {"memberlist.udp.received", "Bytes received in datagrams."},
     {"memberlist.udp.sent", "Bytes sent in datagrams."},

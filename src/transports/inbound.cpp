@@ -114,7 +114,8 @@ void Inbound::admit(asio::ip::tcp::socket socket, const SocketAddress& peer) {
 void Inbound::make_room(const SocketAddress& peer) {
     const auto is_open = [](const Connection& any) { return !any.link->is_closed(); };
     const auto is_sibling = [&](const Connection& any) {
-        return is_open(any) && is_same_source(any.peer.ip, peer.ip);
+        return is_open(any) &&
+               (any.has_delivered ? any.peer.ip == peer.ip : is_same_source(any.peer.ip, peer.ip));
     };
     const auto reaches = [&](std::size_t limit, const auto& counts) {
         return connections_.size() >= limit &&

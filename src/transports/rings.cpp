@@ -13,6 +13,7 @@ namespace memberlist::transports {
 namespace {
 
 using Instances = std::map<std::string, RingInstance>;
+using Partitions = std::map<std::int32_t, RingPartition>;
 
 constexpr std::uint32_t text_field(std::uint32_t number) {
     return protozero::tag_and_type(number, protozero::pbf_wire_type::length_delimited);
@@ -23,39 +24,71 @@ constexpr std::uint32_t number_field(std::uint32_t number) {
 
 struct OwnedToken {
     std::uint32_t value = 0;
-    RingInstance* owner = nullptr;
+    double* share = nullptr;  // of its owner
 };
 
 // A token owns the keys from the previous one up to itself. Go: ring/ring.go CountTokens.
 void add_shares(std::vector<OwnedToken>& tokens) {
     constexpr double keys = 4'294'967'296.0;
+    if (tokens.empty()) return;
     std::ranges::stable_sort(tokens, {}, &OwnedToken::value);
     double previous = tokens.back().value - keys;
     for (const OwnedToken& token : tokens) {
-        token.owner->share += (token.value - previous) / keys;
+        *token.share += (token.value - previous) / keys;
         previous = token.value;
     }
+}
+
+// An entry of a map whose values are messages. Its key is a text or a number.
+struct MapEntry {
+    explicit MapEntry(protozero::pbf_reader entry) {
+        while (entry.next()) {
+            switch (entry.tag_and_type()) {
+                case text_field(1): text = entry.get_string(); break;
+                case number_field(1): number = entry.get_int32(); break;
+                case text_field(2): fields = entry.get_message(); break;
+                default: entry.skip();
+            }
+        }
+    }
+
+    std::string text;
+    std::int32_t number = 0;
+    protozero::pbf_reader fields;
+};
+
+// Returns 0 if the message has no such field.
+std::uint64_t number_in(protozero::pbf_reader fields, std::uint32_t field) {
+    return fields.next(field, protozero::pbf_wire_type::varint) ? fields.get_uint64() : 0;
 }
 
 // Its functions throw protozero::exception.
 class RingReader {
 public:
+    explicit RingReader(bool with_shares) : with_shares_(with_shares) {}
+
     Result<void> read_pair(protozero::pbf_reader pair);
     Rings take() { return std::move(found_); }
 
 private:
     Result<void> read_ring(protozero::pbf_reader ring, Instances& instances);
     void read_instance(protozero::pbf_reader fields, RingInstance& instance);
-    void add_token(std::uint32_t value, RingInstance& owner);
+    Result<void> read_partitions(protozero::pbf_reader ring, Partitions& partitions);
+    // Returns their sum.
+    template <class Owner>
+    std::uint64_t read_tokens(protozero::pbf_reader& field, Owner& owner);
 
+    const bool with_shares_;
     Rings found_;
-    std::vector<OwnedToken> tokens_;  // of the current instance
+    std::vector<OwnedToken> tokens_;  // of the current instance, or of all partitions
     std::size_t bytes_left_ = std::size_t{64} << 20;
     std::int64_t entries_left_ = 100'000;
     std::int64_t tokens_left_ = 0;
 };
 
-Error too_many_entries() { return {Errc::limit_exceeded, "too many keys, instances or tokens in the rings"}; }
+Error too_many_entries() {
+    return {Errc::limit_exceeded, "too many keys, instances or tokens in the rings for this tool"};
+}
 
 Result<void> RingReader::read_pair(protozero::pbf_reader pair) {
     std::string key;
@@ -73,7 +106,7 @@ Result<void> RingReader::read_pair(protozero::pbf_reader pair) {
     }
     if (--entries_left_ < 0) return too_many_entries();
     if (is_deleted) return {};
-    if (codec != "ringDesc") {
+    if (codec != "ringDesc" && codec != "partitionRingDesc") {
         found_.other_keys[key] = codec;
         return {};
     }
@@ -81,26 +114,20 @@ Result<void> RingReader::read_pair(protozero::pbf_reader pair) {
     auto expanded = expand_snappy(as_bytes(std::string_view(value.data(), value.size())), bytes_left_, ring);
     if (!expanded) return expanded;
     bytes_left_ -= ring.size();
-    return read_ring({as_text(ring).data(), ring.size()}, found_.rings[key] = Instances());
+    tokens_left_ = std::int64_t{1} << 22;
+    const protozero::pbf_reader fields(as_text(ring).data(), ring.size());
+    if (codec == "ringDesc") return read_ring(fields, found_.rings[key] = Instances());
+    return read_partitions(fields, found_.partitions[key] = Partitions());
 }
 
 Result<void> RingReader::read_ring(protozero::pbf_reader ring, Instances& instances) {
     constexpr auto text = protozero::pbf_wire_type::length_delimited;
     std::map<std::string, std::vector<OwnedToken>> zones;
-    tokens_left_ = std::int64_t{1} << 22;
     while (ring.next(1, text)) {
-        std::string id;
-        protozero::pbf_reader fields;
-        for (protozero::pbf_reader entry = ring.get_message(); entry.next();) {
-            switch (entry.tag_and_type()) {
-                case text_field(1): id = entry.get_string(); break;
-                case text_field(2): fields = entry.get_message(); break;
-                default: entry.skip();
-            }
-        }
-        const auto [place, is_new] = instances.try_emplace(id);
+        const MapEntry entry(ring.get_message());
+        const auto [place, is_new] = instances.try_emplace(entry.text);
         if (!is_new) return Error{Errc::malformed_message, "a ring lists an instance twice"};
-        read_instance(fields, place->second);
+        read_instance(entry.fields, place->second);
         if (--entries_left_ < 0 || tokens_left_ < 0) return too_many_entries();
         if (tokens_.empty()) continue;
         auto& zone = zones[place->second.zone];
@@ -117,20 +144,64 @@ void RingReader::read_instance(protozero::pbf_reader fields, RingInstance& insta
             case text_field(1): instance.address = fields.get_string(); break;
             case number_field(2): instance.heartbeat = fields.get_int64(); break;
             case number_field(3): instance.state = fields.get_uint64(); break;
-            case number_field(6): add_token(fields.get_uint32(), instance); break;
-            case text_field(6):
-                for (const std::uint32_t token : fields.get_packed_uint32()) add_token(token, instance);
-                break;
+            case number_field(6):
+            case text_field(6): instance.token_sum += read_tokens(fields, instance); break;
             case text_field(7): instance.zone = fields.get_string(); break;
+            case number_field(8): instance.registered = fields.get_int64(); break;
+            case number_field(10): instance.read_only_updated = fields.get_int64(); break;
+            case number_field(11): instance.is_read_only = fields.get_uint64() != 0; break;
+            case text_field(12): {
+                const protozero::pbf_reader entry = fields.get_message();
+                if (--entries_left_ >= 0) instance.versions[number_in(entry, 1)] = number_in(entry, 2);
+                break;
+            }
             default: fields.skip();
         }
     }
-    instance.tokens = tokens_.size();
 }
 
-void RingReader::add_token(std::uint32_t value, RingInstance& owner) {
-    owner.token_sum += value;
-    if (--tokens_left_ >= 0) tokens_.push_back({value, &owner});
+Result<void> RingReader::read_partitions(protozero::pbf_reader ring, Partitions& partitions) {
+    constexpr auto text = protozero::pbf_wire_type::length_delimited;
+    constexpr std::uint64_t deleted_partition = 4;
+    constexpr std::uint64_t deleted_owner = 2;
+    tokens_.clear();
+    for (protozero::pbf_reader all = ring; all.next(1, text);) {
+        MapEntry entry(all.get_message());
+        if (number_in(entry.fields, 2) == deleted_partition) continue;
+        RingPartition& partition = partitions[entry.number];
+        partition.state = number_in(entry.fields, 2);
+        partition.state_since = static_cast<std::int64_t>(number_in(entry.fields, 3));
+        partition.is_locked = number_in(entry.fields, 5) != 0;
+        while (entry.fields.next(1)) read_tokens(entry.fields, partition);
+        if (--entries_left_ < 0 || tokens_left_ < 0) return too_many_entries();
+    }
+    add_shares(tokens_);
+    while (ring.next(2, text)) {
+        const MapEntry owner(ring.get_message());
+        if (--entries_left_ < 0) return too_many_entries();
+        if (number_in(owner.fields, 2) != deleted_owner)
+            partitions[static_cast<std::int32_t>(number_in(owner.fields, 1))].owners.push_back(owner.text);
+    }
+    for (auto& [id, partition] : partitions) std::ranges::sort(partition.owners);
+    return {};
+}
+
+template <class Owner>
+std::uint64_t RingReader::read_tokens(protozero::pbf_reader& field, Owner& owner) {
+    std::uint64_t sum = 0;
+    const auto add = [&](std::uint32_t token) {
+        sum += token;
+        ++owner.tokens;
+        if (--tokens_left_ >= 0 && with_shares_) tokens_.push_back({token, &owner.share});
+    };
+    if (field.has_wire_type(protozero::pbf_wire_type::length_delimited)) {
+        for (const std::uint32_t token : field.get_packed_uint32()) add(token);
+    } else if (field.has_wire_type(protozero::pbf_wire_type::varint)) {
+        add(field.get_uint32());
+    } else {
+        field.skip();
+    }
+    return sum;
 }
 
 }  // namespace
@@ -140,10 +211,15 @@ std::string RingInstance::state_name() const {
     return state < names.size() ? names.at(static_cast<std::size_t>(state)) : std::to_string(state);
 }
 
-std::string RingInstance::heartbeat_age_text(std::int64_t now) const {
+std::string RingPartition::state_name() const {
+    constexpr std::array names{"unknown", "pending", "active", "inactive"};
+    return state < names.size() ? names.at(static_cast<std::size_t>(state)) : std::to_string(state);
+}
+
+std::string age_text(std::int64_t time, std::int64_t now) {
     constexpr std::array<std::pair<std::int64_t, char>, 3> units{{{86'400, 'd'}, {3'600, 'h'}, {60, 'm'}}};
-    if (heartbeat <= 0) return "never";
-    const std::int64_t age = heartbeat_age(now);
+    if (time <= 0) return "never";
+    const std::int64_t age = now - time;
     if (age < 0) return std::to_string(-age) + "s ahead";
     for (const auto& [seconds, letter] : units) {
         if (age >= 2 * seconds) return std::to_string(age / seconds) + letter + " ago";
@@ -151,10 +227,10 @@ std::string RingInstance::heartbeat_age_text(std::int64_t now) const {
     return std::to_string(age) + "s ago";
 }
 
-Result<Rings> read_rings(BytesView state) {
+Result<Rings> read_rings(BytesView state, bool with_shares) {
     constexpr std::size_t prefix_bytes = 4;
     const Error malformed{Errc::malformed_message, "the application's state is not that of dskit"};
-    RingReader reader;
+    RingReader reader(with_shares);
     while (!state.empty()) {
         if (state.size() < prefix_bytes) return malformed;
         std::size_t length = 0;

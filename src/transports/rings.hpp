@@ -16,6 +16,9 @@
 
 namespace memberlist::transports {
 
+// "4s ago", "3m ago", "5h ago", "9d ago", "2s ahead" or "never", from times in Unix seconds.
+std::string age_text(std::int64_t time, std::int64_t now);
+
 // Its texts come from the network.
 struct RingInstance {
     static constexpr std::uint64_t left = 4;
@@ -28,24 +31,43 @@ struct RingInstance {
     /// The part of all keys that its tokens own among those of its zone, from 0 to 1.
     double share = 0;
     std::uint64_t token_sum = 0;  ///< For comparing two records.
+    std::int64_t registered = 0;  ///< In Unix seconds; 0 if unknown.
+    bool is_read_only = false;
+    std::int64_t read_only_updated = 0;                    ///< In Unix seconds; 0 if never.
+    std::map<std::uint64_t, std::uint64_t> versions = {};  ///< By component.
 
     // "active", or the number if it is unknown.
     std::string state_name() const;
     // In seconds, at `now` in Unix seconds. Negative if the instance's clock is ahead.
     std::int64_t heartbeat_age(std::int64_t now) const { return now - std::max<std::int64_t>(heartbeat, 0); }
-    // "4s ago", "3m ago", "5h ago", "9d ago", "2s ahead" or "never".
-    std::string heartbeat_age_text(std::int64_t now) const;
+    std::string heartbeat_age_text(std::int64_t now) const { return age_text(heartbeat, now); }
+};
+
+// dskit: ring/partition_ring_desc.proto.
+struct RingPartition {
+    static constexpr std::uint64_t active = 2;
+
+    std::uint64_t state = 0;
+    std::int64_t state_since = 0;  ///< In Unix seconds.
+    bool is_locked = false;        ///< Its state cannot change.
+    std::vector<std::string> owners = {};
+    std::size_t tokens = 0;
+    double share = 0;  ///< Of all keys.
+
+    std::string state_name() const;
 };
 
 struct Rings {
     /// Instances by their id, by the ring's key. Deleted rings are left out.
     std::map<std::string, std::map<std::string, RingInstance>> rings;
+    /// The same for partitions. Deleted partitions and owners are left out.
+    std::map<std::string, std::map<std::int32_t, RingPartition>> partitions;
     /// The codecs of the keys that hold something else.
     std::map<std::string, std::string> other_keys;
 };
 
 // Errors: `malformed_message`, `malformed_compression`, and `limit_exceeded` above 64 MiB of rings,
-// 4,194,304 tokens in one, or 100,000 keys and instances.
-Result<Rings> read_rings(BytesView state);
+// 4,194,304 tokens in one, or 100,000 keys and instances. Shares take most of the time.
+Result<Rings> read_rings(BytesView state, bool with_shares = true);
 
 }  // namespace memberlist::transports

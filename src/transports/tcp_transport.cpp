@@ -64,6 +64,7 @@ public:
                                       .on_stream = std::bind_front(&RunningTransport::on_stream, this)});
         if (!inbound) return inbound.error();
         inbound_ = std::move(*inbound);
+        if (channel_.tls) renew_after({});
         if (io_) thread_ = start_thread("transport", [&io = *io_] { run(io); });
         return inbound_->address();
     }
@@ -71,6 +72,7 @@ public:
     void stop() {
         if (io_) io_->stop();
         if (io_) thread_.join();
+        renewal_.reset();
         inbound_->close();
         pipes_->close();
         // dskit logs a warning for a connection that ends early, so the last packets may finish.
@@ -102,6 +104,19 @@ public:
     }
 
 private:
+    // Kubernetes replaces the files of a secret without a signal.
+    void renew_after(Duration pause) {
+        renewal_.emplace(executor_, pause).async_wait([this](std::error_code error) {
+            if (error || !renewal_) return;
+            renew_after(std::chrono::seconds(5));
+            std::string warning =
+                static_cast<TlsContexts&>(*channel_.tls).renew(std::chrono::system_clock::now());
+            if (!warning.empty())
+                node_.dropped(inbound_->address(),
+                              {make_error_code(TlsErrc::bad_certificate), std::move(warning)});
+        });
+    }
+
     void on_stream(const SocketAddress& from, std::shared_ptr<Link> link, Bytes first) {
         const auto pipe = std::make_shared<Pipe>(executor_, std::move(link), pipes_);
         pipe->start_accepted(node_.accepted(from, pipe->handle()), std::move(first));
@@ -117,6 +132,7 @@ private:
     const std::shared_ptr<Pipe::Group> pipes_ = std::make_shared<Pipe::Group>();
     std::shared_ptr<Inbound> inbound_;
     std::shared_ptr<Outbound> outbound_;
+    std::optional<asio::steady_timer> renewal_;
     std::thread thread_;
 };
 

@@ -4,94 +4,31 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include <filesystem>
-#include <fstream>
-
-#include "memberlist/text.hpp"
-
 namespace memberlist::transports {
 
 namespace {
 
-using Context = std::shared_ptr<SSL_CTX>;
-
-Error unusable_file(const std::string& role, const std::string& path, const std::string& why) {
-    ERR_clear_error();
-    return {Errc::invalid_argument,
-            "the TLS " + role + " " + render_text(path, 4'096, TextForm::quoted) + " " + why};
+// As in Go, only the extended key usage decides on a certificate's role, and "any" allows both.
+template <std::uint32_t role>
+int judge_purpose(int is_valid, X509_STORE_CTX* chain) {
+    if (is_valid == 1 || X509_STORE_CTX_get_error(chain) != X509_V_ERR_INVALID_PURPOSE) return is_valid;
+    X509* const certificate = X509_STORE_CTX_get_current_cert(chain);
+    if (certificate == nullptr || (X509_get_extended_key_usage(certificate) & (role | XKU_ANYEKU)) == 0)
+        return 0;
+    if (X509_STORE_CTX_get_error_depth(chain) > 0 && X509_check_ca(certificate) != 1) return 0;
+    X509_STORE_CTX_set_error(chain, X509_V_OK);
+    return 1;
 }
 
-// A pipe could block forever, and cannot be read again. The name of a file that does not exist is
-// not repeated, because it may be the key itself.
-Result<void> check_readable(const std::string& role, const std::string& path) {
-    constexpr std::uintmax_t bytes_max = std::uintmax_t{4} << 20;
-    std::error_code error;
-    const auto status = std::filesystem::status(path, error);
-    if (error || path.empty())
-        return Error{
-            Errc::invalid_argument,
-            "the TLS " + role + (path.empty() ? " is missing" : " cannot be opened: " + error.message())};
-    if (!std::filesystem::is_regular_file(status)) return unusable_file(role, path, "is not a regular file");
-    if (std::filesystem::file_size(path, error) > bytes_max)
-        return unusable_file(role, path, "is larger than 4 MiB");
-    if (!std::ifstream(path)) return unusable_file(role, path, "cannot be opened; check its permissions");
-    return {};
-}
-
-std::string openssl_reason() {
-    const char* const reason = ERR_reason_error_string(ERR_peek_error());
-    return reason == nullptr ? "" : std::string(" (") + reason + ")";
-}
-
-Result<void> load_identity(const TlsOptions& options, SSL_CTX* context) {
-    const std::string& certificate = options.certificate_file;
-    if (auto checked = check_readable("certificate", certificate); !checked) return checked;
-    if (auto checked = check_readable("key", options.key_file); !checked) return checked;
-    if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1)
-        return unusable_file("certificate", certificate,
-                             "holds no usable certificate in PEM format" + openssl_reason());
-    if (X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(context))) <= 0)
-        return unusable_file("certificate", certificate, "has expired");
-    const bool is_loaded =
-        SSL_CTX_use_PrivateKey_file(context, options.key_file.c_str(), SSL_FILETYPE_PEM) == 1;
-    if (!is_loaded && ERR_GET_LIB(ERR_peek_error()) != ERR_LIB_X509)
-        return unusable_file("key", options.key_file,
-                             "holds no private key in PEM format without a passphrase");
-    if (!is_loaded || SSL_CTX_check_private_key(context) != 1)
-        return unusable_file("key", options.key_file, "does not belong to the certificate");
-    return {};
-}
-
-// Go's nodes resume no sessions, and an unread ticket would make their close a reset.
-Result<Context> new_context() {
-    Context context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
-    if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||
-        SSL_CTX_set_num_tickets(context.get(), 0) != 1) {
-        const Error error{Errc::invalid_argument, "OpenSSL offers no TLS" + openssl_reason()};
-        ERR_clear_error();
-        return error;
-    }
-    SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
-    SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_mode(context.get(), SSL_MODE_NO_AUTO_CHAIN);
-    // Otherwise OpenSSL would ask for a passphrase on the terminal.
-    SSL_CTX_set_default_passwd_cb(context.get(), [](char*, int, int, void*) { return 0; });
-    return context;
-}
-
-Result<Context> load_context(const TlsOptions& options) {
-    ERR_clear_error();
-    auto context = new_context();
-    if (!context) return context;
-    if (auto checked = check_readable("CA", options.ca_file); !checked) return checked.error();
-    if (SSL_CTX_load_verify_file(context->get(), options.ca_file.c_str()) != 1)
-        return unusable_file("CA", options.ca_file, "holds no certificate in PEM format");
-    // As in Go, a certificate of this file is trusted even if it is not a root.
-    if (X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context->get()), X509_V_FLAG_PARTIAL_CHAIN) != 1)
-        return unusable_file("CA", options.ca_file, "cannot be used" + openssl_reason());
-    if (options.certificate_file.empty() && options.key_file.empty()) return context;
-    if (auto loaded = load_identity(options, context->get()); !loaded) return loaded.error();
-    return context;
+Result<std::shared_ptr<TlsContexts>> make_contexts(TlsOptions options, bool is_for_web) {
+    constexpr std::size_t name_bytes_max = 253;
+    std::string& name = options.server_name;
+    if (name.size() > 1 && name.ends_with('.')) name.pop_back();
+    if (name.size() > name_bytes_max || name.starts_with('.') || name.find('\0') != std::string::npos)
+        return Error{Errc::invalid_argument, "the TLS server name is no host name"};
+    auto tls = std::make_shared<TlsContexts>(std::move(options), is_for_web);
+    if (auto loaded = tls->reload(); !loaded) return loaded.error();
+    return tls;
 }
 
 // As in Go, only the alternative names of a certificate count, and not its subject.
@@ -116,7 +53,8 @@ public:
                 return "the peer's certificate has expired or is not valid yet; renew it, or check the "
                        "clocks";
             case TlsErrc::unknown_ca:
-                return "the peer's certificate is signed by an unknown CA; check the CA file";
+                return "the peer's certificate is signed by an unknown CA; check the CA file, and that the "
+                       "two have different subjects";
             case TlsErrc::wrong_name:
                 return "the peer's certificate is for another name or address; check the server name";
             case TlsErrc::bad_certificate:
@@ -181,41 +119,74 @@ TlsErrc tls_failure(const SSL& connection, unsigned long openssl_error) {
 }
 
 Result<std::shared_ptr<Tls>> Tls::create(TlsOptions options) {
-    constexpr std::size_t name_bytes_max = 253;
-    if (options.server_name.size() > name_bytes_max || options.server_name.starts_with('.') ||
-        options.server_name.find('\0') != std::string::npos)
-        return Error{Errc::invalid_argument, "the TLS server name is no host name"};
-    std::shared_ptr<Tls> tls = std::make_shared<TlsContexts>(std::move(options));
-    if (auto loaded = tls->reload(); !loaded) return loaded.error();
+    const auto tls = make_contexts(std::move(options), false);
+    if (!tls) return tls.error();
+    return std::shared_ptr<Tls>(*tls);
+}
+
+Result<std::shared_ptr<TlsContexts>> TlsContexts::for_web(TlsOptions options, bool verifies_servers) {
+    auto tls = make_contexts(std::move(options), true);
+    if (tls) (*tls)->verifies_servers_ = verifies_servers;
     return tls;
 }
 
 Result<std::shared_ptr<Tls>> TlsContexts::trusting_anybody() {
-    const auto context = new_context();
-    if (!context) return context.error();
-    const auto tls = std::make_shared<TlsContexts>(TlsOptions{});
-    tls->verifies_servers_ = false;
-    tls->context_ = *context;
-    return std::shared_ptr<Tls>(tls);
+    const auto tls = for_web({}, false);
+    if (!tls) return tls.error();
+    return std::shared_ptr<Tls>(*tls);
 }
 
-Result<void> TlsContexts::reload() {
-    auto context = load_context(options_);
-    if (!context) return context.error();
+Result<void> TlsContexts::reload() { return load(false); }
+
+Result<void> TlsContexts::load(bool only_changes) {
+    const std::lock_guard files_lock(files_mutex_);
+    const auto has_changed = files_.read();
+    if (!has_changed) return has_changed.error();
+    if (only_changes && !*has_changed) return {};
+    auto credentials = files_.load(only_changes);
+    if (!credentials) return credentials.error();
     const std::lock_guard lock(mutex_);
-    context_.swap(*context);
+    std::swap(credentials_, *credentials);
     sessions_.clear();
     return {};
 }
 
+std::chrono::sys_seconds TlsContexts::expiry() const {
+    const std::lock_guard lock(mutex_);
+    return credentials_.expiry;
+}
+
+std::string TlsContexts::renew(std::chrono::system_clock::time_point now) {
+    using namespace std::chrono;
+    const auto loaded = load(true);
+    const sys_seconds second = floor<seconds>(now);
+    const std::lock_guard lock(mutex_);
+    std::string warning =
+        loaded ? credentials_.oddity : "keeping the previous certificates: " + loaded.error().message();
+    if (second >= credentials_.warn_from) {
+        const auto left = ceil<hours>(credentials_.expiry - second).count();
+        warning = "our TLS certificate or its CA " +
+                  (left > 0 ? "expires within " + std::to_string(left) + " h" : "has expired") + "; " +
+                  (warning.empty() ? "renew its file" : warning);
+    }
+    if (std::exchange(last_warning_, warning) == warning && second < last_warned_ + hours(1)) return {};
+    last_warned_ = second;
+    return warning;
+}
+
 SSL* TlsContexts::new_connection(const IpAddress* dialed) const {
     const std::lock_guard lock(mutex_);
-    std::unique_ptr<SSL, decltype(&SSL_free)> connection(SSL_new(context_.get()), SSL_free);
+    const bool is_client = dialed != nullptr;
+    std::unique_ptr<SSL, decltype(&SSL_free)> connection(
+        SSL_new((is_client ? credentials_.client : credentials_.server).get()), SSL_free);
     if (!connection) return nullptr;
-    const bool verifies = dialed != nullptr ? verifies_servers_ : options_.verifies_clients;
+    const bool verifies = is_client ? verifies_servers_ : options_.verifies_clients;
     SSL_set_verify(connection.get(),
-                   verifies ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_NONE, nullptr);
-    if (dialed != nullptr && !expect_server(connection.get(), options_.server_name, *dialed)) return nullptr;
+                   verifies ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_NONE,
+                   is_client ? judge_purpose<XKU_SSL_SERVER> : judge_purpose<XKU_SSL_CLIENT>);
+    if (is_client && options_.verifies_names &&
+        !expect_server(connection.get(), options_.server_name, *dialed))
+        return nullptr;
     return connection.release();
 }
 
@@ -227,7 +198,7 @@ void TlsContexts::keep_session(const SSL& connection, const SocketAddress& serve
     if (SSL_session_reused(&connection) == 1 || session == nullptr || SSL_SESSION_is_resumable(session) != 1)
         return;
     const std::lock_guard lock(mutex_);
-    if (SSL_get_SSL_CTX(&connection) != context_.get()) return;
+    if (SSL_get_SSL_CTX(&connection) != credentials_.client.get()) return;
     sessions_.erase(server);
     if (sessions_.size() == sessions_max)
         std::erase_if(sessions_, [&](const auto& any) { return any.second.until <= now; });

@@ -10,18 +10,25 @@
 #include <utility>
 
 #include "transports/route.hpp"
+#include "transports/tls_files.hpp"
 
 namespace memberlist::transports {
 
 class TlsContexts final : public Tls {
 public:
-    explicit TlsContexts(TlsOptions options) : options_(std::move(options)) {}
+    TlsContexts(TlsOptions options, bool is_for_web)
+        : options_(std::move(options)), files_(options_, is_for_web) {}
 
     static const TlsContexts& of(const Tls& tls) { return static_cast<const TlsContexts&>(tls); }
     // Has no certificate and trusts any. Only for finding out what a port speaks.
     static Result<std::shared_ptr<Tls>> trusting_anybody();
+    // For a client of HTTPS; see TlsFiles.
+    static Result<std::shared_ptr<TlsContexts>> for_web(TlsOptions options, bool verifies_servers);
 
     Result<void> reload() override;
+    std::chrono::sys_seconds expiry() const override;
+    // Reloads if a file has changed. Returns a warning or nothing, and the same one once an hour.
+    std::string renew(std::chrono::system_clock::time_point now);
 
     bool has_certificate() const { return !options_.certificate_file.empty(); }
     // Returns a connection, which the caller owns, or null if memory ran out. `dialed` is null for
@@ -47,10 +54,16 @@ private:
         std::chrono::steady_clock::time_point until;
     };
 
+    Result<void> load(bool only_changes);
+
     const TlsOptions options_;
     bool verifies_servers_ = true;
+    std::mutex files_mutex_;  // guards `files_`
+    TlsFiles files_;
     mutable std::mutex mutex_;  // guards the members below
-    std::shared_ptr<SSL_CTX> context_;
+    TlsCredentials credentials_;
+    std::string last_warning_;
+    std::chrono::sys_seconds last_warned_{};
     mutable std::map<SocketAddress, Session> sessions_;
 };
 

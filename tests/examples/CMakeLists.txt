@@ -17,6 +17,7 @@ endforeach()
 # Only compiled: they listen on the default ports.
 example(hello memberlist::shared)
 example(consul memberlist::serf_shared)
+example(consul_service memberlist::consul)
 
 foreach(name coroutine requests)
     example(${name} memberlist::shared Asio::Asio)

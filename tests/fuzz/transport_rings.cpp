@@ -15,13 +15,13 @@ void append_varint(std::size_t number, Bytes& out) {
 }
 
 // The state with this ring, in a Snappy block of one literal.
-Bytes state_around(BytesView ring) {
+Bytes state_around(BytesView ring, const std::string& codec) {
     Bytes block;
     append_varint(ring.size(), block);
     block.push_back(63 << 2);
     for (int i = 0; i < 4; ++i) block.push_back(static_cast<std::uint8_t>((ring.size() - 1) >> (8 * i)));
     append(block, ring);
-    Bytes pair = to_bytes(std::string_view("\x1a\x08ringDesc\x12"));
+    Bytes pair = to_bytes(std::string{'\x1a', static_cast<char>(codec.size())} + codec + '\x12');
     append_varint(block.size(), pair);
     append(pair, block);
     Bytes state;
@@ -34,6 +34,11 @@ Bytes state_around(BytesView ring) {
 void check_state(BytesView state) {
     const auto found = transports::read_rings(state);
     if (!found) return;
+    for (const auto& ring : found->partitions) {
+        double shares = 0;
+        for (const auto& [id, partition] : ring.second) shares += partition.share;
+        FUZZ_CHECK(shares == 0 || std::abs(shares - 1) < 1e-9);
+    }
     for (const auto& ring : found->rings) {
         std::map<std::string, double> zones;
         for (const auto& [id, instance] : ring.second) {
@@ -53,7 +58,8 @@ void fuzz_one(BytesView input) {
     const bool is_expanded = transports::expand_snappy(input, output_max, out).has_value();
     FUZZ_CHECK(out.front() == 1 && out.size() <= 1 + (is_expanded ? output_max : 0));
     check_state(input);
-    if (!input.empty()) check_state(state_around(input));
+    if (input.empty()) return;
+    for (const char* const codec : {"ringDesc", "partitionRingDesc"}) check_state(state_around(input, codec));
 }
 
 }  // namespace memberlist::fuzz

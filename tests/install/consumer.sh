@@ -93,7 +93,7 @@ run_other_targets() {
 }
 
 check_targets() {
-    sed 's/REQUIRED/& COMPONENTS asio status serf transports/' "$here/find_package/CMakeLists.txt" >CMakeLists.txt
+    sed 's/REQUIRED/& COMPONENTS asio status serf transports consul/' "$here/find_package/CMakeLists.txt" >CMakeLists.txt
     cp "$source/tests/examples/quickstart.cpp" .
     add_other_targets
     configure tree -DCMAKE_PREFIX_PATH="$prefix" || fail "$(<tree.log)"

@@ -1,6 +1,6 @@
 # For consumer.sh: an example for each target but memberlist::memberlist. EXAMPLES is their folder.
-set(examples quickstart quickstart virtual_network coroutine status dskit_guest serf_events serf_tags serf_network)
-set(targets static shared testing asio status transports serf serf_shared serf_testing)
+set(examples quickstart quickstart virtual_network coroutine status dskit_guest serf_events serf_tags serf_network consul_service)
+set(targets static shared testing asio status transports serf serf_shared serf_testing consul)
 add_custom_target(others)
 foreach(example target IN ZIP_LISTS examples targets)
     add_executable(with_${target} EXCLUDE_FROM_ALL ${EXAMPLES}/${example}.cpp)

@@ -153,30 +153,38 @@ check_alertmanager() {
     stop manager TERM
 }
 
-# ring_state ID ADDRESS HEARTBEAT TOKEN: prints the state of a dskit node with this one instance.
+# ring_state IDS ADDRESS HEARTBEAT TOKEN [STATE]: prints the state of a dskit node with these
+# instances. Without IDS, it has an active partition instead.
 ring_state() {
-    python3 - "$@" <<'PYTHON'
+    python3 - "${@:1:4}" "${5:-0}" <<'PYTHON'
 import sys
-name, address, heartbeat, token = sys.argv[1:]
+names, address, heartbeat, token, state = sys.argv[1:]
 varint = lambda n: bytes([n]) if n < 128 else bytes([n & 127 | 128]) + varint(n >> 7)
 field = lambda number, value: bytes([number << 3 | 2, len(value)]) + value
-instance = field(1, address.encode()) + b"\x10" + varint(int(heartbeat)) + field(6, varint(int(token)))
-ring = field(1, field(1, name.encode()) + field(2, instance))
-pair = field(1, b"ring") + field(2, bytes([len(ring), len(ring) - 1 << 2]) + ring) + field(3, b"ringDesc")
+instance = field(1, address.encode()) + b"\x10" + varint(int(heartbeat)) + bytes([0x18, int(state)]) + field(6, varint(int(token)))
+ring = b"".join(field(1, field(1, name.encode()) + field(2, instance)) for name in names.split()) or field(1, field(2, b"\x10\2"))
+codec = b"ringDesc" if names else b"partitionRingDesc"
+pair = field(1, b"ring") + field(2, bytes([len(ring), 60 << 2, len(ring) - 1]) + ring) + field(3, codec)
 print("hex:" + (len(pair).to_bytes(4, "big") + pair).hex())
 PYTHON
 }
 
 # Answers push/pulls over dskit's transport with a state that holds no rings, and ignores packets.
-garbled_member='import socketserver
+# With an argument, it lists itself at 127.0.0.2, where it announces a state of 1 GiB.
+garbled_member='import socketserver, sys, threading
+is_huge = len(sys.argv) > 1
 class Member(socketserver.StreamRequestHandler):
     def handle(self):
-        if self.rfile.read(1) == b"\2":
-            self.wfile.write(b"\6\x82\xa5Nodes\1\xacUserStateLen\4\x84\xa4Name\xa7garbled\xa4Addr\xa4\x7f\0\0\1"
+        if self.server is not server:
+            self.wfile.write(b"\6\x81\xacUserStateLen\xce\x40\0\0\0")
+        elif self.rfile.read(1) == b"\2":
+            self.wfile.write(b"\6\x82\xa5Nodes\1\xacUserStateLen\4\x84\xa4Name\xa7garbled\xa4Addr\xa4\x7f\0\0" + bytes([1 + is_huge]) +
                              b"\xa3Vsn\xa6\1\5\2\0\0\0\xa4Port\xcd" + port.to_bytes(2, "big") + b"junk")
         self.rfile.read()
 server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Member)
 port = server.server_address[1]
+if is_huge:
+    threading.Thread(target=socketserver.ThreadingTCPServer(("127.0.0.2", port), Member).serve_forever).start()
 print("""{"event":"listening","address":"127.0.0.1:%d"}""" % port, flush=True)
 server.serve_forever()'
 
@@ -189,7 +197,16 @@ check_rings() {
     start_node one go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 1)"
     start_node two go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 2)" --join "${address[one]}"
     finds "members with other tokens" 2 "rings-differ" "other tokens" "${address[one]}"
-    for name in old lone one two; do stop "$name" KILL; done
+    start_node slow go-peer --state "$(ring_state slow 127.0.0.1:9095 "$fresh" 1 1)"
+    finds "an instance that stays leaving" 1 "instance-state" "slow of ring ring is leaving" "${address[slow]}"
+    start_node here go-peer --state "$(ring_state "here there" 192.0.2.1:9095 "$fresh" 1)"
+    start there "$program" --name there --bind 127.0.0.2:0 --events json --join "${address[here]}"
+    finds "two hosts with one address in the ring" 2 "instance-address" "here and there" "${address[here]}"
+    start_node parted go-peer --state "$(ring_state "" "" 0 0)"
+    finds "a partition that nobody owns" 2 "partition-without-owner" "partition 0" "${address[parted]}"
+    start huge python3 -c "$garbled_member" huge
+    finds "a state beyond the doctor's limit" 1 "doctor-limit" "garbled is too large" "${address[huge]}" --transport dskit
+    for name in old lone one two slow here there parted huge; do stop "$name" KILL; done
     start garbled python3 -c "$garbled_member"
     finds "rings that cannot be read" 1 "no-way-back rings-unreadable" "garbled .* not that of dskit" \
         "${address[garbled]}" --transport dskit

@@ -6,6 +6,7 @@
 #include "agent/options/options.hpp"
 #include "agent/options/serf_config.hpp"
 #include "agent/run/run.hpp"
+#include "agent/system/child_processes.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/process_settings.hpp"
 #include "agent/system/user_signals.hpp"
@@ -58,5 +59,6 @@ int main(int argc, char** argv) {
         complain(error.what());
     }
     finish_errors();
+    await_other_processes();
     return static_cast<int>(code);
 }

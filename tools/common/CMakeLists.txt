@@ -10,7 +10,7 @@ endif()
 add_library(memberlist_tools_text STATIC
     alertmanager.cpp arguments.cpp endpoints.cpp iso_time.cpp json_input.cpp key_files.cpp line_queue.cpp
     man_page.cpp manual.cpp route_options.cpp
-    saved_text.cpp small_file.cpp standard_streams.cpp text_codec.cpp text_fields.cpp text_table.cpp udp_drops.cpp ${system_sources})
+    standard_streams.cpp text_codec.cpp text_fields.cpp text_table.cpp udp_drops.cpp ${system_sources})
 target_include_directories(memberlist_tools_text
     PUBLIC ${PROJECT_SOURCE_DIR}/tools ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_text

@@ -25,11 +25,16 @@ std::optional<BytesView> take_field(BytesView& bytes, std::uint8_t tag) {
     return std::nullopt;
 }
 
+bool is_alertmanager_key(std::string_view key) {
+    return key == "sil" || key == "nfl" || key.starts_with("silences:") ||
+           key.starts_with("notificationlog:");
+}
+
 }  // namespace
 
 bool is_alertmanager_message(BytesView message) {
     const auto key = take_field(message, field_1);
-    if (!key || (as_text(*key) != "sil" && as_text(*key) != "nfl")) return false;
+    if (!key || !is_alertmanager_key(as_text(*key))) return false;
     return message.empty() || (take_field(message, field_2) && message.empty());
 }
 

@@ -1,7 +1,8 @@
 // Recognizes the application data of Prometheus Alertmanager, and judges names in its clusters.
 //
 // Its user message is a protobuf `Part` (1 key, 2 data), and its push/pull state is a list of
-// parts. The keys are "sil" for silences and "nfl" for notifications.
+// parts. The keys are "sil" for silences and "nfl" for notifications. Grafana's alerting has
+// "silences:" and "notificationlog:", followed by the number of an organization.
 #pragma once
 
 #include <string>

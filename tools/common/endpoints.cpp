@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "files/saved_text.hpp"
+#include "net/resolver.hpp"
 #include "transports/link.hpp"
 
 namespace memberlist::tools {
@@ -35,6 +37,39 @@ Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::stri
     std::stable_partition(addresses.begin(), addresses.end(),
                           [](const SocketAddress& any) { return any.ip.is_v4(); });
     return addresses;
+}
+
+std::vector<std::string> split_seeds(std::string_view text) {
+    std::vector<std::string> seeds;
+    for (std::string_view rest = text; !rest.empty();) {
+        const std::size_t slash = rest.find('/');
+        const std::size_t comma = rest.find(',', slash == rest.npos ? 0 : slash);
+        if (comma == rest.npos && rest == text) break;
+        if (const auto seed = trimmed(rest.substr(0, comma)); !seed.empty()) seeds.emplace_back(seed);
+        rest.remove_prefix(comma == rest.npos ? rest.size() : comma + 1);
+    }
+    if (seeds.empty()) seeds.emplace_back(text);
+    return seeds;
+}
+
+Result<std::vector<SocketAddress>> resolve_nodes(const std::string& text, std::uint16_t default_port) {
+    std::vector<SocketAddress> all;
+    Error failure = Errc::resolve_failed;
+    for (const std::string& one : split_seeds(text)) {
+        const auto seed = endpoint::Seed::parse(one, default_port);
+        if (!seed) return seed.error();
+        const auto found = net::look_up(*seed);
+        if (!found) {
+            const std::string why = found.error().message();
+            failure.detail = "cannot resolve '" + seed->host + "': " + why.substr(0, why.find(';'));
+        }
+        for (const SocketAddress& address : found.value_or(std::vector<SocketAddress>())) {
+            if (std::ranges::count(all, address) == 0) all.push_back(address);
+        }
+    }
+    if (all.empty()) return failure;
+    std::stable_partition(all.begin(), all.end(), [](const SocketAddress& any) { return any.ip.is_v4(); });
+    return all;
 }
 
 }  // namespace memberlist::tools

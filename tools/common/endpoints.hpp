@@ -21,4 +21,10 @@ SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port);
 Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
                                            std::uint16_t default_port = 7946);
 
+// Splits seeds at their commas, except in the name of "NAME/HOST".
+std::vector<std::string> split_seeds(std::string_view text);
+
+// As resolve(), for all spellings of seeds, also several with commas. Fails if none has an address.
+Result<std::vector<SocketAddress>> resolve_nodes(const std::string& text, std::uint16_t default_port);
+
 }  // namespace memberlist::tools

@@ -1,6 +1,6 @@
 #include "common/json_input.hpp"
 
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 
 namespace memberlist::tools {
 

@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "common/json_input.hpp"
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::tools {

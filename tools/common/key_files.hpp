@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "common/small_file.hpp"
+#include "files/small_file.hpp"
 #include "memberlist/bytes.hpp"
 
 namespace memberlist::tools {

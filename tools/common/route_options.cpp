@@ -19,6 +19,8 @@ Result<Route> RouteOptions::open(bool listens) const {
         return refuse("TLS needs --tls-ca" + std::string(listens ? ", --tls-cert and --tls-key" : ""));
     if (tls.certificate_file.empty() != tls.key_file.empty())
         return refuse("--tls-cert and --tls-key need each other");
+    if (tls.client_certificate_file.empty() != tls.client_key_file.empty())
+        return refuse("--tls-client-cert and --tls-client-key need each other");
     if (listens && tls.key_file.empty())
         return refuse("TLS needs --tls-cert and --tls-key, because nodes answer by dialing us");
     auto loaded = transports::Tls::create(tls);
@@ -58,6 +60,9 @@ void add_route_options(CLI::App& app, RouteOptions& options) {
             ->check([&option](const std::string& text) { return option.check(text); });
     app.add_option("--tls-verify-clients", options.tls.verifies_clients,
                    verify_clients_help + std::string(" (default true)"))
+        ->type_name("BOOL");
+    app.add_option("--tls-verify-names", options.tls.verifies_names,
+                   verify_names_help + std::string(" (default true)"))
         ->type_name("BOOL");
 }
 

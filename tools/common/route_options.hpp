@@ -41,14 +41,20 @@ struct TlsOption {
 inline constexpr const char* transport_help =
     "How nodes reach each other: udp, dskit or alertmanager-tls. Mimir, Loki and Tempo use dskit, with or "
     "without TLS. Alertmanager with TLS has the default port 9094";
-inline constexpr std::array<TlsOption, 4> tls_options{{
+inline constexpr std::array<TlsOption, 6> tls_options{{
     {"--tls-cert", "FILE", &transports::TlsOptions::certificate_file, "Our TLS certificate, in PEM format"},
     {"--tls-key", "FILE", &transports::TlsOptions::key_file, "Its private key"},
     {"--tls-ca", "FILE", &transports::TlsOptions::ca_file,
      "The authorities that sign the members' certificates"},
     {"--tls-server-name", "NAME", &transports::TlsOptions::server_name,
      "Name in the members' certificates. By default, each must have its member's IP address"},
+    {"--tls-client-cert", "FILE", &transports::TlsOptions::client_certificate_file,
+     "Another certificate for the connections that we dial"},
+    {"--tls-client-key", "FILE", &transports::TlsOptions::client_key_file,
+     "The private key of --tls-client-cert"},
 }};
+inline constexpr const char* verify_names_help =
+    "Check the name in a dialed member's certificate. With false, any certificate of --tls-ca will do";
 inline constexpr const char* verify_clients_help =
     "Require a certificate of those who dial us. dskit does not, so its nodes may have none for that";
 

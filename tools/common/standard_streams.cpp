@@ -28,7 +28,7 @@ std::error_code write_from(int descriptor, std::string_view& text) {
         if (written >= 0) {
             text.remove_prefix(static_cast<std::size_t>(written));
         } else if (errno == EAGAIN) {
-            await_descriptor(descriptor, Awaited::room, -1);
+            os::await_descriptor(descriptor, os::Awaited::room, -1);
         } else if (errno != EINTR) {
             return {errno, std::generic_category()};
         }
@@ -50,7 +50,8 @@ std::string complaint(const std::string& program, const std::string& message) {
 
 void complain(const std::string& program, const std::string& message) {
     const std::string line = complaint(program, message);
-    if (await_descriptor(STDERR_FILENO, Awaited::room, complaint_limit_ms)) os::write_last_words(line);
+    if (os::await_descriptor(STDERR_FILENO, os::Awaited::room, complaint_limit_ms))
+        os::write_last_words(line);
 }
 
 }  // namespace memberlist::tools

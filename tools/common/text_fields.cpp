@@ -33,6 +33,18 @@ Result<std::string> sha256(BytesView bytes) {
     return to_hex(BytesView(digest).first(size));
 }
 
+std::optional<std::map<std::string, std::string>> tags_in(BytesView meta) {
+    constexpr std::size_t meta_bytes_max = 512;  // which also bounds the parser's recursion
+    constexpr std::uint8_t tags_magic = 0xff;
+    if (meta.empty() || meta.front() != tags_magic || meta.size() > meta_bytes_max) return std::nullopt;
+    try {
+        return nlohmann::json::from_msgpack(meta.begin() + 1, meta.end())
+            .get<std::map<std::string, std::string>>();
+    } catch (const nlohmann::json::exception&) {
+        return std::nullopt;
+    }
+}
+
 void add_name(std::string_view key, std::string_view name, TextForm form, nlohmann::ordered_json& fields) {
     fields[std::string(key)] = render_text(name, name_bytes_shown, form);
     if (render_text(name, name_bytes_shown, TextForm::utf8) == name) return;

@@ -1,7 +1,9 @@
 // Fields of events that show text from the network: cut, escaped, and still distinct.
 #pragma once
 
+#include <map>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,6 +15,9 @@ namespace memberlist::tools {
 
 // In hexadecimal. Error: `encryption_failed`, if OpenSSL does not offer SHA-256.
 Result<std::string> sha256(BytesView bytes);
+
+// The tags of a member of Serf or Consul; nullopt for other metadata.
+std::optional<std::map<std::string, std::string>> tags_in(BytesView meta);
 
 // Adds the field `key` with a name. If the field cannot show all of the name, because it is too
 // long or not UTF-8, two more fields follow, so that different names always give different fields:

@@ -11,9 +11,9 @@
 #include <random>
 #include <tuple>
 
-#include "common/descriptor.hpp"
 #include "common/os/os.hpp"
-#include "common/small_file.hpp"
+#include "files/descriptor.hpp"
+#include "files/small_file.hpp"
 
 namespace memberlist::tools {
 

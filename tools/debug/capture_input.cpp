@@ -16,7 +16,7 @@ Result<StdioStream> CaptureInput::open(const std::string& path) {
     constexpr int first_byte_of_gzip = 0x1f;  // no format of captures begins with it
     constexpr int with_gzip_header = 16;
     const auto failed = [] { return Error(Errc::invalid_argument, std::generic_category().message(errno)); };
-    const int descriptor = path == "-" ? ::dup(STDIN_FILENO) : open_to_read(path, true);
+    const int descriptor = path == "-" ? ::dup(STDIN_FILENO) : os::open_to_read(path, true);
     StdioStream file(descriptor < 0 ? nullptr : ::fdopen(descriptor, "rb"));
     if (!file) return failed();
     const int first = peek_byte(file.get());

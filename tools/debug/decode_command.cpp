@@ -3,15 +3,15 @@
 #include <cerrno>
 #include <memory>
 
-#include "common/descriptor.hpp"
 #include "common/frame_tree.hpp"
 #include "common/os/os.hpp"
-#include "common/saved_text.hpp"
-#include "common/small_file.hpp"
 #include "common/tree_json.hpp"
 #include "common/tree_text.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/hex_text.hpp"
+#include "files/descriptor.hpp"
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
 #include "memberlist/encoding.hpp"
 
 namespace memberlist::tools {
@@ -39,7 +39,7 @@ Result<std::string> read_all(int descriptor, std::size_t limit) {
 }
 
 Result<Bytes> read_raw(const std::string& path, std::size_t limit) {
-    const Descriptor file(open_to_read(path, true));
+    const Descriptor file(os::open_to_read(path, true));
     const auto bytes = read_all(file.number(), limit);
     if (!bytes) return bytes.error();
     return to_bytes(*bytes);

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <optional>
 
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
 

@@ -48,15 +48,24 @@ std::vector<wire::PushNodeState> by_name(const wire::PushPull& state) {
     return nodes;
 }
 
+std::string meta_cell(BytesView meta) {
+    const auto tags = tags_in(meta);
+    if (!tags) return meta.empty() ? "-" : readable_text(as_text(meta), meta_bytes_shown);
+    std::string cell;
+    for (const auto& [name, value] : *tags)
+        cell += (cell.empty() ? "" : ",") + readable_text(name, meta.size()) + '=' +
+                readable_text(value, meta.size());
+    return cell.empty() ? "-" : cell;
+}
+
 TextRow row_of(const wire::PushNodeState& node) {
     const auto protocol = versions_at(node.versions.bytes, 0);
-    const std::string_view meta = as_text(node.meta.bytes);
-    return {render_text(node.name, name_bytes_shown, TextForm::field),
+    return {readable_text(node.name, name_bytes_shown),
             address_of(node),
             state_of(node),
             std::to_string(node.incarnation),
             protocol ? protocol->to_string() : "-",
-            meta.empty() ? "-" : render_text(meta, meta_bytes_shown, TextForm::field)};
+            meta_cell(node.meta.bytes)};
 }
 
 std::string colored(const std::string& state) {
@@ -113,7 +122,8 @@ std::vector<std::string> member_lines(const wire::PushPull& state) {
         const std::string_view meta = as_text(node.meta.bytes);
         fields["meta"] = render_text(meta, meta.size(), TextForm::utf8);
         if (fields["meta"] != meta) fields["meta_hex"] = to_hex(node.meta.bytes);
-        lines.push_back(fields.dump());
+        if (const auto tags = tags_in(node.meta.bytes)) fields["tags"] = *tags;
+        lines.push_back(fields.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
     }
     return lines;
 }

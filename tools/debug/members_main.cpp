@@ -93,7 +93,8 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
     Result<std::vector<std::string>> lines = Error{Errc::timed_out, "no answer in time"};
     bool is_connected = false;
     bool is_answered = false;
-    const auto config = frame_config(options.security);
+    auto config = frame_config(options.security);
+    config.limits.accept_states_of(tool_state_bytes_max);
     StreamExchange::Handlers handlers;
     handlers.request = [&](const SocketAddress&) {
         is_connected = true;
@@ -115,7 +116,9 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
     }
     const Error& why = lines.error();
     std::string advice;
-    if (!is_answered && (is_connected || route.tls) && may_be_other_transport(why.code))
+    if (!is_answered && why.code == Errc::limit_exceeded)
+        advice = "that is a limit of this tool, which reads states of up to 256 MiB";
+    if (advice.empty() && !is_answered && (is_connected || route.tls) && may_be_other_transport(why.code))
         advice = other_transport(addresses, config, route, options.timeout);
     // The key and the label matter only once we are connected.
     if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code))
@@ -133,7 +136,7 @@ ExitCode run(const MembersOptions& options) {
         return ExitCode::usage;
     }
     asio::io_context io;
-    const auto addresses = resolve(io, options.target, default_port(route->framing));
+    const auto addresses = resolve_nodes(options.target, default_port(route->framing));
     if (addresses) return list_members(options, io, *addresses, *route);
     complain(program, "TARGET: " + addresses.error().message());
     return ExitCode::usage;

@@ -189,13 +189,13 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
 }
 
 // Resolves TARGET or --indirect. Port 0 is invalid, because no node can answer from it.
-Result<SocketAddress> resolve_peer(asio::io_context& io, const std::string& text, const Route& route) {
+Result<SocketAddress> resolve_peer(const std::string& text, const Route& route) {
     const auto parts = HostPort::parse(text);
     const bool is_port_at_fault =
         parts ? parts->port == 0 : HostPort::parse(text.substr(0, text.rfind(':'))).has_value();
     if (is_port_at_fault)
         return Error(Errc::invalid_argument, "'" + text + "': the port must be a number from 1 to 65535");
-    const auto addresses = resolve(io, text, default_port(route.framing));
+    const auto addresses = resolve_nodes(text, default_port(route.framing));
     if (!addresses) return addresses.error();
     return addresses->front();
 }
@@ -210,14 +210,14 @@ ExitCode run(const PingOptions& options) {
     PingTarget target;
     target.route = *route;
     target.node = options.node;
-    const auto address = resolve_peer(io, options.target, *route);
+    const auto address = resolve_peer(options.target, *route);
     if (!address) {
         complain(program, "TARGET: " + address.error().message());
         return ExitCode::usage;
     }
     target.address = *address;
     if (!options.via.empty()) {
-        const auto via = resolve_peer(io, options.via, *route);
+        const auto via = resolve_peer(options.via, *route);
         if (!via) {
             complain(program, "--indirect: " + via.error().message());
             return ExitCode::usage;

@@ -49,13 +49,19 @@ asio::awaitable<void> StreamExchange::run(std::shared_ptr<StreamExchange> self,
 // If all addresses fail, the first one says why. Hosts often have another that nobody can reach.
 asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddress> addresses,
                                                          Duration timeout) {
-    const auto began = std::chrono::steady_clock::now();
+    const auto left = [end = std::chrono::steady_clock::now() + timeout] {
+        return end - std::chrono::steady_clock::now();
+    };
     std::error_code first;
     for (const SocketAddress& address : addresses) {
         link_ = std::make_shared<transports::Link>(io_.get_executor());
-        link_->expire_after(timeout - (std::chrono::steady_clock::now() - began));
+        // A silent address leaves time for the others.
+        link_->expire_after(&address == &addresses.back() ? left() : left() / 3);
         const std::error_code error = co_await link_->dial_stream(address, route_);
-        if (!error || link_->is_closed()) co_return error;
+        if (!error) {
+            link_->expire_after(left());
+            co_return error;
+        }
         if (!first) first = error;
     }
     co_return first;
@@ -84,6 +90,8 @@ asio::awaitable<Error> StreamExchange::converse() {
 Result<bool> StreamExchange::take(BytesView bytes) {
     auto message = reader_.feed(bytes);
     while (message && !message->has_value() && reader_.has_work()) message = reader_.feed({});
+    if (!message && as_text(bytes).starts_with("HTTP/"))
+        return Error{Errc::unknown_message_type, "it is an HTTP server"};
     // With a key, the reader refuses all plain text, but another program's says nothing about keys.
     if (!message && reader_.message_type() > static_cast<std::uint8_t>(wire::MessageType::error) &&
         message.error().code == Errc::not_encrypted)

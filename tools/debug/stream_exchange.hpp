@@ -19,6 +19,9 @@
 
 namespace memberlist::tools {
 
+// The largest state of an application that the doctor and memberlist-debug-members read.
+inline constexpr std::size_t tool_state_bytes_max = std::size_t{256} << 20;
+
 class StreamExchange : public std::enable_shared_from_this<StreamExchange> {
 public:
     struct Handlers {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "common/alertmanager.hpp"
 #include "doctor/finding_text.hpp"
@@ -42,7 +43,10 @@ Explanation explain(const ObservedTarget& target) {
         case StreamAnswer::closed:
             return {node + " closes the connection without an answer, as nodes with a different label do.",
                     "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "
-                    "dskit, also pass --transport dskit. Or the port may belong to another program."};
+                    "dskit, also pass --transport dskit. Or the port may belong to another program, or to a "
+                    "proxy whose node is not running."};
+        case StreamAnswer::too_large:
+            return {node + " sends more than the doctor reads: " + target.error + ".", own_limit_advice};
         case StreamAnswer::other_key:
             return {
                 node + " does not share our key: " + target.error + ".",
@@ -60,12 +64,24 @@ Explanation explain(const ObservedTarget& target) {
         case StreamAnswer::none:
         case StreamAnswer::refused: break;
     }
-    return {"Nothing answers over TCP at " + target.text + ": " + target.error + ".",
-            "Check the address and any firewalls in between, and make sure that the node is running."};
+    const std::string address = target.address ? target.address->to_string() : target.text;
+    const std::string tried = address == target.text ? "" : " (" + address + ")";
+    return {"Nothing answers over TCP at " + target.text + tried + ": " + target.error + ".",
+            "Check the address and any firewalls in between, and make sure that the node is running. By "
+            "default, Consul gossips on port 8301, and Alertmanager on 9094."};
 }
 
 void diagnose_targets(const Observations& seen, std::vector<Finding>& findings) {
     for (const ObservedTarget& target : seen.targets) {
+        if (!target.failing_addresses.empty())
+            findings.push_back(
+                {.severity = Severity::warning,
+                 .kind = "target",
+                 .members = {},
+                 .problem = target.text + " also leads to " + shown(target.failing_addresses) +
+                            ", where no member is listed and no node answers: " + target.error + ".",
+                 .advice = "A node may be starting there, or have another label, key or port. Or the DNS "
+                           "record is outdated."});
         if (target.answer == StreamAnswer::understood && target.lists_members) continue;
         Explanation explanation = explain(target);
         findings.push_back({.severity = Severity::error,
@@ -169,6 +185,11 @@ void limit_each_kind(std::vector<Finding>& findings) {
     std::map<std::string_view, std::size_t> count;
     std::erase_if(findings,
                   [&](const Finding& finding) { return ++count[finding.kind] > findings_per_kind_max; });
+    for (std::size_t i = findings.size(); i-- > 0;) {
+        if (const std::size_t all = std::exchange(count[findings[i].kind], 0); all > findings_per_kind_max)
+            findings[i].advice += " The doctor lists only " + std::to_string(findings_per_kind_max) +
+                                  " of the " + std::to_string(all) + " findings of this kind.";
+    }
 }
 
 }  // namespace

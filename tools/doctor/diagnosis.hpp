@@ -22,9 +22,11 @@ struct Finding {
     std::vector<std::string> members;  ///< The names of the members concerned, as they are.
     std::string problem;               ///< One sentence, printable.
     std::string advice;                ///< One or two sentences.
+    /// The instances or partitions of a ring that are concerned.
+    std::vector<std::string> instances = {};
 };
 
-// More findings of one kind are left out.
+// More findings of one kind are only counted, in the last one.
 inline constexpr std::size_t findings_per_kind_max = 400;
 
 std::vector<Finding> diagnose(const Observations& seen);

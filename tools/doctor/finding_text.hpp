@@ -5,13 +5,17 @@
 #include <string>
 #include <vector>
 
+#include "common/text_table.hpp"
 #include "doctor/observations.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::tools {
 
+inline constexpr const char* own_limit_advice =
+    "This is a limit of the doctor, and no fault of the cluster: it reads up to 256 MiB and 100,000 members.";
+
 inline std::string shown(std::string_view name) {
-    return render_text(name, name_bytes_shown, TextForm::sentence);
+    return readable_text(name, name_bytes_shown, TextForm::sentence);
 }
 
 // "db-1 (10.0.0.1:7946)"

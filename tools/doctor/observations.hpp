@@ -37,8 +37,13 @@ enum class StreamAnswer : std::uint8_t {
     closed,          ///< The node closed the connection, as it does if the label differs.
     other_key,       ///< One side encrypts and the other does not, or the keys differ.
     not_memberlist,  ///< The answer is not one of a memberlist node.
+    too_large,       ///< The answer exceeds a limit of ours.
     tls_failed       ///< One side does not accept the other's certificate, or has no TLS.
 };
+
+inline bool is_listening(StreamAnswer answer) {
+    return answer != StreamAnswer::none && answer != StreamAnswer::refused;
+}
 
 // One of the addresses from the command line.
 struct ObservedTarget {
@@ -48,6 +53,10 @@ struct ObservedTarget {
     bool is_resolved = true;           ///< Its host has an address.
     bool lists_members = true;         ///< Its list has members that did not leave.
     std::string other_transport = {};  ///< What it speaks instead, and what to do.
+    /// Where `answer` is from.
+    std::optional<SocketAddress> address = {};
+    /// Other addresses of its name that give no list and are not listed; `error` is the first one's.
+    std::vector<std::string> failing_addresses = {};
 };
 
 // A name at an address, as the targets list it.
@@ -106,6 +115,8 @@ struct Observations {
     std::size_t packet_bytes = 0;  ///< Size of the largest packets that the cluster sends.
     bool uses_udp = true;          ///< Otherwise, packets travel over TCP.
     std::int64_t time = 0;         ///< When the members were first asked, in Unix seconds.
+    /// In seconds. Rings do not tell theirs; this is that of Mimir's Helm chart.
+    std::int64_t heartbeat_timeout = 600;
 };
 
 }  // namespace memberlist::tools

@@ -1,53 +1,46 @@
 #include "doctor/observer.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <asio/redirect_error.hpp>
 #include <asio/use_awaitable.hpp>
 #include <ctime>
 #include <random>
 
-#include "common/endpoints.hpp"
-#include "common/route_options.hpp"
 #include "common/udp_drops.hpp"
-#include "debug/other_transport.hpp"
 #include "doctor/member_pinger.hpp"
-#include "doctor/other_program.hpp"
-#include "doctor/stream_question.hpp"
+#include "doctor/target_survey.hpp"
 
 namespace memberlist::tools {
 
 namespace {
 
-using Tasks = std::vector<asio::awaitable<void>>;
-
-constexpr std::size_t every_pair_up_to = 16;  // members
-constexpr std::size_t helpers = 3;            // asked about each member of a larger cluster
-constexpr std::size_t misunderstood_max = 3;  // targets that are asked for their transport
-constexpr std::size_t listed_max = 100'000;
+constexpr std::size_t every_pair_up_to = 16;                  // members
+constexpr std::size_t helpers = 3;                            // asked about each member of a larger cluster
 constexpr std::size_t answers_bytes_max = 128 * 1024 * 1024;  // of all members together
 constexpr std::size_t entries_max = 200'000;                  // in all lists together
 
 class Observer {
 public:
     explicit Observer(const ObserveOptions& options) : options_(options), frame_(options.frame) {
-        frame_.limits.push_pull_nodes = listed_max;
         seen_.uses_udp = !options.route.framing;
         seen_.packet_bytes = seen_.uses_udp ? options.packet_bytes : 0;  // TCP carries any size
     }
 
     Observations run() {
-        ask_targets();
-        seen_.members = choose_sample(std::move(listed_), options_.members_max);
+        TargetSurvey survey = survey_targets(io_, options_, fetcher_);
+        seen_.targets = std::move(survey.targets);
+        seen_.listed = survey.listed.size();
+        seen_.members = choose_sample(std::move(survey.listed), options_.members_max);
         for (const ObservedMember& member : seen_.members) {
             if (seen_.uses_udp) pingers_.push_back(make_pinger(member));
         }
         seen_.time = std::time(nullptr);
-        ask_members();
+        ping_members();
+        ask_for_lists();
         watch_members();
         look_again();
         if (seen_.uses_udp) read_buffer_drops();
-        if (!seen_.uses_udp && options_.tests_way_back) test_way_back();
+        if (!seen_.uses_udp && options_.tests_way_back) test_way_back(survey.first_addresses);
         return std::move(seen_);
     }
 
@@ -57,81 +50,7 @@ private:
             io_, MemberPinger::Settings{frame_, options_.timeout, seen_.accusations, options_.route}, member);
     }
 
-    // Runs all tasks at once, until the last one ends.
-    void run_all(Tasks tasks) {
-        std::size_t running = tasks.size();
-        if (running == 0) return;
-        for (auto& task : tasks)
-            asio::co_spawn(io_, std::move(task), [&](const std::exception_ptr& failure) {
-                if (failure) std::rethrow_exception(failure);
-                if (--running == 0) io_.stop();
-            });
-        io_.restart();
-        io_.run();
-    }
-
-    void ask_targets() {
-        seen_.targets.reserve(options_.targets.size());
-        Tasks tasks;
-        for (const std::string& text : options_.targets) {
-            ObservedTarget& target = seen_.targets.emplace_back(ObservedTarget{.text = text});
-            auto addresses = resolve(io_, text, default_port(options_.route.framing));
-            if (addresses) {
-                if (first_target_.empty()) first_target_ = *addresses;
-                tasks.push_back(ask_target(target, std::move(*addresses)));
-            } else {
-                target.is_resolved = false;
-                target.error = addresses.error().message();
-            }
-        }
-        run_all(std::move(tasks));
-        seen_.listed = listed_.size();
-        for (const auto& [target, addresses] : misunderstood_)
-            target->other_transport = other_transport(addresses, frame_, options_.route, options_.timeout);
-    }
-
-    asio::awaitable<void> ask_target(ObservedTarget& target, std::vector<SocketAddress> addresses) {
-        const StreamReply reply =
-            co_await ask_for_members(io_, frame_, addresses, options_.timeout, options_.route);
-        target.answer = reply.answer;
-        target.error = reply.error;
-        const bool is_listening = reply.answer != StreamAnswer::none && reply.answer != StreamAnswer::refused;
-        if (is_listening && !reply.view && misunderstood_.size() < misunderstood_max)
-            misunderstood_.emplace_back(&target, addresses);
-        if (is_listening && seen_.uses_udp && (!reply.view || reply.view->empty())) {
-            std::string other = co_await recognize_other_program(io_, std::move(addresses), options_.timeout);
-            if (!other.empty()) {
-                target.answer = StreamAnswer::not_memberlist;
-                target.error = std::move(other);
-            }
-        }
-        if (!reply.view) co_return;
-        view_bytes_ = std::max(view_bytes_, reply.view_bytes);
-        target.lists_members = false;
-        for (const auto& [name, entry] : *reply.view) {
-            if (entry.state == NodeState::left) continue;
-            target.lists_members = true;
-            if (names_.emplace(name, entry.address).second)
-                listed_.push_back({.name = name, .address = entry.address, .state = entry.state});
-        }
-    }
-
-    // How many members are asked for their lists, so that these fit into memory even if the members
-    // send much more than the targets did.
-    std::size_t limit_views() {
-        constexpr std::size_t views_min = 3;
-        constexpr std::size_t reserve_bytes = 1024 * 1024;
-        const std::size_t answer_bytes = 2 * view_bytes_ + reserve_bytes;
-        wire::Limits& limits = frame_.limits;
-        for (std::size_t* limit : {&limits.stream_message_bytes, &limits.decompressed_bytes,
-                                   &limits.compressed_bytes, &limits.sealed_stream_bytes})
-            *limit = std::min(*limit, answer_bytes);
-        return std::max(views_min, std::min(answers_bytes_max / answer_bytes,
-                                            entries_max / std::max<std::size_t>(1, names_.size())));
-    }
-
-    void ask_members() {
-        const std::size_t views = limit_views();
+    void ping_members() {
         Tasks tasks;
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
             if (seen_.uses_udp) {
@@ -140,9 +59,8 @@ private:
             } else {
                 tasks.push_back(ping_over_streams(seen_.members[i]));
             }
-            tasks.push_back(ask_over_stream(seen_.members[i], i < views));
         }
-        run_all(std::move(tasks));
+        run_all(io_, std::move(tasks));
         for (ObservedMember& member : seen_.members) member.is_other_node &= !member.answers_packets;
     }
 
@@ -169,15 +87,35 @@ private:
         co_return reply.answer == StreamAnswer::understood;
     }
 
-    asio::awaitable<void> ask_over_stream(ObservedMember& member, bool for_members) {
-        std::vector<SocketAddress> addresses{member.address};
-        StreamReply reply;
-        if (for_members) {
-            reply =
-                co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout, options_.route);
-        } else {
-            reply = co_await ping_over_stream(io_, frame_, member.address, options_.timeout, options_.route);
-        }
+    // Members that answer come first, so that the others share their timeouts. Once the lists fill
+    // our memory, the remaining members get only a ping.
+    void ask_for_lists() {
+        constexpr std::size_t views_min = 3;
+        std::vector<ObservedMember*> order;
+        for (ObservedMember& member : seen_.members)
+            order.insert(member.answers_packets ? order.begin() : order.end(), &member);
+        std::size_t bytes = 0;
+        Tasks pings;
+        const auto address_of = [&](std::size_t i) -> std::optional<SocketAddress> {
+            if (i < views_min || (bytes < answers_bytes_max && i * seen_.listed < entries_max))
+                return order[i]->address;
+            pings.push_back(ping_instead(*order[i]));
+            return std::nullopt;
+        };
+        fetcher_.fetch(order.size(), address_of, [&](std::size_t i, StreamReply& reply) {
+            bytes += reply.view_bytes;
+            take_first_reply(*order[i], reply);
+        });
+        run_all(io_, std::move(pings));
+    }
+
+    asio::awaitable<void> ping_instead(ObservedMember& member) {
+        StreamReply reply =
+            co_await ping_over_stream(io_, frame_, member.address, options_.timeout, options_.route);
+        take_first_reply(member, reply);
+    }
+
+    void take_first_reply(ObservedMember& member, StreamReply& reply) const {
         member.stream = reply.answer;
         member.stream_error = std::move(reply.error);
         member.is_alertmanager = reply.is_alertmanager;
@@ -197,7 +135,7 @@ private:
         const auto end = std::chrono::steady_clock::now() + options_.watch;
         Tasks tasks;
         if (!seen_.members.empty()) tasks.push_back(wait_until(end));
-        if (!seen_.uses_udp) return run_all(std::move(tasks));
+        if (!seen_.uses_udp) return run_all(io_, std::move(tasks));
         choose_paths();
         for (ObservedPath& path : seen_.paths) tasks.push_back(try_path(path));
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
@@ -206,7 +144,7 @@ private:
                 tasks.push_back(try_packet_size(i, options_.packet_bytes * eighths / 8));
             tasks.push_back(listen(i, end));
         }
-        run_all(std::move(tasks));
+        run_all(io_, std::move(tasks));
     }
 
     // In a small cluster, every member is asked to ping every other. In a larger one, each is
@@ -267,32 +205,27 @@ private:
     }
 
     void look_again() {
-        Tasks tasks;
-        for (ObservedMember& member : seen_.members) {
-            if (member.first_view) tasks.push_back(ask_again(member));
-        }
-        run_all(std::move(tasks));
-    }
-
-    asio::awaitable<void> ask_again(ObservedMember& member) {
-        std::vector<SocketAddress> addresses{member.address};
-        StreamReply reply =
-            co_await ask_for_members(io_, frame_, std::move(addresses), options_.timeout, options_.route);
-        member.last_view = std::move(reply.view);
-        member.last_rings = std::move(reply.rings);
-        note_rings_error(member, reply.rings_error);
+        const auto address_of = [&](std::size_t i) {
+            return seen_.members[i].first_view ? std::optional(seen_.members[i].address) : std::nullopt;
+        };
+        fetcher_.fetch(seen_.members.size(), address_of, [&](std::size_t i, StreamReply& reply) {
+            ObservedMember& member = seen_.members[i];
+            member.last_view = std::move(reply.view);
+            member.last_rings = std::move(reply.rings);
+            note_rings_error(member, reply.rings_error);
+        });
     }
 
     // This comes last, so that a member that it stalls causes no other finding.
-    void test_way_back() {
+    void test_way_back(const std::vector<SocketAddress>& first_target) {
         ObservedMember* chosen = nullptr;
         for (ObservedMember& member : seen_.members) {
-            const bool is_target = std::ranges::count(first_target_, member.address) > 0;
+            const bool is_target = std::ranges::count(first_target, member.address) > 0;
             if (member.answers_packets && (chosen == nullptr || is_target)) chosen = &member;
         }
         Tasks tasks;
         if (chosen != nullptr) tasks.push_back(ask_to_dial_back(*chosen));
-        run_all(std::move(tasks));
+        run_all(io_, std::move(tasks));
     }
 
     asio::awaitable<void> ask_to_dial_back(ObservedMember& member) {
@@ -308,14 +241,10 @@ private:
     }
 
     const ObserveOptions& options_;
-    frame::FrameConfig frame_;
+    const frame::FrameConfig& frame_;
     Observations seen_;
-    std::set<std::pair<std::string, SocketAddress>> names_;
-    std::vector<ObservedMember> listed_;
-    std::vector<SocketAddress> first_target_;
-    std::vector<std::pair<ObservedTarget*, std::vector<SocketAddress>>> misunderstood_;
-    std::size_t view_bytes_ = 0;  // of the longest list from a target
     asio::io_context io_;
+    ListFetcher fetcher_{io_, options_};
     std::vector<std::unique_ptr<MemberPinger>> pingers_;  // with UDP, one per member
 };
 

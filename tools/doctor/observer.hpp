@@ -1,8 +1,7 @@
 // observe() looks at a running cluster from outside, without joining or changing it.
 //
-// It asks the targets for their members, then all of these at once, or a sample. It ends within
-// about seven times `timeout` plus `watch`. Lists of members take up to about 200 MB altogether: in
-// a large cluster, only some members are asked for theirs.
+// It asks the targets for their members, then all of these, or a sample. Where the lists of members
+// or the application's state are large, only some members are asked for theirs.
 //
 // Without UDP, it asks only over streams, so it tries no paths and hears no gossip.
 // debug/packet_socket.hpp says what a packet would cost the members.

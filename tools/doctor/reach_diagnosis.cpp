@@ -37,15 +37,11 @@ Finding about_cut_off_host(const ObservedMember& member, const std::string& prot
                  "two; otherwise, run the doctor on a member's host.");
 }
 
-bool accepts_connections(const ObservedMember& member) {
-    return member.stream != StreamAnswer::none && member.stream != StreamAnswer::refused;
-}
-
 // It answers pings, but not over TCP.
 Finding about_streams(const Observations& seen, const ObservedMember& member) {
     const std::string consequence =
         "Until then, nodes cannot join through the member or compare their lists with it.";
-    if (seen.uses_udp && !accepts_connections(member)) {
+    if (seen.uses_udp && !is_listening(member.stream)) {
         return about(member, Severity::error, "tcp-blocked", "answers over UDP, but not over TCP",
                      "Allow TCP to port " + std::to_string(member.address.port) +
                          " on the member's host and in any firewalls in between. " + consequence);
@@ -59,8 +55,8 @@ Finding about_streams(const Observations& seen, const ObservedMember& member) {
 Finding about_silence(const ObservedMember& member) {
     if (member.stream == StreamAnswer::silent) {
         return about(member, Severity::error, "stuck", "accepts TCP connections, but never answers",
-                     "The process is probably paused, stuck or overloaded. Look at its CPU usage and its "
-                     "log, and restart it if it does not recover.");
+                     "The process may be paused, stuck or overloaded, or a proxy in front of it passes "
+                     "nothing on. Look at its CPU usage and its log.");
     }
     if (member.state == NodeState::dead) {
         return about(member, Severity::warning, "failed", "has failed, and still does not answer",
@@ -140,10 +136,19 @@ Finding about_member(const Observations& seen, std::size_t index) {
             return about(member, Severity::error, "label",
                          "accepts TCP connections, but closes them without an answer, as nodes with a "
                          "different label do",
-                         "Compare its label with that of another member.");
+                         "Compare its label with that of another member. A proxy or sidecar does the same if "
+                         "the process behind it is not running.");
+        case StreamAnswer::not_memberlist:
+            if (!reached.empty()) break;
+            return about(member, Severity::error, "unreachable",
+                         "does not answer as a node does: " + member.stream_error,
+                         "Another program may have taken its address. Or a proxy or sidecar takes the port "
+                         "for another protocol; declare it as plain TCP.");
         case StreamAnswer::tls_failed:
             return about(member, Severity::error, "tls", "fails in TLS: " + member.stream_error,
-                         "Compare its certificate and its CA with those of another member.");
+                         "Check the doctor's own --tls-ca, --tls-cert and --tls-key: C++ members ask for a "
+                         "certificate, and dskit does not. Then compare the member's files with those of "
+                         "another member.");
         case StreamAnswer::understood:
             if (!reached.empty()) return about_cut_off_host(member, "over UDP", reached);
             return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
@@ -153,7 +158,7 @@ Finding about_member(const Observations& seen, std::size_t index) {
         case StreamAnswer::none:
         case StreamAnswer::refused:
         case StreamAnswer::silent:
-        case StreamAnswer::not_memberlist: break;
+        case StreamAnswer::too_large: break;
     }
     if (!reached.empty()) return about_cut_off_host(member, "over UDP or TCP", reached);
     return about_silence(member);
@@ -268,13 +273,56 @@ void diagnose_paths(const Observations& seen, std::vector<Finding>& findings) {
             "Check the firewalls and the routes between their hosts, in both directions.");
 }
 
+// A target has answered, but none of its members does at the address that it advertises, as with a
+// forwarded port. Or only the targets do, and the others are silent, as behind a firewall. Where
+// members can ping each other for us, the paths tell more.
+std::vector<std::string> hidden_from_here(const Observations& seen) {
+    std::vector<std::string> hidden;
+    bool reaches_target = false;
+    bool is_refused = false;
+    for (const ObservedMember& member : seen.members) {
+        if (member.answers_packets || member.is_other_node || is_listening(member.stream)) {
+            const auto is_here = [&](const ObservedTarget& target) {
+                return target.address == member.address;
+            };
+            if (!seen.paths.empty() || std::ranges::none_of(seen.targets, is_here)) return {};
+            reaches_target = true;
+        } else if (member.state == NodeState::alive) {
+            hidden.push_back(member.name);
+            is_refused |= member.stream == StreamAnswer::refused;
+        }
+    }
+    std::ranges::sort(hidden);
+    return !reaches_target || (hidden.size() > 2 && !is_refused) ? hidden : std::vector<std::string>();
+}
+
+void diagnose_own_limits(const Observations& seen, std::vector<Finding>& findings) {
+    std::vector<std::string> names;
+    for (const ObservedMember& member : seen.members) {
+        if (member.stream == StreamAnswer::too_large) names.push_back(member.name);
+    }
+    if (!names.empty())
+        findings.push_back({Severity::warning, "doctor-limit", names,
+                            "The state of " + shown(names) + " is too large to be checked.",
+                            own_limit_advice});
+}
+
 }  // namespace
 
 void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
+    diagnose_own_limits(seen, findings);
+    const std::vector<std::string> hidden = hidden_from_here(seen);
+    if (!hidden.empty())
+        return findings.push_back(
+            {Severity::warning, "unreachable-from-here", hidden,
+             "This host does not reach " + shown(hidden) + ", which the cluster lists as alive.",
+             "This host may reach only the target, through a forwarded port or a firewall. Or the advertised "
+             "addresses are wrong, or their hosts have just failed. Run the doctor on a member's host."});
     const bool is_udp_blocked = seen.uses_udp && is_udp_blocked_for_all(seen);
     if (is_udp_blocked) findings.push_back(about_blocked_udp(seen));
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
+        if (member.stream == StreamAnswer::too_large) continue;
         const bool answers_streams = member.stream == StreamAnswer::understood;
         if (answers_streams && (member.answers_packets || is_udp_blocked) && member.dials_back != false)
             continue;

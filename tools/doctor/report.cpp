@@ -92,6 +92,8 @@ std::string report_json(const Observations& seen, const std::vector<Finding>& fi
                         {"members", std::move(members)},
                         {"problem", finding.problem},
                         {"advice", finding.advice}});
+        for (const std::string& id : finding.instances)
+            list.back()["instances"].push_back(render_text(id, name_bytes_shown, TextForm::utf8));
     }
     const nlohmann::ordered_json report{{"listed", seen.listed},
                                         {"asked", seen.members.size()},

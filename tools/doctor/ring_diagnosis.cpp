@@ -7,20 +7,19 @@ namespace memberlist::tools {
 namespace {
 
 using transports::RingInstance;
-using InstanceKey = std::pair<std::string_view, std::string_view>;  // ring and id
+using Names = std::vector<std::string>;
+using NewestInstances = std::map<std::string, const RingInstance*>;  // by id
 
-constexpr std::int64_t heartbeat_timeout = 60;  // seconds; dskit's default
-
-// The newest record of each instance that any member had at the beginning.
-std::map<InstanceKey, const RingInstance*> newest_instances(const Observations& seen) {
+// By ring, the newest record of each instance that any member had at the beginning.
+std::map<std::string, NewestInstances> newest_instances(const Observations& seen) {
     const auto age_rank = [](const RingInstance& any) {
         return std::pair(any.heartbeat, any.state == RingInstance::left);
     };
-    std::map<InstanceKey, const RingInstance*> newest;
+    std::map<std::string, NewestInstances> newest;
     for (const ObservedMember& member : seen.members) {
         for (const auto& [ring, instances] : member.first_rings.rings) {
             for (const auto& [id, instance] : instances) {
-                const RingInstance*& known = newest[{ring, id}];
+                const RingInstance*& known = newest[ring][id];
                 if (known == nullptr || age_rank(instance) > age_rank(*known)) known = &instance;
             }
         }
@@ -28,18 +27,8 @@ std::map<InstanceKey, const RingInstance*> newest_instances(const Observations& 
     return newest;
 }
 
-// An instance that has left is the same as none. Heartbeats may differ while both are recent.
-bool agrees_with(const transports::Rings& found, const InstanceKey& key, const RingInstance& newest,
-                 std::int64_t now) {
-    const bool has_left = newest.state == RingInstance::left;
-    const auto ring = found.rings.find(std::string(key.first));
-    if (ring == found.rings.end()) return has_left;
-    const auto entry = ring->second.find(std::string(key.second));
-    if (entry == ring->second.end()) return has_left;
-    const RingInstance& own = entry->second;
-    const bool lags =
-        own.heartbeat_age(now) > heartbeat_timeout && newest.heartbeat_age(now) <= heartbeat_timeout / 2;
-    return own.state == newest.state && (has_left || (own.token_sum == newest.token_sum && !lags));
+bool is_only_local(const IpAddress& ip) {
+    return ip.is_unspecified() || ip.to_string().starts_with("127.") || ip.to_string() == "::1";
 }
 
 // The addresses and names of the live members. A member is named after its host, with a random
@@ -48,12 +37,8 @@ class Hosts {
 public:
     explicit Hosts(const Observations& seen) {
         for (const ObservedMember& member : seen.members) {
-            if (!member.first_view) continue;
-            for (const auto& [name, entry] : *member.first_view) {
-                if (!entry.is_live()) continue;
-                ips_.insert(entry.address.ip);
-                names_.insert(name);
-                names_.insert(std::string_view(name).substr(0, name.rfind('-')));
+            for (const auto* const view : {&member.first_view, &member.last_view}) {
+                if (*view) add(**view);
             }
         }
     }
@@ -61,39 +46,251 @@ public:
     // An address with a host name tells nothing.
     bool stand_behind(std::string_view id, const RingInstance& instance) const {
         const auto address = SocketAddress::parse(instance.address);
-        return names_.contains(id) || !address || ips_.contains(address->ip);
+        return by_name_.contains(id) || !address || ips_.contains(address->ip);
+    }
+    std::optional<IpAddress> ip_of(std::string_view id) const {
+        const auto found = by_name_.find(id);
+        return found == by_name_.end() ? std::nullopt : std::optional(found->second);
     }
 
 private:
+    void add(const View& view) {
+        for (const auto& [name, entry] : view) {
+            if (!entry.is_live()) continue;
+            ips_.insert(entry.address.ip);
+            by_name_[name] = entry.address.ip;
+            by_name_.emplace(std::string_view(name).substr(0, name.rfind('-')), entry.address.ip);
+        }
+    }
+
     std::set<IpAddress> ips_;
-    std::set<std::string_view> names_;
+    std::map<std::string_view, IpAddress> by_name_;
 };
 
-// Members without rings are guests, and one that has caught up by the end was only late.
-std::vector<std::string> members_that_differ(const Observations& seen, const InstanceKey& key,
-                                             const RingInstance& newest) {
-    std::vector<std::string> differing;
-    bool is_still_so = false;
+// Whether dskit runs on several hosts, as far as we have asked. Guests have no rings.
+bool has_rings_on_several_hosts(const Observations& seen) {
+    std::set<IpAddress> ips;
     for (const ObservedMember& member : seen.members) {
-        if (member.first_rings.rings.empty() || member.last_rings.rings.empty()) continue;
-        const bool agrees = agrees_with(member.last_rings, key, newest, seen.time);
-        is_still_so |= agrees;
-        if (!agrees && !agrees_with(member.first_rings, key, newest, seen.time))
-            differing.push_back(member.name);
+        if (!member.first_rings.rings.empty() && !is_only_local(member.address.ip))
+            ips.insert(member.address.ip);
     }
-    return is_still_so ? differing : std::vector<std::string>();
+    return ips.size() > 1;
+}
+
+// Gives one finding for each cause in one ring.
+class RingDiagnosis {
+public:
+    RingDiagnosis(const Observations& seen, const Hosts& hosts, const std::string& ring,
+                  const NewestInstances& newest, std::vector<Finding>& findings)
+        : seen_(seen), hosts_(hosts), ring_(ring), newest_(newest), findings_(findings) {}
+
+    void find_differences() {
+        Names ids;
+        std::set<std::string> members;
+        for (const auto& [id, instance] : newest_) {
+            const Names differing = members_that_differ(id, *instance);
+            if (!differing.empty()) ids.push_back(id);
+            members.insert(differing.begin(), differing.end());
+        }
+        if (ids.empty()) return;
+        const Names names(members.begin(), members.end());
+        add(Severity::error, "rings-differ", ids,
+            "The " + subject(ids) + state_of(ids) + ", but " + shown(names) + " " +
+                verb("see", names.size()) + " another state, other tokens or an old heartbeat.",
+            "If this lasts, gossip does not reach these members. Look at their logs, for a split cluster, "
+            "and "
+            "for members that do not relay.");
+        findings_.back().members = names;
+    }
+
+    void find_silent_instances() {
+        if (const Names ids = select([&](const auto&, const auto& any) { return is_stale(any); });
+            !ids.empty())
+            add(Severity::warning, "stale-heartbeat", ids,
+                "The last heartbeat of the " + subject(ids) + " was " + age_of(ids) + ".",
+                "Such an instance has stopped, is cut off, has a wrong clock, or has its heartbeats turned "
+                "off. "
+                "The ring's page shows whether it counts as unhealthy; --heartbeat-timeout tells the doctor "
+                "the "
+                "ring's own limit.");
+        const Names ids =
+            select([&](const auto& id, const auto& any) { return !hosts_.stand_behind(id, any); });
+        if (ids.empty()) return;
+        add(Severity::warning, "instance-without-member", ids,
+            "No live member has the name or the IP address of the " + subject(ids) +
+                "; the last heartbeat was " + age_of(ids) + ".",
+            "Such an instance may be restarting, gone for good, or in another part of a split cluster, and "
+            "it "
+            "keeps its tokens. Ask your orchestrator whether it runs before you change the ring.");
+    }
+
+    void find_wrong_addresses() {
+        const std::string advice =
+            "Requests for these instances reach the wrong process. Check instance_addr and "
+            "instance_interface_names in the ring's configuration.";
+        const auto is_local = [&](const auto&, const RingInstance& instance) {
+            const auto address = SocketAddress::parse(instance.address);
+            return address ? is_only_local(address->ip) : instance.address.starts_with("localhost:");
+        };
+        if (const Names ids = select(is_local); !ids.empty() && has_rings_on_several_hosts(seen_))
+            add(Severity::error, "instance-address", ids,
+                "Other hosts cannot reach the " + subject(ids) + " at an address such as " + address_of(ids) +
+                    ".",
+                advice);
+        std::map<std::string, std::set<IpAddress>> hosts_by_address;
+        for (const auto& [id, instance] : newest_) {
+            const auto ip = hosts_.ip_of(id);
+            if (ip && instance->state != RingInstance::left && !is_stale(*instance) &&
+                !is_local(id, *instance))
+                hosts_by_address[instance->address].insert(*ip);
+        }
+        const Names ids =
+            select([&](const auto&, const auto& any) { return hosts_by_address[any.address].size() > 1; });
+        if (!ids.empty())
+            add(Severity::error, "instance-address", ids,
+                "The " + subject(ids) + " run on different hosts, but share addresses such as " +
+                    address_of(ids) + ".",
+                advice);
+    }
+
+    // A ring does not say since when an instance has its state, only when it was registered.
+    void find_passing_states() {
+        constexpr std::int64_t starting_seconds = 45;
+        const Names ids = select([&](const std::string& id, const RingInstance& instance) {
+            const auto has_moved_on = [&](const ObservedMember& member) {
+                const RingInstance* const last = find(member.last_rings, id);
+                return last != nullptr && last->state != instance.state &&
+                       last->heartbeat >= instance.heartbeat;
+            };
+            return instance.state != 0 && !is_stale(instance) && hosts_.stand_behind(id, instance) &&
+                   instance.registered <= seen_.time - starting_seconds &&
+                   std::ranges::none_of(seen_.members, has_moved_on);
+        });
+        if (ids.empty()) return;
+        add(Severity::warning, "instance-state", ids,
+            "The " + subject(ids) + state_of(ids) + " throughout the check.",
+            "Only active instances take writes. This is normal during a rollout; if it lasts, look at their "
+            "logs.");
+    }
+
+private:
+    bool is_stale(const RingInstance& instance) const {
+        return instance.heartbeat_age(seen_.time) > seen_.heartbeat_timeout;
+    }
+
+    // The latest heartbeat comes first, so that old entries do not hide a recent failure.
+    template <class Test>
+    Names select(const Test& test) const {
+        Names ids;
+        for (const auto& [id, instance] : newest_) {
+            if (instance->state != RingInstance::left && test(id, *instance)) ids.push_back(id);
+        }
+        std::ranges::stable_sort(ids, std::greater(),
+                                 [&](const std::string& id) { return newest_.at(id)->heartbeat; });
+        return ids;
+    }
+
+    std::string subject(const Names& ids) const {
+        if (ids.size() == 1) return "instance " + shown(ids) + " of ring " + shown(ring_);
+        return std::to_string(ids.size()) + " instances " + shown(ids) + " of ring " + shown(ring_);
+    }
+    std::string address_of(const Names& ids) const { return shown(newest_.at(ids.front())->address); }
+    std::string age_of(const Names& ids) const {
+        const std::string latest = newest_.at(ids.front())->heartbeat_age_text(seen_.time);
+        const std::string earliest = newest_.at(ids.back())->heartbeat_age_text(seen_.time);
+        return latest == earliest ? latest : latest + " for the first, and " + earliest + " for the last";
+    }
+    std::string state_of(const Names& ids) const {
+        std::set<std::string> states;
+        for (const std::string& id : ids) states.insert(newest_.at(id)->state_name());
+        return (ids.size() == 1 ? " is " : " are ") + shown(Names(states.begin(), states.end()));
+    }
+
+    void add(Severity severity, std::string_view kind, const Names& ids, std::string problem,
+             std::string advice) {
+        findings_.push_back({severity, kind, {}, std::move(problem), std::move(advice), ids});
+    }
+
+    const RingInstance* find(const transports::Rings& found, const std::string& id) const {
+        const auto ring = found.rings.find(ring_);
+        if (ring == found.rings.end()) return nullptr;
+        const auto entry = ring->second.find(id);
+        return entry == ring->second.end() ? nullptr : &entry->second;
+    }
+
+    // An instance that has left is the same as none. The latest heartbeat may still be on its way.
+    bool agrees(const RingInstance* own, const RingInstance& newest) const {
+        const bool has_left = newest.state == RingInstance::left;
+        if (own == nullptr) return has_left;
+        const bool lags =
+            own->heartbeat_age(seen_.time) - seen_.heartbeat_timeout / 2 > newest.heartbeat_age(seen_.time);
+        return own->state == newest.state && (has_left || (own->token_sum == newest.token_sum && !lags));
+    }
+
+    // Members without rings are guests, and one that has caught up by the end was only late.
+    Names members_that_differ(const std::string& id, const RingInstance& newest) const {
+        Names differing;
+        bool is_still_so = false;
+        for (const ObservedMember& member : seen_.members) {
+            if (member.first_rings.rings.empty() || member.last_rings.rings.empty()) continue;
+            const bool agrees_now = agrees(find(member.last_rings, id), newest);
+            is_still_so |= agrees_now;
+            if (!agrees_now && !agrees(find(member.first_rings, id), newest))
+                differing.push_back(member.name);
+        }
+        return is_still_so ? differing : Names();
+    }
+
+    const Observations& seen_;
+    const Hosts& hosts_;
+    const std::string& ring_;
+    const NewestInstances& newest_;
+    std::vector<Finding>& findings_;
+};
+
+// A partition counts only if no member knows better, at either time.
+void diagnose_partitions(const Observations& seen, std::vector<Finding>& findings) {
+    std::map<std::string, std::map<std::int32_t, bool>> is_sound;
+    for (const ObservedMember& member : seen.members) {
+        for (const transports::Rings* const found : {&member.first_rings, &member.last_rings}) {
+            for (const auto& [ring, partitions] : found->partitions) {
+                for (const auto& [id, partition] : partitions)
+                    is_sound[ring][id] |=
+                        partition.state != transports::RingPartition::active || !partition.owners.empty();
+            }
+        }
+    }
+    for (const auto& [ring, partitions] : is_sound) {
+        Names ids;
+        for (const auto& [id, is_owned] : partitions) {
+            if (!is_owned) ids.push_back(std::to_string(id));
+        }
+        if (ids.empty()) continue;
+        findings.push_back({.severity = Severity::error,
+                            .kind = "partition-without-owner",
+                            .members = {},
+                            .problem = "No instance owns the active " +
+                                       std::string(ids.size() == 1 ? "partition " : "partitions ") +
+                                       shown(ids) + " of ring " + shown(ring) + ".",
+                            .advice =
+                                "An active partition is written to, and only its owners read it. Find out "
+                                "whether its owner is restarting, or was scaled away while it was active.",
+                            .instances = ids});
+    }
 }
 
 void diagnose_unreadable_rings(const Observations& seen, std::vector<Finding>& findings) {
+    std::map<std::string, Names> by_error;
     for (const ObservedMember& member : seen.members) {
-        if (member.rings_error.empty()) continue;
+        if (!member.rings_error.empty()) by_error[member.rings_error].push_back(member.name);
+    }
+    for (const auto& [error, members] : by_error) {
         findings.push_back(
             {.severity = Severity::warning,
              .kind = "rings-unreadable",
-             .members = {member.name},
-             .problem = "The rings of " + shown(member) + " cannot be read: " + member.rings_error + ".",
-             .advice = "They were not compared with those of other members. If it runs dskit, look at its "
-                       "log and its ring pages."});
+             .members = members,
+             .problem = "The rings of " + shown(members) + " cannot be read: " + error + ".",
+             .advice = "The doctor has not checked them. The members' own ring pages show them."});
     }
 }
 
@@ -101,43 +298,18 @@ void diagnose_unreadable_rings(const Observations& seen, std::vector<Finding>& f
 
 void diagnose_rings(const Observations& seen, std::vector<Finding>& findings) {
     diagnose_unreadable_rings(seen, findings);
-    const auto newest = newest_instances(seen);
-    if (newest.empty()) return;
+    diagnose_partitions(seen, findings);
+    const auto rings = newest_instances(seen);
+    if (rings.empty()) return;
     const Hosts hosts(seen);
-    for (const auto& [key, instance] : newest) {
-        const std::string subject = "instance " + shown(key.second) + " of ring " + shown(key.first);
-        if (auto differing = members_that_differ(seen, key, *instance); !differing.empty()) {
-            std::string problem = "The " + subject + " is " + instance->state_name() + ", but " +
-                                  shown(differing) + " " + verb("see", differing.size()) +
-                                  " another state, other tokens or an old heartbeat.";
-            findings.push_back(
-                {.severity = Severity::error,
-                 .kind = "rings-differ",
-                 .members = std::move(differing),
-                 .problem = std::move(problem),
-                 .advice = "Gossip does not reach these members. Look at their logs, and for members "
-                           "that do not relay."});
-        }
-        if (instance->state == RingInstance::left) continue;
-        if (instance->heartbeat_age(seen.time) > heartbeat_timeout) {
-            findings.push_back(
-                {.severity = Severity::warning,
-                 .kind = "stale-heartbeat",
-                 .members = {},
-                 .problem = "The last heartbeat of the " + subject + " was " +
-                            instance->heartbeat_age_text(seen.time) + ".",
-                 .advice = "Restart the instance. If it is gone for good, forget it on the ring's page. "
-                           "Or its clock is wrong, or heartbeats are turned off."});
-        }
-        if (!hosts.stand_behind(key.second, *instance)) {
-            findings.push_back({.severity = Severity::warning,
-                                .kind = "instance-without-member",
-                                .members = {},
-                                .problem = "No live member has the name or the IP address of the " + subject +
-                                           " (" + shown(instance->address) + ").",
-                                .advice = "If the instance is gone, forget it on the ring's page: until "
-                                          "then, it keeps its tokens."});
-        }
+    // The rings of a split cluster differ, too.
+    const bool is_split = std::ranges::count(findings, "views-differ", &Finding::kind) > 1;
+    for (const auto& [ring, newest] : rings) {
+        RingDiagnosis diagnosis(seen, hosts, ring, newest, findings);
+        if (!is_split) diagnosis.find_differences();
+        diagnosis.find_silent_instances();
+        diagnosis.find_wrong_addresses();
+        diagnosis.find_passing_states();
     }
 }
 

@@ -40,7 +40,7 @@ StreamAnswer meaning(const Error& why, bool is_connected) {
          {Errc::decrypt_failed, Errc::not_encrypted, Errc::not_decryptable, Errc::remote_error}) {
         if (why.code == code) return StreamAnswer::other_key;
     }
-    return StreamAnswer::not_memberlist;
+    return why.code == Errc::limit_exceeded ? StreamAnswer::too_large : StreamAnswer::not_memberlist;
 }
 
 std::optional<Listed> listed(const wire::PushNodeState& node) {
@@ -60,7 +60,7 @@ bool take_members(const wire::StreamMessage& answer, StreamReply& reply) {
     if (state == nullptr) return false;
     reply.view.emplace();
     reply.is_alertmanager = is_alertmanager_state(state->user_state);
-    if (auto rings = transports::read_rings(state->user_state)) {
+    if (auto rings = transports::read_rings(state->user_state, false)) {
         reply.rings = std::move(*rings);
     } else {
         reply.rings_error = rings.error().message();

@@ -85,15 +85,16 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
                                             [&](const auto& name) { return answering.contains(name); });
         std::vector<std::string> concerned = blind;
         concerned.insert(concerned.end(), names.begin(), names.end());
-        findings.push_back(
-            {.severity = is_certain ? Severity::error : Severity::warning,
-             .kind = "views-differ",
-             .members = std::move(concerned),
-             .problem = shown(blind) + " " + (blind.size() == 1 ? "does" : "do") + " not see " +
-                        shown(names) + ", although " + (is_certain ? answer_text(names) : "") +
-                        "others list " + (names.size() == 1 ? "it" : "them") + " as alive.",
-             .advice = "Check the network between them. If it works, make a member on one side join a member "
-                       "on the other (memberlist-agent join HOST:PORT)."});
+        findings.push_back({.severity = is_certain ? Severity::error : Severity::warning,
+                            .kind = "views-differ",
+                            .members = std::move(concerned),
+                            .problem = shown(blind) + " " + (blind.size() == 1 ? "does" : "do") +
+                                       " not see " + shown(names) + ", although " +
+                                       (is_certain ? answer_text(names) : "") + "others list " +
+                                       (names.size() == 1 ? "it" : "them") + " as alive.",
+                            .advice = "Check the network between them. If it works and they are meant to be "
+                                      "one cluster, make a member on one side join a member "
+                                      "on the other (memberlist-agent join HOST:PORT)."});
     }
 }
 

@@ -17,8 +17,8 @@
 #include "band.hpp"
 #include "common/command_line.hpp"
 #include "common/parser.hpp"
-#include "common/small_file.hpp"
 #include "common/write_back.hpp"
+#include "files/small_file.hpp"
 #include "measure.hpp"
 #include "progress.hpp"
 #include "sim/experiments/sizing.hpp"
@@ -119,7 +119,7 @@ std::vector<std::string> files_of(const std::vector<std::string>& paths) {
 }
 
 std::string read(const std::string& file) {
-    auto text = tools::read_text_file(file);
+    auto text = read_text_file(file);
     if (!text) throw ScenarioError(file + ": " + text.error().message());
     return std::move(*text);
 }

@@ -89,14 +89,14 @@ class Alertmanager:
         cluster = self.call("status")["cluster"]
         return bool(cluster["status"] == "ready" and len(cluster["peers"]) == 2 + ADDED)
 
-    def add_silence(self, number: int) -> str:
+    def add_silence(self, number: int, comment: str = "maintenance") -> str:
         now = datetime.now(UTC)
         silence = {
             "matchers": [{"name": "host", "value": f"db-{number}", "isRegex": False}],
             "startsAt": now.isoformat(),
             "endsAt": (now + timedelta(hours=3)).isoformat(),
             "createdBy": "guest",
-            "comment": "maintenance",
+            "comment": comment,
         }
         return str(self.call("silences", silence)["silenceID"])
 

@@ -13,10 +13,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 import alertmanager
-import consul
 import dskit
 from harness import Figure, Run
 
+import consul
 import serf
 
 PARTS: dict[str, Callable[[Run], list[Figure]]] = {

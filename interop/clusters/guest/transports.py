@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 import threading
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from socketserver import BaseRequestHandler, ThreadingTCPServer
 from typing import Any
@@ -18,6 +18,7 @@ from alertmanager import Alertmanager, Webhook, use_tls
 from certificates import Certificates
 from dskit import DskitNode
 from harness import HTTP, WARNING, Run, read_metric
+from healthy import check_alertmanager, check_dskit
 
 LABEL = ["--label", "blue"]
 
@@ -199,8 +200,9 @@ def prepare(kind: str, bin_folder: str, dskit_node: str, folder: Path) -> Run:
     folder.mkdir()
     program = dskit_node if kind.startswith("dskit") else "prometheus-alertmanager"
     run = Run(program, f"{bin_folder}/memberlist-agent", [], 0, folder)
-    if kind == "alertmanager-tls":
+    if kind.startswith("alertmanager-tls"):
         use_tls(run)
+    if kind.startswith("alertmanager"):
         return run
     run.agent_flags = ["--transport", "dskit"]
     if kind == "dskit-tls-label":
@@ -220,15 +222,18 @@ def main(bin_folder: str, dskit_node: str, seconds: str) -> int:
         signal.signal(number, signal.default_int_handler)
     folder = Path(tempfile.mkdtemp(prefix="interop-transports."))
     kinds = ("dskit", "dskit-tls-label", "dskit-snappy", "alertmanager-tls")
-    runs = {kind: prepare(kind, bin_folder, dskit_node, folder / kind) for kind in kinds}
+    large = {"dskit-large": check_dskit, "alertmanager-large": check_alertmanager, "alertmanager-tls-large": check_alertmanager}
+    runs = {kind: prepare(kind, bin_folder, dskit_node, folder / kind) for kind in (*kinds, *large)}
     pool = ThreadPoolExecutor(len(kinds) + 1)  # Run.stop() ends its threads
     failed = []
     try:
-        trials = [pool.submit(Trial(run, 9100 + 100 * i).run_all, int(seconds)) for i, run in enumerate(runs.values())]
+        trials = [pool.submit(Trial(runs[kind], 9100 + 100 * i).run_all, int(seconds)) for i, kind in enumerate(kinds)]
         trials.append(pool.submit(refuse_http2, bin_folder))
-        for kind, trial in zip((*kinds, "HTTP/2"), trials, strict=True):
+        wait(trials)  # the large states would starve them
+        trials += [pool.submit(check, runs[kind], 9600 + 10 * i) for i, (kind, check) in enumerate(large.items())]
+        for kind, trial in zip((*kinds, "HTTP/2", *large), trials, strict=True):
             error = trial.exception()
-            print(f"{kind:<20}{error or 'ok'}")
+            print(f"{kind:<24}{error or 'ok'}")
             failed += [kind] if error else []
     except KeyboardInterrupt:
         failed.append("interrupted")

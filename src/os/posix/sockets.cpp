@@ -113,16 +113,15 @@ int await_sockets(std::span<pollfd> sockets, std::chrono::milliseconds time) {
 }
 
 std::vector<InterfaceAddress> interface_addresses() {
-    constexpr unsigned wanted_flags = IFF_UP | IFF_RUNNING;
     ifaddrs* list = nullptr;
     if (::getifaddrs(&list) != 0) return {};
     const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owner(list, &::freeifaddrs);
     std::vector<InterfaceAddress> addresses;
     for (const ifaddrs* entry = list; entry != nullptr; entry = entry->ifa_next) {
-        if (entry->ifa_addr == nullptr || (entry->ifa_flags & wanted_flags) != wanted_flags) continue;
+        if (entry->ifa_addr == nullptr || (entry->ifa_flags & IFF_UP) == 0) continue;
         const int family = entry->ifa_addr->sa_family;
         if (family != AF_INET && family != AF_INET6) continue;
-        addresses.push_back({entry->ifa_name, {}});
+        addresses.push_back({entry->ifa_name, {}, (entry->ifa_flags & IFF_RUNNING) != 0});
         std::memcpy(&addresses.back().address, entry->ifa_addr,
                     family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
     }

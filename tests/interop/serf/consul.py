@@ -73,6 +73,8 @@ def check(options, folder, nodes):
     line = next(line.split() for line in server.must("members").splitlines() if line.startswith("cpp-1"))
     if line[2:6] != ["alive", "client", "1.14.11", "2"]:
         raise Failed(f"consul members says {line}")
+    if "no problems found" not in (text := run([first.program, "doctor", "--control", first.control])[1]):
+        raise Failed(f"doctor: {text}")
     for change in (f"-install={NEW_KEY}", f"-use={NEW_KEY}", f"-remove={KEY}"):
         server.must("keyring", change)
     if f"{NEW_KEY} [3/3]" not in (text := server.must("keyring", "-list")):

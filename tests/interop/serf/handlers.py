@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""handlers.py BIN at_exit|long_answer|process_1
+"""handlers.py BIN at_exit|long_answer|process_1|pre_stop|inheritance
 
 Checks the event handlers of a real agent: when it stops, when they answer at length, and when it is process 1, as in a container."""
 import pathlib
+import resource
 import sys
 import tempfile
 
@@ -52,11 +53,34 @@ def process_1(node: CppNode, folder: pathlib.Path) -> int:
     return 0
 
 
+def pre_stop(node: CppNode, _folder: pathlib.Path) -> int:
+    """The command leave, in the container of an agent that is process 1, is not killed by the agent's end."""
+    unshare = ["unshare", "--pid", "--kill-child"]
+    if run([*unshare, "true"])[0] != 0:
+        print("SKIPPED: no namespace for processes can be created")
+        return 77
+    node.launch([*unshare, node.program, "--name", node.member, "--bind", node.address, "--control", node.control])
+    node.await_answer("stats")
+    code, text = run(["nsenter", f"--pid=/proc/{node.process.pid}/ns/pid_for_children", node.program, "leave", "--control", node.control])
+    if code != 0:
+        raise Failed(f"leave ended with {code}: {text}")
+    return 0
+
+
+def inheritance(node: CppNode, _folder: pathlib.Path) -> int:
+    """A handler has the limit on open files with which the agent was started."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (777, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+    node.start("--event-handler", "query=echo limit $(ulimit -n)")
+    wait_until("the handler has the old limit", lambda: "limit 777" in str(node.must("query", "limit")))
+    return 0
+
+
 def main() -> int:
     with tempfile.TemporaryDirectory(prefix="handlers.") as folder:
         node = CppNode(f"{sys.argv[1]}/memberlist-agent", f"{folder}/us", "us")
         try:
-            code = {"at_exit": at_exit, "long_answer": long_answer, "process_1": process_1}[sys.argv[2]](node, pathlib.Path(folder))
+            code = {"at_exit": at_exit, "long_answer": long_answer, "process_1": process_1, "pre_stop": pre_stop,
+                    "inheritance": inheritance}[sys.argv[2]](node, pathlib.Path(folder))
         except Failed as failure:
             print(f"FAIL: {failure}")
             return 1

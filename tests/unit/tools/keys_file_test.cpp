@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "agent/options/flag_values.hpp"
-#include "common/small_file.hpp"
+#include "files/small_file.hpp"
 #include "support/catch.hpp"
 
 using namespace memberlist;
@@ -79,19 +79,19 @@ TEST_CASE("a file with many keys is read completely") {
 
 TEST_CASE("a file above its limit is refused, not cut") {
     const TemporaryPath file;
-    CHECK(tools::read_file(file.write("12345"), 5).value() == "12345");
-    CHECK(tools::read_file(file.path(), 4).error().message() == "must be a file of at most 4 bytes");
-    CHECK(tools::read_file(file.write(std::string(1024 * 1024, 'x'))).value().size() == 1024 * 1024);
-    CHECK_FALSE(tools::read_file(file.write(std::string(1024 * 1024 + 1, 'x'))));
+    CHECK(read_file(file.write("12345"), 5).value() == "12345");
+    CHECK(read_file(file.path(), 4).error().message() == "must be a file of at most 4 bytes");
+    CHECK(read_file(file.write(std::string(1024 * 1024, 'x'))).value().size() == 1024 * 1024);
+    CHECK_FALSE(read_file(file.write(std::string(1024 * 1024 + 1, 'x'))));
 }
 
 TEST_CASE("a pipe that nobody writes to, a folder or a device in the place of a file is refused") {
     const TemporaryPath pipe;
     REQUIRE(::mkfifo(pipe.path().c_str(), 0600) == 0);
     for (const std::string& path : {pipe.path(), std::string("/"), std::string("/dev/zero")}) {
-        CHECK_THAT(tools::read_file(path).error().message(), Catch::Contains("must be a regular file"));
+        CHECK_THAT(read_file(path).error().message(), Catch::Contains("must be a regular file"));
     }
-    CHECK_THAT(tools::read_file(pipe.path() + "x").error().message(), Catch::Contains("No such file"));
+    CHECK_THAT(read_file(pipe.path() + "x").error().message(), Catch::Contains("No such file"));
 }
 
 TEST_CASE("rereading makes the ring hold the keys of the file") {

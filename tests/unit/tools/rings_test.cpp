@@ -22,8 +22,11 @@ Observations cluster_with_ring() {
     seen.time = now;
     transports::Rings found;
     for (const char* const id : {"a", "b"})
-        found.rings["ring"][id] = {
-            .address = "192.0.2.1:9095", .zone = "", .heartbeat = now - 5, .tokens = 4, .share = 0.5};
+        found.rings["ring"][id] = {.address = id + std::string(":9095"),
+                                   .zone = "",
+                                   .heartbeat = now - 5,
+                                   .tokens = 4,
+                                   .share = 0.5};
     for (std::size_t i = 0; i < 2; ++i) seen.members[i].first_rings = seen.members[i].last_rings = found;
     return seen;
 }
@@ -36,9 +39,11 @@ void set_everywhere(Observations& seen, const std::string& id, const RingInstanc
 
 TEST_CASE("a heartbeat is stale only if no member has a recent one", "[tools]") {
     Observations seen = cluster_with_ring();
-    seen.members[0].first_rings.rings["ring"]["b"].heartbeat = now - 600;
+    seen.members[0].first_rings.rings["ring"]["b"].heartbeat = now - 6'000;
     CHECK(diagnose(seen).empty());
     seen.members[1].first_rings.rings["ring"]["b"].heartbeat = now - 300;
+    CHECK(diagnose(seen).empty());  // Mimir's chart allows ten minutes
+    seen.heartbeat_timeout = 60;
     CHECK(only_finding(seen).problem == "The last heartbeat of the instance b of ring ring was 5m ago.");
     set_everywhere(seen, "b",
                    {.address = "", .zone = "", .state = RingInstance::left, .heartbeat = now - 200});
@@ -72,6 +77,54 @@ TEST_CASE("rings differ if a member has other tokens, or gets no heartbeats", "[
     SECTION("heartbeats") { instance.heartbeat = now - 600; }
     seen.members[1].last_rings = seen.members[1].first_rings;
     CHECK(only_finding(seen).kind == "rings-differ");
+}
+
+TEST_CASE("old entries share a finding, and do not hide a recent failure", "[tools]") {
+    Observations seen = cluster_with_ring();
+    for (int i = 0; i < 500; ++i)
+        set_everywhere(seen, "old-" + std::to_string(i),
+                       {.address = "old:1", .zone = "", .heartbeat = now - 86'400});
+    set_everywhere(seen, "recent", {.address = "recent:1", .zone = "", .heartbeat = now - 700});
+    const Finding finding = only_finding(seen);
+    CHECK_THAT(finding.problem, Contains("501 instances recent, old-0"));
+    CHECK_THAT(finding.advice, !Contains("estart") && !Contains("forget"));
+    CHECK(finding.instances.size() == 501);
+}
+
+TEST_CASE("instances on different hosts need addresses of their own", "[tools]") {
+    Observations seen = cluster_with_ring();
+    const std::string address = GENERATE("127.0.0.1:9095", "[::]:9095", "172.17.0.2:9095");
+    for (const char* const id : {"a", "b"})
+        set_everywhere(seen, id, {.address = address, .zone = "", .heartbeat = now});
+    CHECK(only_finding(seen).kind == "instance-address");
+    CHECK_THAT(only_finding(seen).problem, Contains(address));
+}
+
+TEST_CASE("an instance that is not active is mentioned, unless it has just started", "[tools]") {
+    Observations seen = cluster_with_ring();
+    set_everywhere(seen, "a",
+                   {.address = "a:1", .zone = "", .state = 3, .heartbeat = now, .registered = now - 9});
+    CHECK(diagnose(seen).empty());
+    seen.time += 60;
+    CHECK(only_finding(seen).problem == "The instance a of ring ring is joining throughout the check.");
+}
+
+TEST_CASE("an active partition lacks an owner only if no member knows one", "[tools]") {
+    // Partitions 0 and 1 are active, and the owner of 1 is deleted.
+    const Bytes state = test::from_hex(
+        "00000046 0a0170 1a11 706172746974696f6e52696e6744657363 122e 2cac"
+        "0a0908001205 0a0101 1002  0a0908011205 0a0102 1002  12090a01611204 08001001  12090a01621204 "
+        "08011002");
+    Observations seen = cluster_with_ring();
+    const transports::Rings found = transports::read_rings(state).value();
+    CHECK(ring_tables(found, now) ==
+          std::vector<std::string>{"ring p: 2 partitions", "PARTITION  STATE   SINCE  OWNERS  TOKENS  SHARE",
+                                   "0          active  never  a       1       100.0%",
+                                   "1          active  never  -       1       0.0%"});
+    seen.members[0].first_rings.partitions = found.partitions;
+    CHECK(only_finding(seen).problem == "No instance owns the active partition 1 of ring p.");
+    seen.members[1].last_rings.partitions["p"][1] = {.state = 2, .owners = {"b"}};
+    CHECK(diagnose(seen).empty());
 }
 
 TEST_CASE("without UDP, no finding blames it", "[tools]") {

@@ -12,9 +12,9 @@
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
-#include "common/descriptor.hpp"
-#include "common/saved_text.hpp"
 #include "common/text_codec.hpp"
+#include "files/descriptor.hpp"
+#include "files/saved_text.hpp"
 #include "scratch_folder.hpp"
 #include "support/eventually.hpp"
 
@@ -106,10 +106,10 @@ TEST_CASE("metadata, tags and options are the same however their files were save
 }
 
 TEST_CASE("UTF-16 is converted beyond ASCII, and refused with the line if it is broken", "[tools]") {
-    CHECK(tools::decode_text("\xff\xfe\xfc\0\xac\x20\x3d\xd8\0\xde"s).value() == "ü€😀");
+    CHECK(decode_text("\xff\xfe\xfc\0\xac\x20\x3d\xd8\0\xde"s).value() == "ü€😀");
     for (const std::string& broken : {"\xff\xfe\n\0\x3d\xd8"s, "\xff\xfe\n\0x"s})
-        CHECK_THAT(tools::decode_text(broken).error().message(), Contains("line 2 is invalid UTF-16"));
-    CHECK_THAT(tools::decode_text("a\r\nb\0"s).error().message(), Contains("line 2 has a zero byte"));
+        CHECK_THAT(decode_text(broken).error().message(), Contains("line 2 is invalid UTF-16"));
+    CHECK_THAT(decode_text("a\r\nb\0"s).error().message(), Contains("line 2 has a zero byte"));
 }
 
 TEST_CASE("binary metadata stays untouched, and so does a binary key for the RPC", "[tools]") {
@@ -180,7 +180,7 @@ TEST_CASE("a pipe is read to its end at the start, and never again", "[tools][lo
         std::filesystem::remove(folder.path());
         REQUIRE(::mkfifo(folder.path().c_str(), 0600) == 0);
         // The writer is there before the agent looks, and stays until it has written everything.
-        auto held = std::make_unique<tools::Descriptor>(::open(folder.path().c_str(), O_RDWR));
+        auto held = std::make_unique<Descriptor>(::open(folder.path().c_str(), O_RDWR));
         const std::jthread writer([&] {
             folder.write(std::string(300'000, '\n') + content);  // more than a pipe holds
             held.reset();
@@ -199,7 +199,7 @@ TEST_CASE("a pipe is read to its end at the start, and never again", "[tools][lo
 TEST_CASE("a pipe whose writer has failed is not taken for an empty configuration", "[tools][loopback]") {
     std::array<int, 2> ends{};
     REQUIRE(::pipe(ends.data()) == 0);
-    const tools::Descriptor output(ends[0]);
+    const Descriptor output(ends[0]);
     ::close(ends[1]);
     CHECK_THAT(start_with({"--config", "/dev/fd/" + std::to_string(ends[0])}).errors,
                Contains("nothing came through it"));

@@ -13,7 +13,7 @@
 #include <csignal>
 #include <functional>
 
-#include "common/descriptor.hpp"
+#include "files/descriptor.hpp"
 #include "scratch_folder.hpp"
 #include "support/hex.hpp"
 
@@ -42,7 +42,7 @@ bool gives_up_root() { return ::geteuid() != 0 || ::setuid(other_user) == 0; }
 
 TEST_CASE("a file that is named by its descriptor gets every change", "[tools]") {
     const ScratchFolder folder;
-    const tools::Descriptor file(::open(folder.write("old").c_str(), O_RDONLY | O_CLOEXEC));
+    const Descriptor file(::open(folder.write("old").c_str(), O_RDONLY | O_CLOEXEC));
     for (const char* const text : {"the first", "second"}) {
         REQUIRE(write_back("/dev/fd/" + std::to_string(file.number()), text));
         CHECK(folder.read() == text);

@@ -1,4 +1,5 @@
 // Whom a node trusts, and what it says about the others.
+#include "transports/tls_contexts.hpp"
 #include "unit/transports/test_nodes.hpp"
 
 namespace memberlist::transports::tls_test {
@@ -32,6 +33,31 @@ TEST_CASE("each fault of a server's certificate has its own error") {
     SECTION("a name that only its subject has") {
         client.server_name = "node";
         expected = TlsErrc::wrong_name;
+    }
+    SECTION("any name, but not any CA") {
+        client.verifies_names = false;
+        const bool is_ours = GENERATE(true, false);
+        server = (is_ours ? ours : theirs).issue("server", "subjectAltName=DNS:elsewhere");
+        if (!is_ours) expected = TlsErrc::unknown_ca;
+    }
+    SECTION("a final dot, and any purpose") {
+        ours.issue("server", "subjectAltName=DNS:gossip\nextendedKeyUsage=anyExtendedKeyUsage");
+        client.server_name = "gossip.";
+    }
+    SECTION("an issuer that is no CA") {
+        ours.issue("middle", "basicConstraints=CA:FALSE");
+        ours.issue("server");
+        ours.sign(
+            "-req -in request -subj /CN=leaf -CA middle.pem -CAkey middle.key -extfile extensions -out "
+            "leaf.pem",
+            2);
+        ours.folder.write(ours.folder.read("leaf.pem") + ours.folder.read("middle.pem"), "server.pem");
+        expected = TlsErrc::bad_certificate;
+    }
+    SECTION("a damaged bundle with two authorities of one name") {
+        ours.issue("server", "subjectAltName=IP:127.0.0.1\nauthorityKeyIdentifier=none");
+        const std::string other = Authority().folder.read("ca.pem");
+        ours.folder.write(other + other.substr(0, 200) + "\n" + ours.folder.read("ca.pem"), "ca.pem");
     }
     SECTION("only for clients") {
         ours.issue("server", "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=clientAuth");
@@ -68,6 +94,46 @@ TEST_CASE("certificates that are only for servers work if clients are not verifi
     const TestNode seed("seed", framing, load(options));
     const std::error_code error = TestNode("joiner", framing, load(options)).join(seed);
     CHECK(error == (options.verifies_clients ? TlsErrc::refused_by_peer : std::error_code()));
+}
+
+TEST_CASE("a node may have one certificate for each role") {
+    const Authority ours;
+    TlsOptions options = ours.issue("server", "subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth");
+    const TlsOptions client = ours.issue("client", "extendedKeyUsage=clientAuth");
+    options.client_certificate_file = client.certificate_file;
+    options.client_key_file = client.key_file;
+    const TestNode seed("seed", framing, load(options));
+    CHECK_FALSE(TestNode("joiner", framing, load(options)).join(seed));
+}
+
+TEST_CASE("a running node uses a renewed certificate by itself") {
+    const Authority ours;
+    const auto tls = load(ours.issue("server", "subjectAltName=IP:127.0.0.2", 1));
+    const TestNode seed("seed", framing, tls);
+    const auto expiry = tls->expiry();
+    ours.issue("server");
+    REQUIRE(test::eventually([&] { return tls->expiry() > expiry; }));
+    CHECK_FALSE(TestNode("joiner", framing, load(ours.issue("client"))).join(seed));
+}
+
+TEST_CASE("expiry and a failed renewal are warned of, once an hour") {
+    using namespace std::chrono_literals;
+    const Authority ours;
+    TlsContexts tls(ours.issue("node"), false);
+    REQUIRE(tls.reload());
+    CHECK(tls.renew(tls.expiry() - 5h).empty());
+    CHECK_THAT(tls.renew(tls.expiry() - 4h), Contains("expires within 4 h"));
+    CHECK(tls.renew(tls.expiry() - 4h + 5s).empty());
+    const std::string authority = ours.folder.read("ca.pem");
+    ours.folder.write(authority + authority.substr(0, 200), "ca.pem");
+    CHECK_THAT(tls.renew({}), Contains("keeping the previous") && Contains("cut short"));
+    const auto of_leaf = tls.expiry();
+    ours.sign("-in ca.pem -key ca.key -out short.pem", 1);
+    ours.folder.write(ours.folder.read("short.pem") + Authority("next").folder.read("ca.pem"), "ca.pem");
+    CHECK(tls.renew({}).empty());
+    CHECK(tls.expiry() < of_leaf);
+    ours.folder.write("", "node.key");
+    CHECK_THAT(tls.renew(tls.expiry()), Contains("has expired") && Contains("holds no private key"));
 }
 
 TEST_CASE("a node with TLS and one without name each other's fault") {

@@ -8,6 +8,7 @@
 #include "agent/options/flag_values.hpp"
 #include "agent/system/control_socket.hpp"
 #include "common/command_line.hpp"
+#include "common/endpoints.hpp"
 #include "common/text_codec.hpp"
 #include "debug/packet_socket.hpp"
 #include "doctor/observer.hpp"
@@ -27,6 +28,7 @@ struct DoctorOptions {
     std::optional<std::size_t> packet_bytes;
     std::string control;          // empty: not given
     std::uint16_t http_port = 0;  // 0: remote agents are not asked
+    std::optional<Duration> heartbeat_timeout;
     bool as_json = false;
     bool has_transport = false;
 };
@@ -45,7 +47,8 @@ tools::Manual doctor_manual() {
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
             "does not join the cluster or change anything in it. If the cluster may have split, pass one "
-            "member from each side. With --transport dskit or alertmanager-tls, it asks only over streams, "
+            "member from each side, or a name for all. With --transport dskit or alertmanager-tls, it asks "
+            "only over streams, "
             "and so does not test the paths between members.\n"
             "\n"
             "Without TARGET, it starts at the agent that runs on this host, and uses that agent's keys, "
@@ -62,8 +65,7 @@ tools::Manual doctor_manual() {
 
 // Returns why `text` is not an address, or nothing if it is.
 std::string check_target(const std::string& text) {
-    const auto parts = HostPort::parse(text);
-    if (parts && parts->port != 0) return {};
+    if (parse_seeds(text)) return {};
     return "must be HOST[:PORT] with a port from 1 to 65535" + tools::but_not(text);
 }
 
@@ -104,6 +106,10 @@ void add_options(CLI::App& app, DoctorOptions& options) {
         app, "--udp-buffer-size", "BYTES", parse_packet_bytes,
         [&](std::size_t bytes) { options.packet_bytes = bytes; },
         "Size of the largest packets that the members send (default 1400)");
+    add_parsed(
+        app, "--heartbeat-timeout", "DURATION", parse_duration,
+        [&](Duration time) { options.heartbeat_timeout = time; },
+        "Age at which a heartbeat in dskit's rings is stale (default 10m, as in Mimir's Helm chart)");
     add_number(
         app, "--http-port", "PORT", {1, 65'535},
         [&](std::uint64_t port) { options.http_port = static_cast<std::uint16_t>(port); },
@@ -137,6 +143,7 @@ void complete_route(const tools::RouteOptions& of_agent, DoctorOptions& options)
     if (!options.has_transport) route.framing = of_agent.framing;
     if (!route.framing) return;
     route.tls.verifies_clients = route.tls.verifies_clients && of_agent.tls.verifies_clients;
+    route.tls.verifies_names = route.tls.verifies_names && of_agent.tls.verifies_names;
     for (const tools::TlsOption& option : tools::tls_options) {
         if ((route.tls.*option.field).empty()) route.tls.*option.field = of_agent.tls.*option.field;
     }
@@ -185,8 +192,14 @@ int diagnose(DoctorOptions& options) {
     if (route->framing && options.observe.tests_way_back)
         tools::complain(program, tools::way_back_warning(*route->framing));
     options.observe.route = *route;
+    // During a change of labels, a member that accepts ours may answer with another.
+    options.observe.frame.accept_any_label = true;
     options.observe.packet_bytes = options.packet_bytes.value_or(options.observe.packet_bytes);
+    for (const std::string& list : std::exchange(options.observe.targets, {}))
+        std::ranges::move(tools::split_seeds(list), std::back_inserter(options.observe.targets));
     tools::Observations seen = tools::observe(options.observe);
+    if (options.heartbeat_timeout)
+        seen.heartbeat_timeout = *options.heartbeat_timeout / std::chrono::seconds(1);
     if (options.http_port != 0) ask_agents(options.http_port, options.observe.timeout, seen.members);
     const auto findings = tools::diagnose(seen);
     if (options.as_json) {

@@ -4,7 +4,7 @@
 
 #include "agent/options/serf_options.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 
 namespace memberlist::agent {
 
@@ -30,7 +30,7 @@ void add_rpc_address(CLI::App& app, RpcAddress& agent) {
     // A file of variables from Windows leaves a CR in each.
     key->transform([](const std::string& text) {
         const char* const variable = std::getenv("SERF_RPC_AUTH");
-        return variable != nullptr && text == variable ? std::string(tools::trimmed(text)) : text;
+        return variable != nullptr && text == variable ? std::string(trimmed(text)) : text;
     });
     const auto read = [&agent, key](const std::string& path) {
         if (key->count() > 0)

@@ -29,13 +29,14 @@ std::string shown(const Json& value, std::size_t limit, TextForm form = TextForm
     if (value.empty()) return "-";
     if (value.is_string()) {
         const auto& text = value.get_ref<const std::string&>();
-        return text.empty() ? "-" : render_text(text, limit, form);
+        return text.empty() ? "-" : tools::readable_text(text, limit, form);
     }
     std::string text;
     for (const auto& [name, entry] : value.items()) {
         if (!text.empty()) text += ',';
         if (value.is_object()) text += shown(name, limit) + '=';
-        text += entry.is_string() ? render_text(entry.get<std::string>(), limit, form) : shown(entry, limit);
+        text += entry.is_string() ? tools::readable_text(entry.get<std::string>(), limit, form)
+                                  : shown(entry, limit);
     }
     return text;
 }

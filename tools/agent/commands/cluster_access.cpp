@@ -27,7 +27,8 @@ std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Membe
                                     {"verify_outgoing", config.gossip_verify_outgoing},
                                     {"udp_buffer_size", config.udp_buffer_size},
                                     {"transport", tools::transport_name(route.framing)},
-                                    {"tls_verify_clients", route.tls.verifies_clients}};
+                                    {"tls_verify_clients", route.tls.verifies_clients},
+                                    {"tls_verify_names", route.tls.verifies_names}};
     for (const tools::TlsOption& option : tools::tls_options) {
         std::string value = route.tls.*option.field;
         std::error_code ignored;  // doctor runs in another folder
@@ -66,7 +67,10 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         if (!framing) return unusable;
         access.route.framing = *framing;
         access.route.tls.verifies_clients = fields.value("tls_verify_clients", true);
-        for (std::size_t i = 0; i < tools::tls_options.size() && access.route.framing; ++i) {
+        access.route.tls.verifies_names = fields.value("tls_verify_names", true);
+        // An older agent has fewer.
+        const std::size_t files = access.route.framing ? fields.at("tls").size() : 0;
+        for (std::size_t i = 0; i < std::min(files, tools::tls_options.size()); ++i) {
             const auto value = parse_base64(fields.at("tls").at(i).get<std::string>());
             if (!value) return unusable;
             access.route.tls.*tools::tls_options.at(i).field = as_text(*value);

@@ -9,6 +9,7 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/system/unix_flavors.hpp"
+#include "common/endpoints.hpp"
 
 namespace memberlist::agent {
 
@@ -46,7 +47,10 @@ SeedsTried join_seeds(Controlled& node, const std::vector<std::string>& seeds, b
 }
 
 Result<Json> join_cluster(Controlled& node, const Json& arguments) {
-    const SeedsTried tried = join_seeds(node, texts_in(arguments, "seed"), arguments.value("replay", false));
+    std::vector<std::string> seeds;
+    for (const std::string& list : texts_in(arguments, "seed"))
+        std::ranges::move(tools::split_seeds(list), std::back_inserter(seeds));
+    const SeedsTried tried = join_seeds(node, seeds, arguments.value("replay", false));
     Json failures = Json::array();
     std::string reasons;
     for (const SeedFailure& failure : tried.summary.failures()) {

@@ -169,7 +169,7 @@ Result<Json> find_reachability(Controlled& node, const Json& arguments) {
 namespace {
 
 std::string shown_name(const Json& name) {
-    return render_text(name.get<std::string>(), name_bytes_shown, TextForm::field);
+    return tools::readable_text(name.get<std::string>(), name_bytes_shown);
 }
 
 // `arrives`: whether UDP packets are known to arrive, although no answer comes back.

@@ -29,6 +29,20 @@ void Guest::on_event(const Memberlist& node, const Event& event) {
     const auto* const message = std::get_if<UserMessage>(&event);
     if (message != nullptr && tools::is_alertmanager_message(message->payload)) on_alertmanager();
     if (is_in_alertmanager_ && std::holds_alternative<NodeJoined>(event)) check_name_soon(node);
+    if (const auto* const joined = std::get_if<NodeJoined>(&event)) check_zone(joined->node);
+    if (const auto* const updated = std::get_if<NodeUpdated>(&event)) check_zone(updated->node);
+}
+
+// With zone-aware routing, dskit's metadata is a version, a role, and a zone after its length.
+void Guest::check_zone(const Node& member) {
+    const Bytes& meta = member.meta;
+    const bool has_zone =
+        meta.size() > 3 && meta[0] == 1 && (meta[1] == 1 || meta[1] == 2) && meta[2] == meta.size() - 3;
+    if (!has_transport_ || !has_zone || std::exchange(has_warned_of_zones_, true)) return;
+    log_.warn(
+        "{node} uses dskit's zone-aware routing, but this agent gossips with all zones, which multiplies the "
+        "traffic between them; prefer looking with 'doctor' to joining",
+        {{"node", member.name}});
 }
 
 std::string Guest::why_no_topics() const {

@@ -17,10 +17,17 @@ class Guest {
 public:
     // `relays`: the value of --relay, if it was given. The node must stop before this object ends.
     Guest(std::optional<bool> relays, const Config& config)
-        : relays_(relays), name_(config.name), log_(config.log, config.log_level, config.name) {}
+        : relays_(relays),
+          has_transport_(config.transport != nullptr),
+          name_(config.name),
+          log_(config.log, config.log_level, config.name) {}
 
     // For Config::relay.
     bool should_relay(BytesView message);
+    // For Config::relay_state. The state of an unknown application may be about its sender alone.
+    bool should_relay_state() const {
+        return relays_.value_or(true) && (has_transport_ || is_in_alertmanager_);
+    }
     // For Delegate::merge_remote_state().
     void on_state(BytesView state);
     // For Config::on_event. The first event, our own join, comes before any message.
@@ -30,17 +37,20 @@ public:
     std::string why_no_topics() const;
 
 private:
+    void check_zone(const Node& member);
     void on_alertmanager();
     void check_name_soon(Memberlist node);
     void check_name(const Memberlist& list);
 
     const std::optional<bool> relays_;
+    const bool has_transport_;
     const std::string name_;
     const Logger log_;
     std::optional<Memberlist> node_;
     std::atomic<bool> is_in_alertmanager_{false};
     bool has_named_option_ = false;
     bool is_name_check_due_ = false;
+    bool has_warned_of_zones_ = false;
     bool has_warned_of_name_ = false;
 };
 

@@ -16,6 +16,7 @@ frame::FrameConfig frame_config(const Config& config) {
     frame.label = config.label;
     frame.accept_lz4 = config.accept_lz4.value_or(config.compression == CompressionMethod::lz4);
     frame.decompressor = config.decompressor;
+    frame.limits.accept_states_of(config.limits.state_bytes);
     frame.keyring = config.keyring;
     frame.verify_incoming = config.gossip_verify_incoming;
     frame.verify_outgoing = config.gossip_verify_outgoing;

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/arguments.hpp"
-#include "common/saved_text.hpp"
 #include "common/text_codec.hpp"
+#include "files/saved_text.hpp"
 
 namespace memberlist::agent {
 
@@ -37,7 +37,7 @@ bool has_bare_value(std::string_view text, std::size_t line) {
     text = text.substr(0, text.find_first_of("#\n"));
     const std::size_t equals = text.find('=');
     if (equals == text.npos || text.find_first_of("\"'", equals) != text.npos) return false;
-    const std::string_view value = tools::trimmed(text.substr(equals + 1));
+    const std::string_view value = trimmed(text.substr(equals + 1));
     return !value.empty() && value != "true" && value != "false" && !tools::parse_number<std::int64_t>(value);
 }
 
@@ -48,7 +48,7 @@ void check_nesting(std::string_view text) {
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] == '\n' || text[i] == ',') dots = 0;
         if (text[i] == '.' && ++dots > dots_max)
-            throw CLI::ConfigError(tools::line_at(text, i) + ": the key has too many parts");
+            throw CLI::ConfigError(line_at(text, i) + ": the key has too many parts");
     }
 }
 

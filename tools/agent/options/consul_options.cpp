@@ -4,9 +4,10 @@
 #include <random>
 
 #include "agent/options/option_row.hpp"
-#include "common/saved_text.hpp"
-#include "common/small_file.hpp"
 #include "common/write_back.hpp"
+#include "consul/catalog.hpp"
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
 
 namespace memberlist::agent {
 
@@ -38,12 +39,12 @@ std::string new_uuid() {
 
 // The error does not repeat the line: the file may be another one, with a secret.
 Result<std::string> read_uuid(const std::string& path) {
-    auto text = tools::read_text_file(path);
+    auto text = read_text_file(path);
     if (!text) return text;
-    tools::blank_comments(*text);
-    auto line = tools::only_line(*text);
+    blank_comments(*text);
+    auto line = only_line(*text);
     if (!line || parse_uuid(*line)) return line;
-    return Error{Errc::invalid_argument, tools::line_at(*text, text->find(*line)) +
+    return Error{Errc::invalid_argument, line_at(*text, text->find(*line)) +
                                              " must be a UUID, without quotes or braces: 8-4-4-4-12 "
                                              "hexadecimal digits"};
 }
@@ -64,6 +65,46 @@ Result<void> use_consul(Options& to, const std::string&) {
 }
 
 Error refused(const std::string& text) { return {Errc::invalid_argument, "--consul: " + text}; }
+
+Result<serf::ConsulService> parse_service(const std::string& text) {
+    const std::size_t colon = text.find(':');
+    const auto port = parse_number_in({1, 65'535}, colon == text.npos ? "" : text.substr(colon + 1));
+    if (!port) return must_be("NAME:PORT, such as web:8080", text);
+    return serf::ConsulService{text.substr(0, colon), static_cast<std::uint16_t>(*port)};
+}
+
+Result<std::string> parse_service_meta(const std::string& text) {
+    if (text.find('=') == text.npos) return must_be("[NAME:]KEY=VALUE", text);
+    return text;
+}
+
+// Calls `use` for the services that `text` names before a colon, or else for all.
+template <class Use>
+void for_services(std::vector<serf::ConsulService>& services, const std::string& text, const Use& use) {
+    const auto is_named = [&](const serf::ConsulService& any) { return text.starts_with(any.name + ':'); };
+    const bool names_one = std::ranges::any_of(services, is_named);
+    for (serf::ConsulService& service : services) {
+        if (!names_one || is_named(service))
+            use(service, text.substr(names_one ? service.name.size() + 1 : 0));
+    }
+}
+
+Result<void> complete_services(ConsulOptions& options) {
+    for (const std::string& text : options.service_tags)
+        for_services(options.services, text,
+                     [](auto& service, const std::string& tag) { service.tags.push_back(tag); });
+    for (const std::string& text : options.service_meta)
+        for_services(options.services, text, [](auto& service, const std::string& pair) {
+            service.meta[pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);
+        });
+    const auto checked = consul::check_services(options.services);
+    return checked ? checked : Error{Errc::invalid_argument, "--service: " + checked.error().detail};
+}
+
+template <class Value>
+auto adds_to(std::vector<Value> ConsulOptions::*list) {
+    return [list](Options& to, Value value) { (to.serf.consul.*list).push_back(std::move(value)); };
+}
 
 constexpr std::uint16_t lan_port = 8301;
 constexpr std::uint16_t wan_port = 8302;
@@ -87,6 +128,13 @@ OptionRows consul_options() {
         {"Consul", "--node-id-file", {"FILE", use_node_id_file},
          "Read the id from this file, or create the file with a new id",
          {.needs = "--consul", .excludes = {"--node-id"}}},
+        {"Consul", "--service", takes_each("NAME:PORT", parse_service, adds_to(&ConsulOptions::services)),
+         "Keep this service in Consul's catalog and DNS. CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN and Consul's "
+         "variables for TLS say how to reach its API", {.needs = "--consul"}},
+        {"Consul", "--service-tag", takes_each("[NAME:]TAG", parse_path, adds_to(&ConsulOptions::service_tags)),
+         "A tag of the service NAME, or of all services", {.needs = "--service"}},
+        {"Consul", "--service-meta", takes_each("[NAME:]KEY=VALUE", parse_service_meta, adds_to(&ConsulOptions::service_meta)),
+         "Metadata of the service NAME, or of all services", {.needs = "--service"}},
     };
     // clang-format on
 }
@@ -122,7 +170,7 @@ Result<void> apply_consul(Options& options) {
             return refused("sets the tag '" + name + "' itself; leave it out");
         options.serf.tags.insert_or_assign(name, value);
     }
-    return {};
+    return complete_services(options.serf.consul);
 }
 
 std::uint16_t gossip_port(bool is_in_consul) { return is_in_consul ? lan_port : Config().bind_port; }

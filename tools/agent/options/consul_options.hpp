@@ -6,6 +6,7 @@
 
 #include "memberlist/result.hpp"
 #include "serf/consul.hpp"
+#include "serf/consul_services.hpp"
 #include "serf/serf.hpp"
 
 namespace memberlist::agent {
@@ -16,6 +17,9 @@ struct ConsulOptions {
     bool is_on = false;
     serf::ConsulClient client;
     std::string new_id_file;  ///< Where save_node_id() writes the new id; empty: it is not new.
+    std::vector<serf::ConsulService> services;
+    std::vector<std::string> service_tags;  ///< As given; apply_consul() adds them to `services`.
+    std::vector<std::string> service_meta;  ///< Likewise.
 };
 
 // Sets the tags that Consul expects, and Consul's defaults. Error: `invalid_argument`.

@@ -5,7 +5,9 @@
 #include "agent/system/wiped.hpp"
 #include "api/settings.hpp"
 #include "base/go_duration.hpp"
+#include "common/endpoints.hpp"
 #include "common/text_codec.hpp"
+#include "endpoint/seed.hpp"
 #include "memberlist/host_address.hpp"
 #include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
@@ -131,16 +133,21 @@ Result<SocketAddress> parse_advertised_address(const std::string& text) {
 }
 
 Result<std::string> parse_seed(const std::string& text, std::uint16_t default_port) {
-    const auto slash = text.find('/');
-    const std::string name = slash == std::string::npos ? "" : text.substr(0, slash + 1);
-    const std::string address = text.substr(name.size());
-    // Its SRV records name the port.
-    if (address.starts_with('_') && address.find(':') == address.npos) return text;
-    const std::string complete = with_port(address, default_port);
-    const auto parts = HostPort::parse(complete);
-    if (slash == 0 || !parts || parts->port == 0)
+    const auto seed = endpoint::Seed::parse(text, default_port);
+    if (!seed || seed->port == 0)
         return must_be("HOST[:PORT] or NAME/HOST[:PORT] with a port from 1 to 65535", text);
-    return name + complete;
+    if (seed->has_port || seed->is_service()) return text;  // SRV records name the port
+    return (seed->name.empty() ? "" : seed->name + '/') + with_port(seed->host, default_port);
+}
+
+Result<std::vector<std::string>> parse_seeds(const std::string& text, std::uint16_t default_port) {
+    std::vector<std::string> seeds = tools::split_seeds(text);
+    for (std::string& seed : seeds) {
+        auto complete = parse_seed(seed, default_port);
+        if (!complete) return complete.error();
+        seed = std::move(*complete);
+    }
+    return seeds;
 }
 
 Result<Config> parse_profile(const std::string& text) {

@@ -5,8 +5,8 @@
 
 #include "agent/options/metrics_prefix.hpp"
 #include "agent/options/option_row.hpp"
-#include "common/saved_text.hpp"
-#include "common/small_file.hpp"
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
 
 namespace memberlist::agent {
 
@@ -37,10 +37,10 @@ Result<std::string> parse_host_name(const std::string& text) {
 
 // The characters are those of a Bearer token (RFC 6750).
 Result<std::string> read_http_token(const std::string& path) {
-    auto text = tools::read_text_file(path);
+    auto text = read_text_file(path);
     if (!text) return text;
-    tools::blank_comments(*text);
-    text = tools::only_line(*text);
+    blank_comments(*text);
+    text = only_line(*text);
     if (!text) return text;
     const bool is_token = text->size() >= token_bytes_min && text->size() <= token_bytes_max &&
                           std::all_of(text->begin(), text->end(), [](unsigned char c) {

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/json_input.hpp"
-#include "common/small_file.hpp"
 #include "common/write_back.hpp"
+#include "files/small_file.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
 
@@ -32,7 +32,7 @@ Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes
 Result<serf::Tags> read_tags_file(const std::string& path) {
     std::error_code error;  // reading says what is wrong
     if (!std::filesystem::exists(path, error) && !error) return serf::Tags();
-    const auto text = tools::read_text_file(path);
+    const auto text = read_text_file(path);
     if (!text) return text.error();
     const auto object = tools::parse_json_text(*text);
     if (!object) return object.error();

@@ -9,7 +9,7 @@ namespace memberlist::agent {
 
 namespace {
 
-Result<Keys> read_keys(const std::string& path, tools::Pipes pipes) {
+Result<Keys> read_keys(const std::string& path, Pipes pipes) {
     auto keys = tools::read_key_lines(path, pipes);
     if (!keys) return keys.error();
     return Keys(std::move(*keys));
@@ -17,10 +17,10 @@ Result<Keys> read_keys(const std::string& path, tools::Pipes pipes) {
 
 }  // namespace
 
-Result<Keys> read_keys_file(const std::string& path) { return read_keys(path, tools::Pipes::read); }
+Result<Keys> read_keys_file(const std::string& path) { return read_keys(path, Pipes::read); }
 
 Result<std::size_t> reread_keys_file(const std::string& path, Keyring& ring) {
-    const auto keys = read_keys(path, tools::Pipes::refuse);
+    const auto keys = read_keys(path, Pipes::refuse);
     if (!keys) return keys.error();
     if (auto replaced = ring.replace(**keys); !replaced) return replaced.error();
     const Keys now(ring.keys());

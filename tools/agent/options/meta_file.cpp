@@ -2,7 +2,7 @@
 
 #include "agent/options/flag_values.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 
 namespace memberlist::agent {
 
@@ -11,10 +11,10 @@ namespace {
 // Metadata has no syntax, so these may be meant.
 void warn_about_extras(const std::string& path, std::string_view meta) {
     const auto warn = [&](std::size_t at, const std::string& what) {
-        complain("--meta-file " + path + ": the " + what + " in " + tools::line_at(meta, at) +
+        complain("--meta-file " + path + ": the " + what + " in " + line_at(meta, at) +
                  " is part of the metadata");
     };
-    const std::string_view core = tools::trimmed(meta);
+    const std::string_view core = trimmed(meta);
     if (core.size() < meta.size()) warn(core.data() == meta.data() ? meta.size() : 0, "white space");
     if (meta.starts_with('#')) {
         warn(0, "comment");
@@ -25,11 +25,11 @@ void warn_about_extras(const std::string& path, std::string_view meta) {
 
 }  // namespace
 
-Result<std::string> read_meta_file(const std::string& path, tools::Pipes pipes) {
-    auto bytes = tools::read_file(path, tools::small_file_bytes_max, pipes);
+Result<std::string> read_meta_file(const std::string& path, Pipes pipes) {
+    auto bytes = read_file(path, small_file_bytes_max, pipes);
     if (!bytes) return bytes;
-    if (!tools::is_text(*bytes)) return parse_meta(*bytes);
-    auto text = tools::decode_text(std::move(*bytes));
+    if (!is_text(*bytes)) return parse_meta(*bytes);
+    auto text = decode_text(std::move(*bytes));
     if (!text) return text;
     if (text->ends_with('\n')) text->pop_back();
     auto meta = parse_meta(*text);

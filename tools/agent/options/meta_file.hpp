@@ -3,14 +3,14 @@
 
 #include <string>
 
-#include "common/small_file.hpp"
+#include "files/small_file.hpp"
 #include "memberlist/config.hpp"
 
 namespace memberlist::agent {
 
 // Returns at most 512 bytes: binary data as it is, or text as decode_text() makes it, without its
 // final line break. Warns about blanks and comments, which are part of the metadata.
-Result<std::string> read_meta_file(const std::string& path, tools::Pipes pipes = tools::Pipes::read);
+Result<std::string> read_meta_file(const std::string& path, Pipes pipes = Pipes::read);
 
 // Refuses metadata that does not fit into the gossip packets of a node with this configuration. The
 // node would cut what a delegate supplies. Error: `invalid_argument`.

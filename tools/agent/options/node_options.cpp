@@ -42,8 +42,10 @@ Result<std::uint64_t> parse_random_seed(const std::string& text) {
 // clang-format off
 OptionRows address_options(const std::function<std::uint16_t()>& port) {
     const auto parse_bind = [port](const std::string& text) { return parse_bind_address(text, port()); };
-    const auto parse_join = [port](const std::string& text) { return parse_seed(text, port()); };
-    const auto add_seed = [](Options& to, const std::string& seed) { to.config.seeds.push_back(seed); };
+    const auto parse_join = [port](const std::string& text) { return parse_seeds(text, port()); };
+    const auto add_seed = [](Options& to, const std::vector<std::string>& seeds) {
+        to.config.seeds.insert(to.config.seeds.end(), seeds.begin(), seeds.end());
+    };
     OptionValue bind = takes("HOST[:PORT]", parse_bind, use_bind_address);
     bind.usual = Config::lan().bind_host + ':' + flag_text(Config::lan().bind_port);
     return {
@@ -61,7 +63,8 @@ OptionRows address_options(const std::function<std::uint16_t()>& port) {
          "a private address, preferably on the interface of the default route", {.is_common = true}},
         {"Addresses", "--join,--seeds", takes_each("[NAME/]HOST[:PORT]", parse_join, add_seed),
          "Seed to join, with retries until it succeeds. The default port is 7946, 8301 with --consul, or the "
-         "bound one with Serf's defaults. Names such as _gossip._tcp.example.com are looked up as SRV records", {.is_common = true}},
+         "bound one with Serf's defaults. Names such as _gossip._tcp.example.com are looked up as SRV records. "
+         "Commas and the prefixes dns+, dnssrv+ and dnssrvnoa+ mean what they do in dskit", {.is_common = true}},
         {"Addresses", "--label", takes("LABEL", parse_label, &Config::label),
          "Label of the cluster, at most 255 bytes", {.is_common = true}},
         {"Addresses", "--allow-network,--allowed-networks", takes_networks(&Config::allowed_networks),
@@ -91,7 +94,8 @@ OptionRows node_options() {
          {.excludes = {"--meta", "--serf"}, .field = "metadata"}},
         {"Messages", "--relay", takes("BOOL", parse_bool, &Options::relays),
          "Gossip on the user messages that arrive in packets. Programs such as Alertmanager expect this of "
-         "every member. With true, a packet meant for this node alone reaches all members. By default, only "
+         "every member. Nodes of dskit and Alertmanager that join through us get another member's state. "
+         "With true, a packet meant for this node alone reaches all members. By default, only "
          "Alertmanager's messages are relayed. Unless it is false, the agent sends nothing on topics in an "
          "Alertmanager cluster", {.excludes = {"--serf"}}},
         {"Messages", "--compression", takes("METHOD", parse_compression, &Config::compression),

@@ -9,8 +9,8 @@
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
 #include "common/arguments.hpp"
-#include "common/saved_text.hpp"
-#include "common/small_file.hpp"
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
 #include "memberlist/host_address.hpp"
 
 namespace memberlist::agent {
@@ -37,10 +37,9 @@ const ParserSources& sources_of(const CLI::App& app) {
 
 // TOML never begins like JSON or its comments. A file with Serf's extension may still hold TOML.
 bool is_serf_json(const std::string& path, std::string_view text) {
-    std::string_view start = tools::trimmed(text);
+    std::string_view start = trimmed(text);
     if (start.starts_with('{') || start.starts_with('/')) return true;
-    while (start.starts_with('#'))
-        start = tools::trimmed(start.substr(std::min(start.find('\n'), start.size())));
+    while (start.starts_with('#')) start = trimmed(start.substr(std::min(start.find('\n'), start.size())));
     return path.ends_with(".json") && !start.empty() && start.find('{') <= start.find('=');
 }
 
@@ -82,8 +81,8 @@ Result<std::vector<std::string>> files_at(const ConfigSources::Path& path, std::
 }
 
 Result<ConfigEntries> read_config_file(const CLI::App& app, const std::string& file, bool is_serfs,
-                                       tools::Pipes pipes) {
-    const auto text = tools::read_text_file(file, pipes);
+                                       Pipes pipes) {
+    const auto text = read_text_file(file, pipes);
     if (!text) {
         // The path of a file that does not exist may be a secret.
         const std::string why = text.error().message();
@@ -106,7 +105,7 @@ Error config_file_refused(const std::string& file, bool is_serfs, bool is_in_con
             (why.find(file) == why.npos ? "--config-dir or --config-file: " : "") + why};
 }
 
-Result<ConfigEntries> read_config_paths(const CLI::App& app, const ConfigSources& sources, tools::Pipes pipes,
+Result<ConfigEntries> read_config_paths(const CLI::App& app, const ConfigSources& sources, Pipes pipes,
                                         std::set<std::string>& skipped) {
     ConfigEntries all;
     for (const ConfigSources::Path& path : sources.paths) {
@@ -184,7 +183,7 @@ void read_sources(CLI::App& app, ParserSources& kept) {
         if (app.count(name) > 0) sources.typed.push_back({name, app.get_option(name)->results(), name});
     }
     std::set<std::string> skipped;
-    auto entries = read_config_paths(app, sources, tools::Pipes::read, skipped);
+    auto entries = read_config_paths(app, sources, Pipes::read, skipped);
     if (!entries) throw CLI::ConfigError(entries.error().message());
     for (const std::string& file : skipped) {
         // Without the key and the seeds in that file, the node would run alone and unencrypted.
@@ -310,7 +309,7 @@ Result<Options> reread_config(const ConfigSources& sources) {
     CLI::App app;
     const auto complete = add_agent_options(app);
     std::set<std::string> skipped;
-    auto entries = read_config_paths(app, sources, tools::Pipes::refuse, skipped);
+    auto entries = read_config_paths(app, sources, Pipes::refuse, skipped);
     if (!entries) return entries.error();
     for (const std::string& file : skipped) complain(skipped_file_warning(file));
     std::erase_if(*entries, [](const ConfigEntry& entry) {

@@ -31,6 +31,7 @@ struct Options {
                                          ///< usual one.
     HttpOptions http;
     tools::RouteOptions route_options;
+    transports::TransportLimits transport_limits;
     tools::Route route;                               ///< With the files of `route_options` read.
     std::size_t payload_bytes = payload_bytes_shown;  ///< Bytes of a payload that an event shows.
     bool shows_user_messages = true;

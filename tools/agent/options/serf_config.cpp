@@ -131,9 +131,13 @@ void use_serf_defaults(CLI::App& app) {
         const bool lacks_port = port != 0 && parts && !parts->port;
         return lacks_port ? parse_seed(address).value_or(address) : address;
     });
-    if (port != 0)
-        change_values(*app.get_option("--join"),
-                      [&](const std::string& seed) { return parse_seed(seed, port).value_or(seed); });
+    if (port == 0) return;
+    change_values(*app.get_option("--join"), [&](const std::string& list) {
+        std::string complete;
+        for (const std::string& seed : tools::split_seeds(list))
+            complete += (complete.empty() ? "" : ",") + parse_seed(seed, port).value_or(seed);
+        return complete;
+    });
 }
 
 }  // namespace memberlist::agent

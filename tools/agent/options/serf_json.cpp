@@ -9,8 +9,8 @@
 #include "base/go_duration.hpp"
 #include "common/arguments.hpp"
 #include "common/json_input.hpp"
-#include "common/saved_text.hpp"
 #include "common/text_codec.hpp"
+#include "files/saved_text.hpp"
 #include "serf/settings.hpp"
 
 namespace memberlist::agent {
@@ -33,7 +33,7 @@ Result<void> check_json_depth(std::string_view text) {
         if (is_in_string) continue;
         if (c == '}' || c == ']') --depth;
         if ((c == '{' || c == '[') && ++depth > depth_max)
-            return bad_json(tools::line_at(text, i) + ": the JSON is nested too deeply");
+            return bad_json(line_at(text, i) + ": the JSON is nested too deeply");
     }
     return {};
 }
@@ -62,7 +62,7 @@ Result<SettingValues> items_in(const SerfSetting& setting, const nlohmann::json&
         const auto& text = item.get_ref<const std::string&>();
         if (text.empty()) continue;
         if (setting.option == "--join") {
-            if (const auto seed = parse_seed(text); !seed) return seed.error();
+            if (const auto seed = parse_seeds(text); !seed) return seed.error();
         } else if (const auto handler = parse_event_handler(text); !handler) {
             return handler.error();
         }

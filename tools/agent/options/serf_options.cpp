@@ -5,9 +5,9 @@
 #include "agent/options/json_files.hpp"
 #include "agent/options/option_row.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/saved_text.hpp"
-#include "common/small_file.hpp"
 #include "common/text_codec.hpp"
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::agent {
@@ -21,7 +21,7 @@ Result<Tag> parse_tag(const std::string& text) {
     if (equals == 0 || equals == std::string::npos)
         return Error{Errc::invalid_argument, "'" + text + "' must be NAME=VALUE; the value may be empty"};
     Tag tag(text.substr(0, equals), text.substr(equals + 1));
-    if (tools::trimmed(tag.first) != tag.first || tools::trimmed(tag.second) != tag.second) {
+    if (trimmed(tag.first) != tag.first || trimmed(tag.second) != tag.second) {
         const auto quoted = [](std::string_view part) {
             return render_text(part, name_bytes_shown, TextForm::quoted);
         };
@@ -62,20 +62,20 @@ Result<void> use_delegate_versions(Options& options) {
 }  // namespace
 
 Result<std::string> read_rpc_key(const std::string& path) {
-    auto bytes = tools::read_file(path);
+    auto bytes = read_file(path);
     if (!bytes) return bytes;
     // Random bytes are a key, too, whatever line breaks are among them.
-    if (!tools::is_text(*bytes)) {
+    if (!is_text(*bytes)) {
         complain("--rpc-auth-file " + path + ": this is not text, so its bytes are the key");
         return bytes->erase(bytes->find_last_not_of(" \t\r\n") + 1);
     }
-    const auto text = tools::decode_text(std::move(*bytes));
+    const auto text = decode_text(std::move(*bytes));
     if (!text) return text.error();
-    auto key = tools::only_line(*text);
+    auto key = only_line(*text);
     // A key may contain any character, so these may be meant.
     if (key && ((' ' + *key).find(" #") != key->npos || (key->starts_with('"') && key->ends_with('"'))))
-        complain("--rpc-auth-file " + path + ": quotes and comments in " +
-                 tools::line_at(*text, text->find(*key)) + " are part of the key");
+        complain("--rpc-auth-file " + path + ": quotes and comments in " + line_at(*text, text->find(*key)) +
+                 " are part of the key");
     return key;
 }
 
@@ -131,7 +131,7 @@ Result<void> complete_serf(Options& options) {
     }
     // Serf's command line takes the key from there as well.
     if (const char* const key = std::getenv("SERF_RPC_AUTH"); key != nullptr && serf.rpc_key.empty())
-        serf.rpc_key = tools::trimmed(key);
+        serf.rpc_key = trimmed(key);
     if (options.is_given("rpc-auth") && serf.rpc_key.empty())
         complain("--rpc-auth is empty, so the RPC needs no key");
     if (options.is_given("delegate-versions")) return use_delegate_versions(options);

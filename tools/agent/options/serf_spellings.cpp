@@ -105,12 +105,17 @@ std::vector<std::string> translate_serf_arguments(const std::vector<std::string>
         SpelledFlag flag(argument);
         const CLI::Option* const option = ours.get_option_no_throw("--" + flag.name);
         const SerfSetting* const setting = serf_flag_named(flag.name);
-        const bool is_serfs = setting != nullptr && !(flag.has_two_dashes && option != nullptr);
+        const bool is_ours = flag.has_two_dashes && option != nullptr;
+        // Programs rely on --protocol being memberlist's.
+        const bool is_serfs = setting != nullptr && (!is_ours || (is_agent && flag.name != "protocol"));
         // Without `agent`, the value of one of our own options may look like a flag of Serf.
         const bool has_next =
             !flag.value && next != arguments.end() && !((is_serfs || is_agent) && is_a_flag(ours, *next));
         if (is_serfs) {
-            if (has_next && setting->kind != SerfSetting::Kind::flag) flag.value = *next++;
+            // Our spelling of a switch may have its value in the next word.
+            if (has_next &&
+                (setting->kind != SerfSetting::Kind::flag || (is_ours && option->get_expected_min() > 0)))
+                flag.value = *next++;
             translated.add(*setting, flag.value);
             continue;
         }

@@ -1,7 +1,7 @@
 // The options that only tests use.
 #include "agent/options/option_row.hpp"
-#include "common/small_file.hpp"
 #include "common/text_codec.hpp"
+#include "files/small_file.hpp"
 
 namespace memberlist::agent {
 
@@ -9,7 +9,7 @@ namespace {
 
 Result<std::string> read_stream_file(const std::string& path) {
     // Leaves room within the 20 MiB that a peer accepts on an encrypted stream.
-    return tools::read_file(path, 16 * 1024 * 1024);
+    return read_file(path, 16 * 1024 * 1024);
 }
 
 Result<std::string> parse_refusal(const std::string& text) {

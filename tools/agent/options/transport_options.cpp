@@ -1,6 +1,7 @@
 // --transport and the options for TLS.
 #include "agent/options/option_row.hpp"
 #include "api/settings.hpp"
+#include "common/text_codec.hpp"
 
 namespace memberlist::agent {
 
@@ -13,7 +14,7 @@ OptionRows transport_options() {
          tools::transport_help +
              std::string(
                  ". Both bring their cluster's timing, --relay true, --topics false and --user-messages "
-                 "false, and do not work with --serf. SIGHUP rereads the files for TLS")}};
+                 "false, and do not work with --serf. Renewed files for TLS are used within five seconds")}};
     rows.front().value.usual = "udp";
     for (const tools::TlsOption& option : tools::tls_options) {
         const auto read = [&option](Options& to, const std::string& text) -> Result<void> {
@@ -24,10 +25,23 @@ OptionRows transport_options() {
         };
         rows.push_back({"Transport", option.name, {option.value, read}, option.help});
     }
-    const auto verify = [](Options& to, bool yes) { to.route_options.tls.verifies_clients = yes; };
-    rows.push_back(
-        {"Transport", "--tls-verify-clients", takes("BOOL", parse_bool, verify), tools::verify_clients_help});
-    rows.back().value.usual = "true";
+    using Tls = transports::TlsOptions;
+    using Limits = transports::TransportLimits;
+    constexpr SettingRange connections{1, 1'048'576};
+    // clang-format off
+    rows.insert(rows.end(), {
+        {"Transport", "--tls-verify-clients", takes("BOOL", parse_bool, &Tls::verifies_clients), tools::verify_clients_help},
+        {"Transport", "--tls-verify-names", takes("BOOL", parse_bool, &Tls::verifies_names), tools::verify_names_help},
+        {"Transport", "--transport-connections", takes_number(&Limits::connections, connections),
+         "Connections for packets, in each direction. With alertmanager-tls, keep it above the number of members"},
+        {"Transport", "--transport-connections-per-source", takes_number(&Limits::connections_per_source, connections),
+         "Such connections from one address. Behind a sidecar, all members have the same one"},
+        {"Transport", "--transport-held-bytes", takes_number(&Limits::held_bytes, {65'536, UINT32_MAX}),
+         "Bytes of incomplete packets, in each direction"},
+        {"Transport", "--transport-timeout", takes("DURATION", tools::parse_duration, &Limits::timeout),
+         "Time for a connection, and for each packet on it"},
+    });
+    // clang-format on
     return rows;
 }
 
@@ -41,7 +55,7 @@ Result<void> complete_transport(Options& options) {
     if (!framing) return {};
     const Config preset =
         (*framing == transports::Framing::dskit ? transports::dskit_config : transports::alertmanager_config)(
-            options.route.tls, {});
+            options.route.tls, options.transport_limits);
     const Config usual = Config::lan();
     Config& config = options.config;
     for (const Setting<Config>& row : settings::of_node) {
@@ -53,6 +67,8 @@ Result<void> complete_transport(Options& options) {
     if (!options.is_given("compression")) config.compression = preset.compression;
     if (!options.is_given("bind_host")) config.bind_port = preset.bind_port;
     if (!options.is_given("user-messages")) options.shows_user_messages = false;
+    // That is what the setting means in dskit's fork of memberlist.
+    config.accept_any_label |= *framing == transports::Framing::dskit && config.skip_inbound_label_check;
     options.relays = options.relays.value_or(true);
     config.decompressor = preset.decompressor;
     config.transport = preset.transport;

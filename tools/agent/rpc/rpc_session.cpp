@@ -5,7 +5,7 @@
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/secret.hpp"
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 
 namespace memberlist::agent {
 
@@ -149,7 +149,7 @@ void RpcSession::handshake(const Request& request) {
 void RpcSession::authorize(const Request& request) {
     // Serf's command line sends SERF_RPC_AUTH with the blanks that the agent has removed.
     const std::string key(rpc::text_of(request.body, "AuthKey"));
-    const bool is_right = is_secret(key, agent_.auth_key) || is_secret(tools::trimmed(key), agent_.auth_key);
+    const bool is_right = is_secret(key, agent_.auth_key) || is_secret(trimmed(key), agent_.auth_key);
     is_authorized_ = is_authorized_ || is_right;
     answer(request, {is_right ? "" : "Invalid authentication token", {}});
 }

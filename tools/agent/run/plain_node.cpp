@@ -1,6 +1,7 @@
 // The node of an agent without --serf.
 #include <mutex>
 
+#include "agent/node/consul_hints.hpp"
 #include "agent/node/guest.hpp"
 #include "agent/node/test_traffic.hpp"
 #include "agent/options/meta_file.hpp"
@@ -65,6 +66,7 @@ public:
         config.delegate = delegate_;
         config.ping_delegate = process_.peers;
         config.relay = [this](BytesView message) { return guest_.should_relay(message); };
+        config.relay_state = [this] { return guest_.should_relay_state(); };
         config.on_event = [this](Memberlist& list, const Event& event) { on_event(list, event); };
         config.on_message[""] = [this](const TopicMessage& message) {
             process_.events.print(message);
@@ -93,6 +95,14 @@ public:
         if (const auto every = options_.topics_every)
             workers.push_back(start_worker(
                 [this, pause = *every](const std::stop_token& stop) { send_on_topic(stop, *list_, pause); }));
+        if (options_.route.tls)
+            workers.push_back(start_worker([this](const std::stop_token& stop) {
+                do {
+                    const auto expiry = options_.route.tls->expiry().time_since_epoch().count();
+                    process_.metrics->gauge("memberlist.tls.expiry_timestamp_seconds",
+                                            static_cast<double>(expiry), {});
+                } while (pause_for(stop, std::chrono::seconds(5)));
+            }));
         return workers;
     }
 
@@ -113,6 +123,7 @@ public:
 private:
     void on_event(const Memberlist& list, const Event& event) {
         guest_.on_event(list, event);
+        hints_.on_event(event);
         if (const auto* const tried = std::get_if<SeedsTried>(&event)) seed_advice_.on_seeds_tried(*tried);
         if (!options_.shows_user_messages && std::holds_alternative<UserMessage>(event)) return;
         const std::size_t members = list.member_count();
@@ -122,7 +133,7 @@ private:
 
     Result<void> update_meta() {
         constexpr std::chrono::seconds update_timeout{5};
-        const auto meta = read_meta_file(options_.meta_file, tools::Pipes::refuse);
+        const auto meta = read_meta_file(options_.meta_file, Pipes::refuse);
         if (!meta) return meta.error();
         if (auto fits = check_meta(options_.config, *meta); !fits) return fits;
         delegate_->set_meta(*meta);
@@ -132,6 +143,7 @@ private:
     const Options& options_;
     AgentProcess& process_;
     Guest guest_{options_.relays, options_.config};
+    ConsulHints hints_{false, options_.config};
     SeedAdvice seed_advice_{options_};
     const std::shared_ptr<AgentDelegate> delegate_ = std::make_shared<AgentDelegate>(options_, guest_);
     Result<Memberlist> list_ = Errc::shutting_down;  // last, because it calls the others

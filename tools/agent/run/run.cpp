@@ -151,6 +151,7 @@ AgentProcess::AgentProcess(Options& options)
     warn_about_permissions("--http-token-file", options.http.token_file, "token");
     warn_about_permissions("--rpc-auth-file", options.serf.rpc_key_file, "key");
     warn_about_permissions("--tls-key", options.route_options.tls.key_file, "key");
+    warn_about_permissions("--tls-client-key", options.route_options.tls.client_key_file, "key");
     for (const std::string& warning : options.sources.warnings) complain(warning);
     if (!options.http.address.empty()) feed.keep_history();
     options.config.metrics = metrics;

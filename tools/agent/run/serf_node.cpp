@@ -8,6 +8,7 @@
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_handlers.hpp"
 #include "agent/events/log_history.hpp"
+#include "agent/node/consul_hints.hpp"
 #include "agent/node/consul_watch.hpp"
 #include "agent/node/reachability_answers.hpp"
 #include "agent/options/json_files.hpp"
@@ -77,10 +78,14 @@ public:
         if (!rpc) return rpc.error();
         rpc_ = std::move(*rpc);
         serf::Config config = serf_config(options_);
-        config.node.on_event = [this](Memberlist& list, const Event& event) { show_suspicion(list, event); };
+        config.node.on_event = [this](Memberlist& list, const Event& event) {
+            hints_.on_event(event);
+            show_suspicion(list, event);
+        };
         config.on_event = [this](serf::Serf& serf, const serf::Event& event) { on_event(serf, event); };
         serf_ = serf::Serf::create(std::move(config));
         if (!serf_) return serf_.error();
+        if (auto registered = register_services(); !registered) return registered.error();
         Controlled node = process_.control(serf_->memberlist(), options_);
         node.serf = *serf_;
         node.tags_file = options_.serf.tags_file;
@@ -122,7 +127,10 @@ public:
         return {};
     }
 
-    Result<void> leave() override { return has_lost_name_ || has_left_ ? Result<void>() : serf_->leave(); }
+    Result<void> leave() override {
+        services_.reset();
+        return has_lost_name_ || has_left_ ? Result<void>() : serf_->leave();
+    }
 
     // Handlers may need the node and its RPC, so these wait for them. The shutdown reports the
     // events that were still being coalesced, and ends what clients and other threads wait for.
@@ -138,6 +146,20 @@ public:
     }
 
 private:
+    // Without --service, it only removes what an earlier run has left, if it can.
+    Result<void> register_services() {
+        const ConsulOptions& consul = options_.serf.consul;
+        const bool is_wanted = !consul.services.empty();
+        if (!consul.is_on || (!is_wanted && std::getenv("CONSUL_HTTP_ADDR") == nullptr)) return {};
+        auto registered =
+            serf::register_services(*serf_, consul.services, serf::ConsulApi::from_environment(),
+                                    is_wanted ? options_.config.log : nullptr);
+        if (registered) services_ = std::move(*registered);
+        if (registered || !is_wanted) return {};
+        if (serf_->memberlist().member_count() > 1) std::ignore = serf_->leave();
+        return Error{registered.error().code, "--service: " + registered.error().message()};
+    }
+
     serf::Tags with_consul_tags(serf::Tags tags) const {
         if (!options_.serf.consul.is_on) return tags;
         auto preset = serf::consul_config(options_.serf.consul.client);
@@ -189,12 +211,14 @@ private:
     AgentProcess& process_;
     LogHistory log_;
     EventHandlers handlers_;
+    ConsulHints hints_{options_.serf.consul.is_on, options_.config};
     ReachabilityAnswers reachability_;
     serf::Tags configured_tags_ = options_.serf.tags;
     std::atomic<bool> has_lost_name_{false};
     std::atomic<bool> has_left_{false};
     std::unique_ptr<RpcServer> rpc_;
     Result<serf::Serf> serf_ = Errc::shutting_down;
+    std::unique_ptr<serf::ConsulRegistration> services_;
 };
 
 }  // namespace

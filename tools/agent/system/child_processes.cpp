@@ -80,6 +80,12 @@ void reap_children() {
     }
 }
 
+void await_other_processes() {
+    // Signal 0 only asks whether there is a process.
+    for (int i = 0; i < 200 && ::getpid() == 1 && ::kill(-1, 0) == 0; ++i)
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+}
+
 void watch_children() {
     ::signal(SIGCHLD, SIG_DFL);  // if our parent has us ignore it, the system discards exit codes
     if (::getpid() != 1) return;

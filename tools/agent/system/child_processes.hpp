@@ -36,4 +36,8 @@ void reap_children();
 // orphans; then this starts a thread that reaps them.
 void watch_children();
 
+// The end of process 1 kills all others, among them a `leave` that waits for it, such as a preStop
+// hook. As process 1, this gives them two seconds.
+void await_other_processes();
+
 }  // namespace memberlist::agent

@@ -12,6 +12,7 @@
 #include <chrono>
 
 #include "agent/system/child_processes.hpp"
+#include "agent/system/process_settings.hpp"
 #include "agent/system/unix_flavors.hpp"
 
 namespace memberlist::agent {
@@ -69,7 +70,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 // In a process group of its own, and without the signals that we block. A service that outlives us
 // must not hold our sockets and files. `output`: -1 for ours.
 int spawn(const ShellCommand& command, int input, int output, pid_t& process) {
-    std::vector<std::string> arguments{"sh", "-c", command.command};
+    std::vector<std::string> arguments{"sh", "-c", shell_prelude() + command.command};
     std::vector<std::string> environment = environment_of(command);
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;

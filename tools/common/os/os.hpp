@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <string>
+#include "os/input_files.hpp"
 
 namespace memberlist::tools {
 
@@ -16,15 +17,6 @@ void prepare_standard_streams();
 // Opens /dev/null for each of the three standard streams that is closed. Otherwise the next socket
 // or file takes its number, and output goes there. Call it before anything is opened.
 void open_missing_streams();
-
-// Opens a file for reading bytes; child processes do not inherit it. Without `waits`, neither this
-// nor reading waits for the writer of a pipe. Negative after a failure.
-int open_to_read(const std::string& path, bool waits);
-
-// Returns false if the time runs out; a negative one never does. Windows cannot tell, and returns
-// true.
-enum class Awaited : std::uint8_t { input, room };
-bool await_descriptor(int descriptor, Awaited what, int milliseconds);
 
 // As fsync(), but true for pipes and devices, too.
 bool sync_descriptor(int descriptor);

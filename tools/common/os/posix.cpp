@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <poll.h>
 #ifdef __linux__
 #include <sys/xattr.h>
 #endif
@@ -20,19 +19,6 @@ void open_missing_streams() {
         const bool is_closed = ::fcntl(descriptor, F_GETFD) < 0 && errno == EBADF;
         if (is_closed) std::ignore = ::open("/dev/null", O_RDWR);
     }
-}
-
-int open_to_read(const std::string& path, bool waits) {
-    return ::open(path.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC | (waits ? 0 : O_NONBLOCK));
-}
-
-bool await_descriptor(int descriptor, Awaited what, int milliseconds) {
-    const auto events = static_cast<short>(what == Awaited::input ? POLLIN : POLLOUT);
-    pollfd awaited{.fd = descriptor, .events = events, .revents = 0};
-    int ready = 0;
-    while ((ready = ::poll(&awaited, 1, milliseconds)) < 0 && errno == EINTR) {
-    }
-    return ready > 0;
 }
 
 bool sync_descriptor(int descriptor) { return ::fsync(descriptor) == 0 || errno == EINVAL || errno == EROFS; }

@@ -15,12 +15,6 @@ void prepare_standard_streams() {
 // Sockets have no such descriptors here.
 void open_missing_streams() {}
 
-int open_to_read(const std::string& path, bool /*waits*/) {
-    return ::_open(path.c_str(), _O_RDONLY | _O_BINARY | _O_NOINHERIT);
-}
-
-bool await_descriptor(int, Awaited, int) { return true; }
-
 bool sync_descriptor(int descriptor) { return ::_commit(descriptor) == 0 || errno == EBADF; }
 
 std::FILE* stream_of(StreamSource&) {

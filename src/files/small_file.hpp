@@ -1,4 +1,4 @@
-// Reads files named by flags: regular files, and pipes such as <(vault ...).
+// Reads files named by options: regular files, and pipes such as <(vault ...).
 //
 // No copy of the content stays in memory, and no error repeats it: it may be a secret.
 #pragma once
@@ -7,7 +7,7 @@
 
 #include "memberlist/result.hpp"
 
-namespace memberlist::tools {
+namespace memberlist {
 
 inline constexpr std::size_t small_file_bytes_max = 1024 * 1024;
 
@@ -25,4 +25,4 @@ Result<std::string> read_text_file(const std::string& path, Pipes pipes = Pipes:
 // Reads until the end of the input. Errors: `limit_exceeded`, and those of the system.
 Result<std::string> read_to_end(int descriptor, std::size_t limit);
 
-}  // namespace memberlist::tools
+}  // namespace memberlist

@@ -6,7 +6,7 @@
 
 #include "memberlist/result.hpp"
 
-namespace memberlist::tools {
+namespace memberlist {
 
 // Returns the text without byte order marks, and with "\n" for each kind of line break. Converts
 // UTF-16 and UTF-32 to UTF-8. Leaves no copy in memory. Error: `invalid_argument`, with the line.
@@ -27,4 +27,4 @@ Result<std::string> only_line(std::string_view text);
 // "line 3", for the byte at `offset`.
 std::string line_at(std::string_view text, std::size_t offset);
 
-}  // namespace memberlist::tools
+}  // namespace memberlist

@@ -1,19 +1,17 @@
-#include "common/small_file.hpp"
+#include "files/small_file.hpp"
 
 #include <openssl/crypto.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 
-#include "common/descriptor.hpp"
-#include "common/os/os.hpp"
-#include "common/saved_text.hpp"
+#include "files/descriptor.hpp"
+#include "files/saved_text.hpp"
 #include "memberlist/keyring.hpp"
 
-namespace memberlist::tools {
+namespace memberlist {
 
 namespace {
 
@@ -55,7 +53,7 @@ Result<std::string> read_to_end(int descriptor, std::size_t limit) {
     while (filled <= limit && failure == 0) {
         if (filled == content.size()) resize_secret(content, std::min(limit + 1, 2 * filled + first_block));
         const auto room = static_cast<unsigned>(std::min<std::size_t>(content.size() - filled, 1U << 30));
-        const ssize_t taken = ::read(descriptor, content.data() + filled, room);
+        const auto taken = os::read_descriptor(descriptor, content.data() + filled, room);
         if (taken == 0) {
             content.resize(filled);
             return content;
@@ -63,7 +61,7 @@ Result<std::string> read_to_end(int descriptor, std::size_t limit) {
         if (taken > 0) {
             filled += static_cast<std::size_t>(taken);
         } else if (errno == EAGAIN) {
-            if (!await_descriptor(descriptor, Awaited::input, write_wait_ms)) failure = ETIME;
+            if (!os::await_descriptor(descriptor, os::Awaited::input, write_wait_ms)) failure = ETIME;
         } else if (errno != EINTR) {
             failure = errno;
         }
@@ -76,18 +74,18 @@ Result<std::string> read_to_end(int descriptor, std::size_t limit) {
 
 Result<std::string> read_file(const std::string& path, std::size_t limit, Pipes pipes) {
     // Opening a pipe without a writer would block for ever.
-    const Descriptor file(open_to_read(path, false));
-    struct stat status {};
-    if (!file.is_open() || ::fstat(file.number(), &status) != 0) return cannot_read(path, from_system(errno));
-    const bool is_pipe = S_ISFIFO(status.st_mode);
+    const Descriptor file(os::open_to_read(path, false));
+    const auto kind = file.is_open() ? os::file_kind(file.number()) : os::FileKind::unknown;
+    if (kind == os::FileKind::unknown) return cannot_read(path, from_system(errno));
+    const bool is_pipe = kind == os::FileKind::pipe;
     const std::string not_regular = "'" + path + "' must be a regular file";
     if (is_pipe && pipes == Pipes::refuse)
         return unusable(not_regular + "; a pipe is read only at the start");
-    if (!is_pipe && !S_ISREG(status.st_mode)) return unusable(not_regular + " or a pipe");
+    if (!is_pipe && kind != os::FileKind::regular) return unusable(not_regular + " or a pipe");
 
     auto content = read_to_end(file.number(), limit);
     if (is_pipe && content && content->empty()) {  // a named pipe may still wait for its writer
-        await_descriptor(file.number(), Awaited::input, writer_wait_ms);
+        os::await_descriptor(file.number(), os::Awaited::input, writer_wait_ms);
         content = read_to_end(file.number(), limit);
         // The writer has probably failed, and an empty configuration would start without keys.
         if (content && content->empty())
@@ -104,4 +102,4 @@ Result<std::string> read_text_file(const std::string& path, Pipes pipes) {
     return decode_text(std::move(*bytes));
 }
 
-}  // namespace memberlist::tools
+}  // namespace memberlist

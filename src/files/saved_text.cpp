@@ -1,4 +1,4 @@
-#include "common/saved_text.hpp"
+#include "files/saved_text.hpp"
 
 #include <openssl/crypto.h>
 
@@ -7,7 +7,7 @@
 #include <cstring>
 #include <optional>
 
-namespace memberlist::tools {
+namespace memberlist {
 
 namespace {
 
@@ -203,4 +203,4 @@ std::string line_at(std::string_view text, std::size_t offset) {
     return "line " + std::to_string(1 + std::count(before.begin(), before.end(), '\n'));
 }
 
-}  // namespace memberlist::tools
+}  // namespace memberlist

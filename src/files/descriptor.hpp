@@ -1,16 +1,16 @@
 // Descriptor: an open file, closed by its owner.
 #pragma once
 
-#include <unistd.h>
+#include "os/input_files.hpp"
 
-namespace memberlist::tools {
+namespace memberlist {
 
 class Descriptor {
 public:
     // Takes the result of open(), which is negative after a failure.
     explicit Descriptor(int number) : number_(number) {}
     ~Descriptor() {
-        if (is_open()) ::close(number_);
+        if (is_open()) os::close_descriptor(number_);
     }
     Descriptor(const Descriptor&) = delete;
     Descriptor& operator=(const Descriptor&) = delete;
@@ -22,4 +22,4 @@ private:
     const int number_;
 };
 
-}  // namespace memberlist::tools
+}  // namespace memberlist

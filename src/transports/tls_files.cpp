@@ -1,0 +1,278 @@
+#include "transports/tls_files.hpp"
+
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <vector>
+
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::transports {
+
+namespace {
+
+namespace fs = std::filesystem;
+using Context = std::shared_ptr<SSL_CTX>;
+using Certificate = std::shared_ptr<X509>;
+
+constexpr std::size_t pem_bytes_max = std::size_t{4} << 20;
+
+Error unusable_file(const std::string& role, const std::string& path, const std::string& why) {
+    ERR_clear_error();
+    return {Errc::invalid_argument,
+            "the TLS " + role + " " + render_text(path, 4'096, TextForm::quoted) + " " + why};
+}
+
+std::string openssl_reason() {
+    const char* const reason = ERR_reason_error_string(ERR_peek_error());
+    return reason == nullptr ? "" : std::string(" (") + reason + ")";
+}
+
+Result<std::string> read_pem(const std::string& path, Pipes pipes) {
+    auto bytes = read_file(path, pem_bytes_max, pipes);
+    if (!bytes) return bytes;
+    constexpr std::string_view der_sequence = "\x30\x82";
+    if (bytes->starts_with(der_sequence))
+        return Error{Errc::invalid_argument, "it is in DER format, not PEM"};
+    return decode_text(std::move(*bytes));
+}
+
+Result<std::string> read_pem_folder(const std::string& path) {
+    std::string all;
+    std::error_code error;
+    for (fs::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+        all += read_pem(entry->path().string(), Pipes::refuse).value_or("") + '\n';
+        if (all.size() > pem_bytes_max) return Error{Errc::limit_exceeded, "it is larger than 4 MiB"};
+    }
+    if (error) return Error(error);
+    return all;
+}
+
+std::unique_ptr<BIO, decltype(&BIO_free)> bio_of(std::string_view text) {
+    return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+}
+
+// Otherwise OpenSSL would ask on the terminal.
+int no_passphrase(char*, int, int, void*) { return 0; }
+
+// As in Go, a damaged block is skipped.
+std::vector<Certificate> certificates_in(std::string_view text, TlsCredentials& credentials) {
+    std::vector<Certificate> all;
+    while (!text.empty()) {
+        const std::string_view block = text.substr(0, text.find("\n-----BEGIN ", 1));
+        text.remove_prefix(block.size());
+        const auto source = bio_of(block);
+        if (X509* const read =
+                source ? PEM_read_bio_X509_AUX(source.get(), nullptr, no_passphrase, nullptr) : nullptr) {
+            all.emplace_back(read, X509_free);
+        } else if (trimmed(block).starts_with("-----BEGIN CERTIFICATE-")) {
+            credentials.flaw = "a certificate in the TLS files is damaged or cut short";
+        }
+    }
+    ERR_clear_error();
+    return all;
+}
+
+// A malformed time counts as long ago.
+TlsCredentials::Time time_of(const ASN1_TIME* time) {
+    using namespace std::chrono;
+    std::tm parts{};
+    if (ASN1_TIME_to_tm(time, &parts) != 1) return {};
+    return sys_days(year(parts.tm_year + 1900) / (parts.tm_mon + 1) / parts.tm_mday) + hours(parts.tm_hour) +
+           minutes(parts.tm_min) + seconds(parts.tm_sec);
+}
+
+TlsCredentials::Time end_of(const Certificate& certificate) {
+    return time_of(X509_get0_notAfter(certificate.get()));
+}
+
+// Tools renew a certificate long before its last tenth.
+void note_expiry(const Certificate& certificate, TlsCredentials& credentials) {
+    const auto end = end_of(certificate);
+    const auto notice = std::min<std::chrono::seconds>(
+        (end - time_of(X509_get0_notBefore(certificate.get()))) / 10, std::chrono::days(7));
+    credentials.expiry = std::min(credentials.expiry, end);
+    credentials.warn_from = std::min(credentials.warn_from, end - notice);
+}
+
+// Chooses issuers as Go does: key ids and serial numbers are hints, and the signature decides.
+// OpenSSL verifies the chosen chain afterwards.
+int is_issued_by(X509_STORE_CTX*, X509* certificate, X509* issuer) {
+    if (X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(issuer)) != 0) return 0;
+    const ASN1_OCTET_STRING* const wanted = X509_get0_authority_key_id(certificate);
+    const ASN1_OCTET_STRING* const offered = X509_get0_subject_key_id(issuer);
+    if (wanted != nullptr && offered != nullptr && ASN1_OCTET_STRING_cmp(wanted, offered) == 0) return 1;
+    EVP_PKEY* const key = X509_get0_pubkey(issuer);
+    ERR_set_mark();
+    const bool is_signed = key != nullptr && X509_verify(certificate, key) == 1;
+    ERR_pop_to_mark();
+    return is_signed ? 1 : 0;
+}
+
+// Go's nodes resume no sessions, and an unread ticket would make their close a reset. As in Go, an
+// authority is trusted even if it is not a root.
+Result<Context> new_context() {
+    Context context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||
+        SSL_CTX_set_num_tickets(context.get(), 0) != 1 ||
+        X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN) != 1) {
+        const Error error{Errc::invalid_argument, "OpenSSL offers no TLS" + openssl_reason()};
+        ERR_clear_error();
+        return error;
+    }
+    SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+    SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_mode(context.get(), SSL_MODE_NO_AUTO_CHAIN);
+    X509_STORE_set_check_issued(SSL_CTX_get_cert_store(context.get()), is_issued_by);
+    return context;
+}
+
+// Follows the issuers of the first certificate. Files may hold others that nobody needs any more.
+void note_expiry_of_path(const std::vector<Certificate>& chain, const std::vector<Certificate>& authorities,
+                         TlsCredentials& credentials) {
+    Certificate link = chain.front();
+    const auto issuer_among = [&link](const std::vector<Certificate>& candidates) {
+        Certificate best;
+        for (const Certificate& any : candidates) {
+            if (is_issued_by(nullptr, link.get(), any.get()) == 1 && (!best || end_of(any) > end_of(best)))
+                best = any;
+        }
+        return best;
+    };
+    for (std::size_t i = 0; link && i < chain.size(); ++i, link = issuer_among(chain)) {
+        note_expiry(link, credentials);
+        if (const Certificate root = issuer_among(authorities)) return note_expiry(root, credentials);
+    }
+}
+
+// The next three return what is wrong with the file, or nothing.
+std::string use_authorities(SSL_CTX* context, const std::vector<Certificate>& authorities,
+                            TlsCredentials& credentials) {
+    if (authorities.empty()) return "holds no certificate in PEM format";
+    for (const Certificate& authority : authorities) {
+        if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), authority.get()) != 1)
+            return "cannot be used" + openssl_reason();
+    }
+    note_expiry(*std::ranges::max_element(authorities, {}, end_of), credentials);
+    return {};
+}
+
+std::string use_chain(SSL_CTX* context, const std::vector<Certificate>& chain, TlsCredentials& credentials) {
+    if (chain.empty() || SSL_CTX_use_certificate(context, chain.front().get()) != 1)
+        return "holds no usable certificate in PEM format" + openssl_reason();
+    X509* const own = chain.front().get();
+    if (X509_cmp_current_time(X509_get0_notAfter(own)) <= 0) return "has expired";
+    if (X509_cmp_current_time(X509_get0_notBefore(own)) >= 0)
+        credentials.flaw = "our TLS certificate is not valid yet";
+    for (const Certificate& link : chain) {
+        if (link.get() != own && SSL_CTX_ctrl(context, SSL_CTRL_CHAIN_CERT, 1, link.get()) != 1)
+            return "holds an unusable intermediate certificate" + openssl_reason();
+    }
+    if (X509_self_signed(own, 0) == 1 && X509_self_signed(own, 1) != 1)
+        credentials.oddity =
+            "our TLS certificate has the subject of its CA and no key ids. OpenSSL takes such certificates "
+            "for self-signed and refuses them; issue them with another subject";
+    ERR_clear_error();
+    return {};
+}
+
+std::string use_key(SSL_CTX* context, std::string_view text) {
+    const auto source = bio_of(text);
+    const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+        source ? PEM_read_bio_PrivateKey(source.get(), nullptr, no_passphrase, nullptr) : nullptr,
+        EVP_PKEY_free);
+    if (!key) return "holds no private key in PEM format without a passphrase";
+    if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1)
+        return "does not belong to the certificate";
+    return {};
+}
+
+}  // namespace
+
+TlsFiles::~TlsFiles() {
+    for (auto& [path, file] : files_) OPENSSL_cleanse(file.text.data(), file.text.size());
+}
+
+Result<bool> TlsFiles::read() {
+    Result<void> done;
+    if (!is_for_web_ || !options_.ca_file.empty()) done = read_one("CA", options_.ca_file);
+    const auto read_pair = [&](const std::string& role, const std::string& certificate,
+                               const std::string& key) {
+        if (certificate.empty() && key.empty()) return;
+        if (done) done = read_one(role + "certificate", certificate);
+        if (done) done = read_one(role + "key", key);
+    };
+    read_pair("", options_.certificate_file, options_.key_file);
+    read_pair("client ", options_.client_certificate_file, options_.client_key_file);
+    if (!done) return done.error();
+    return has_changed_;
+}
+
+// The name of a file that does not exist is not repeated, because it may be the key itself.
+Result<void> TlsFiles::read_one(const std::string& role, const std::string& path) {
+    const auto [entry, is_new] = files_.try_emplace(path);
+    File& file = entry->second;
+    if (file.is_pipe) return {};
+    std::error_code error;
+    const auto status = fs::status(path, error);
+    if (error || path.empty())
+        return Error{
+            Errc::invalid_argument,
+            "the TLS " + role + (path.empty() ? " is missing" : " cannot be opened: " + error.message())};
+    const bool is_folder = is_for_web_ && path == options_.ca_file && fs::is_directory(status);
+    if (!is_folder && !fs::is_regular_file(status) && !fs::is_fifo(status))
+        return unusable_file(role, path, "is not a regular file or a pipe");
+    auto text = is_folder ? read_pem_folder(path) : read_pem(path, is_new ? Pipes::read : Pipes::refuse);
+    if (!text) return unusable_file(role, path, "is unusable: " + text.error().message());
+    has_changed_ |= *text != file.text;
+    OPENSSL_cleanse(file.text.data(), file.text.size());
+    file = {std::move(*text), fs::is_fifo(status)};
+    return {};
+}
+
+Result<TlsCredentials> TlsFiles::load(bool is_renewal) {
+    ERR_clear_error();
+    TlsCredentials credentials;
+    const auto server = load_context(options_.certificate_file, options_.key_file, credentials);
+    const auto client =
+        !server || options_.client_key_file.empty()
+            ? server
+            : load_context(options_.client_certificate_file, options_.client_key_file, credentials);
+    if (!client) return client.error();
+    if (is_renewal && !credentials.flaw.empty() && credentials.flaw != flaw_)
+        return Error{Errc::invalid_argument, credentials.flaw};
+    flaw_ = credentials.flaw;
+    credentials.server = *server;
+    credentials.client = *client;
+    has_changed_ = false;
+    return credentials;
+}
+
+Result<Context> TlsFiles::load_context(const std::string& certificate, const std::string& key,
+                                       TlsCredentials& credentials) const {
+    auto context = new_context();
+    if (!context) return context;
+    const std::string& authorities = options_.ca_file;
+    const auto trusted = certificates_in(authorities.empty() ? "" : files_.at(authorities).text, credentials);
+    if (authorities.empty()) {
+        if (SSL_CTX_set_default_verify_paths(context->get()) != 1)
+            return Error{Errc::invalid_argument,
+                         "the system's authorities cannot be used" + openssl_reason()};
+    } else if (auto why = use_authorities(context->get(), trusted, credentials); !why.empty()) {
+        return unusable_file("CA", authorities, why);
+    }
+    if (key.empty()) return context;
+    const auto chain = certificates_in(files_.at(certificate).text, credentials);
+    if (auto why = use_chain(context->get(), chain, credentials); !why.empty())
+        return unusable_file("certificate", certificate, why);
+    note_expiry_of_path(chain, trusted, credentials);
+    if (auto why = use_key(context->get(), files_.at(key).text); !why.empty())
+        return unusable_file("key", key, why);
+    return context;
+}
+
+}  // namespace memberlist::transports

@@ -1,0 +1,56 @@
+// TlsFiles: the PEM files of TlsOptions, and the contexts of OpenSSL that are made of them.
+#pragma once
+
+#include <openssl/ssl.h>
+
+#include <chrono>
+#include <map>
+#include <memory>
+
+#include "memberlist/transports.hpp"
+
+namespace memberlist::transports {
+
+struct TlsCredentials {
+    using Time = std::chrono::sys_seconds;
+
+    std::shared_ptr<SSL_CTX> server;
+    std::shared_ptr<SSL_CTX> client;  // the same, unless it has a certificate of its own
+    Time expiry = Time::max();
+    Time warn_from = Time::max();
+    std::string oddity;  // why OpenSSL will refuse a certificate that Go accepts
+    std::string flaw;    // what is tolerated at the start, but suggests that a renewal is not complete
+};
+
+// Not thread-safe.
+class TlsFiles {
+public:
+    // `is_for_web`: `ca_file` may be a folder, or empty for the authorities of the system.
+    TlsFiles(TlsOptions options, bool is_for_web) : options_(std::move(options)), is_for_web_(is_for_web) {}
+    ~TlsFiles();
+    TlsFiles(const TlsFiles&) = delete;
+    TlsFiles& operator=(const TlsFiles&) = delete;
+
+    // Reads all files, but a pipe only once. Returns whether they differ from what load() last saw.
+    Result<bool> read();
+    // `is_renewal`: a new flaw is an error.
+    Result<TlsCredentials> load(bool is_renewal);
+
+private:
+    struct File {
+        std::string text;
+        bool is_pipe = false;
+    };
+
+    Result<void> read_one(const std::string& role, const std::string& path);
+    Result<std::shared_ptr<SSL_CTX>> load_context(const std::string& certificate, const std::string& key,
+                                                  TlsCredentials& credentials) const;
+
+    const TlsOptions options_;
+    const bool is_for_web_;
+    std::map<std::string, File> files_;  // by path
+    std::string flaw_;                   // of the credentials in use
+    bool has_changed_ = false;
+};
+
+}  // namespace memberlist::transports
