@@ -14,7 +14,7 @@
 #
 # Two figures about push/pulls are only reported, and need a --state-seconds of several minutes: the
 # bytes of an Alertmanager's answers on streams, and when a new Alertmanager has silences if its
-# seed is an added member. Agents have no application state to give it.
+# seed is an added member.
 #
 # In the parts `serf` and `consul` (a server and a client), the added members join, pass on 30 user
 # events, idle, and leave. With the agents:

@@ -27,7 +27,10 @@ public:
             return id && (*id == us.self || (us.members[*id].has_answered && node.name != stream.name())) &&
                    us.address_in(node.address.bytes, node.port) == us.members[*id].address();
         });
-        relay_.on_answer(stream.now(), round_end_, stream.name(), is_ours ? reply.user_state : BytesView());
+        const bool is_the_member =
+            std::ranges::count(reply.nodes, stream.name(), &wire::PushNodeState::name) > 0;
+        relay_.on_answer(stream.now(), round_end_, stream.name(),
+                         is_ours && is_the_member ? reply.user_state : BytesView());
         return Next::finish;
     }
     void on_failure(StreamHandle& stream, const Error&) override {
@@ -51,6 +54,14 @@ void StateRelay::add_joiner(TimePoint now, StreamId stream, const wire::PushPull
         begin_round(now, request.nodes.size() == 1 ? request.nodes.front().name : std::string_view());
     if (joiners_.empty()) due_ = now;
     joiners_.push_back(stream);
+    if (request.nodes.size() != 1) return;
+    // dskit restarts under a new name, and its old one would lead us to the joiner itself.
+    const core::NodeContext& us = swim_.state();
+    const auto address = us.address_in(request.nodes.front().address.bytes, request.nodes.front().port);
+    std::erase_if(unasked_, [&](const std::string& name) {
+        const auto id = us.members.find(name);
+        return !id || us.members[*id].address() == address;
+    });
 }
 
 void StateRelay::begin_round(TimePoint now, std::string_view joiner) {

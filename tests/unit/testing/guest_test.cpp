@@ -81,6 +81,19 @@ TEST_CASE("a guest that has met only another guest asks a host all the same", "[
     CHECK(cluster.add_host("joiner", "second")->joined_with == "ring");
 }
 
+TEST_CASE("a host that restarts under a new name is not asked for the state that it lacks", "[relay]") {
+    Hosts cluster;
+    cluster.add_host("old", "", "ring");
+    cluster.add_guest("guest", "old");
+    const auto restarted = std::make_shared<Application>();
+    Config config = named("new");
+    config.advertise = cluster.nodes.front().bound_address();
+    config.delegate = restarted;
+    cluster.nodes.front().shutdown();
+    cluster.add(config, "guest");
+    CHECK(restarted->questions == 1);  // for its own join
+}
+
 TEST_CASE("nodes that join through a guest together cost its host one push/pull", "[relay]") {
     Hosts cluster;
     const auto host = cluster.add_host("host", "", "ring");
