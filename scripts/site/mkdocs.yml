@@ -27,6 +27,7 @@ nav:
 - Home: README.md
 - Guide:
   - docs/guide/README.md
+  - docs/guide/concepts.md
   - docs/guide/first-cluster.md
   - docs/guide/hash-ring.md
   - docs/guide/messages.md
