@@ -27,7 +27,7 @@ class Memberlist(ConanFile):
         # The documentation.
         "LICENSE", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/*", "tests/examples/*",
         "interop/README.md", "interop/clusters/README.md", "interop/go-peer/topics.go", "tests/unit/serf/go_metrics.txt",
-        "tools/sim/README.md",
+        "interop/twin/README.md", "tools/sim/README.md",
     )
     test_package_folder = "tests/install/conan"
 

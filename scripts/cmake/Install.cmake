@@ -72,7 +72,7 @@ endforeach()
 # checks this with scripts/checks/links. The list is also in conanfile.py.
 foreach(file LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md include/README.md include/memberlist/config.hpp
         interop/README.md interop/clusters/README.md interop/go-peer/topics.go src/msgpack/README.md
-        tools/sim/README.md src/wire/README.md tests/unit/serf/go_metrics.txt)
+        interop/twin/README.md tools/sim/README.md src/wire/README.md tests/unit/serf/go_metrics.txt)
     cmake_path(GET file PARENT_PATH folder)
     install(FILES ${PROJECT_SOURCE_DIR}/${file} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder} COMPONENT library)
 endforeach()
