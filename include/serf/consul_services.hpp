@@ -59,8 +59,8 @@ public:
 };
 
 /// Registers `services` in the background, once Consul lists `node`, and again whenever they are
-/// missing. Removes entries that an earlier call made for this node and `services` lacks, so use one
-/// call per node. Failures are retried and go to `log`, which may be null. Errors:
+/// missing. Removes entries that an earlier call made for this node and `services` lacks, so use
+/// one call per node. Failures are retried and go to `log`, which may be null. Errors:
 /// - `invalid_argument`: `node` is not from consul_config(), or the detail names the field or file.
 Result<std::unique_ptr<ConsulRegistration>> register_services(
     const Serf& node, std::vector<ConsulService> services,

@@ -16,8 +16,8 @@ using Ask = FunctionRef<Result<HttpAnswer>(const HttpRequest&)>;
 // Error: `invalid_argument`, with the service and what is allowed.
 Result<void> check_services(Services services);
 
-// Takes one request if nothing has to change. `self` has the tags of consul_config(). After an error
-// with one service, the others are still tried. `unknown_node`: Consul does not list the node yet.
+// Takes one request if nothing has to change. `self` has the tags of consul_config(). After an
+// error with one service, the others are still tried. `unknown_node`: the node is not listed yet.
 Result<void> sync_catalog(const serf::Member& self, Services services, Ask ask);
 
 // When to call sync_catalog().

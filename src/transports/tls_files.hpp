@@ -19,7 +19,7 @@ struct TlsCredentials {
     Time expiry = Time::max();
     Time warn_from = Time::max();
     std::string oddity;  // why OpenSSL will refuse a certificate that Go accepts
-    std::string flaw;    // what is tolerated at the start, but suggests that a renewal is not complete
+    std::string flaw;    // what is tolerated at the start, but not in a renewal
 };
 
 // Not thread-safe.

@@ -1,6 +1,6 @@
 // A service in Consul's DNS, without a Consul agent. The first argument is the LAN address of any
-// agent, such as 10.0.0.5:8301. The second is a UUID that no other node uses. CONSUL_HTTP_ADDR names
-// the HTTP API of a server.
+// agent, such as 10.0.0.5:8301. The second is a UUID that no other node uses. CONSUL_HTTP_ADDR
+// names the HTTP API of a server.
 #include <serf/consul.hpp>
 #include <serf/consul_services.hpp>
 

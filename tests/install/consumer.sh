@@ -85,9 +85,13 @@ run_other_targets() {
     local program programs
     env "${environment[@]}" cmake --build "$1" --target others >log || fail "$(<log)"
     programs=("$1"/with_*)
-    ((${#programs[@]} == 9)) || fail "there are only: ${programs[*]}"
+    ((${#programs[@]} == 10)) || fail "there are only: ${programs[*]}"
     for program in "${programs[@]}"; do
-        "$program" >output || fail "$program ends with code $?"
+        if [[ "$program" == */with_consul ]]; then  # it needs a server to do more
+            [[ "$("$program" 2>&1)" == usage:* ]] || fail "$program does not start"
+        else
+            "$program" >output || fail "$program ends with code $?"
+        fi
         echo "ok      $kind: an example runs $(basename "$program")"
     done
 }

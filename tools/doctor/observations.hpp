@@ -55,7 +55,7 @@ struct ObservedTarget {
     std::string other_transport = {};  ///< What it speaks instead, and what to do.
     /// Where `answer` is from.
     std::optional<SocketAddress> address = {};
-    /// Other addresses of its name that give no list and are not listed; `error` is the first one's.
+    /// Other addresses of its name that give no list and are not listed; see `error`.
     std::vector<std::string> failing_addresses = {};
 };
 

@@ -15,7 +15,7 @@ namespace memberlist::tools {
 namespace {
 
 constexpr std::size_t every_pair_up_to = 16;                  // members
-constexpr std::size_t helpers = 3;                            // asked about each member of a larger cluster
+constexpr std::size_t helpers = 3;                            // asked about each member above that
 constexpr std::size_t answers_bytes_max = 128 * 1024 * 1024;  // of all members together
 constexpr std::size_t entries_max = 200'000;                  // in all lists together
 
