@@ -19,13 +19,13 @@ import time
 import scale_page
 
 ROOT = pathlib.Path(__file__).parents[2]
-SIZES = (100, 300, 1_000, 3_000, 10_000)
+SIZES = (1_000, 10_000)
 FROM_CONVERGED = ("churn", "crashes")
 # In these, all nodes have news about all others.
 EVERYBODY = ("start", "split", "restart", "long-split")
-OTHERS = {"long-split": 3_000, "restart": 5_000, "replace": 1_000, "crash-loop": 1_000, "accuser": 1_000, "keys": 1_000}
-# A size that runs with both the usual and lean settings, to show what difference they make.
-LEAN_COMPARED = 1_000
+# The sizes are chosen so that the whole plan takes less than an hour on two cores.
+OTHERS = {"split": 1_000, "start": 1_000, "long-split": 3_000, "restart": 5_000, "replace": 1_000, "crash-loop": 1_000,
+          "accuser": 1_000, "keys": 1_000}
 PROFILES = {"lan": (10, 30, 100, 300, 1_000, 3_000, 10_000, 30_000, 100_000), "wan": (10, 100, 1_000, 10_000), "local": (10, 100, 1_000)}
 GIGABYTES_MAX = 21
 CORES = 2
@@ -48,10 +48,9 @@ class Job:
 
 def plan(largest):
     """The quiet runs, whose speed counts, and all others. Runs for larger clusters shrink to `largest` nodes."""
-    sizes = [size for size in SIZES if size <= largest]
-    others = [job for size in sizes for job in (Job(size, *FROM_CONVERGED), Job(size, "split"), Job(size, "start"))]
+    sizes = sorted({min(size, largest) for size in SIZES})
+    others = [Job(size, *FROM_CONVERGED) for size in sizes]
     others += [Job(min(nodes, largest), name) for name, nodes in OTHERS.items()]
-    others += [Job(min(LEAN_COMPARED, largest), name, is_lean=True) for name in ("split", "start")]
     return [Job(size, "quiet") for size in sizes], sorted(others, key=Job.gigabytes, reverse=True)
 
 

@@ -14,29 +14,40 @@ PROFILES = {"lan": "LAN", "wan": "WAN", "local": "Local"}
 
 TEXT = """# How large clusters recover from faults
 
-`scripts/sim scale` [simulates](../tools/sim/README.md) these clusters with LAN settings and a delay of a millisecond; `--run NAME --nodes N`
-repeats one run. Afterwards, every node must list exactly the running nodes within the bound. Each node has three of the first sixteen nodes
-as its seeds. [Performance](performance.md#scale) has the figures for quiet clusters.
+`scripts/sim scale` [simulates](../tools/sim/README.md) large clusters, disturbs them, and writes this page. The nodes have LAN settings, the
+network has a delay of a millisecond, and each node has three of the first sixteen nodes as its seeds.
+[Performance](performance.md#scale) has the figures for quiet clusters. These are the disturbances:
 
 {details}
 
-Each row is a single run, at the commit that `docs/scale.json` records for it. A figure in bold is a failure. "False deaths" counts how often
-a node declared a running member dead, as it must in a partition.
+Each row is a single run, at the commit that `docs/scale.json` records for it. "Agreed after" is the time from the end of the disturbance until
+every node lists exactly the running nodes, and "Bound" is the most that the run allows for that. "False deaths" counts how often a node
+declared a running member dead, as it must in a partition. A figure in bold is a failure.
 
-{events}
+{outdated}{events}
 
-**Lean runs** save memory: compression is off, and each node keeps at most 512 queued broadcasts and 128 lost members. The rows for 1,000
-nodes show the difference.
+## Limits
 
-**`accuser` allows a few false deaths.** With 300 nodes, a refutation misses a node with a chance of e^-12, so 3.3 of its 540,000
-suspicions are expected to go unrefuted. Go nodes repeat such accusations, which makes false deaths more likely.
+- **No simulated cluster has more than 10,000 nodes.** The simulator holds the member list of every node, so its memory grows with the square
+  of their number.
+- **Recovery is slowest when every node has news about all others,** as after a partition or when all start at once. With several thousand
+  nodes, allow a minute or two. A partition of 10,000 nodes also caused about 1 % more false deaths than the partition itself explains.
+- **A partition or a start of 10,000 nodes has been simulated only with lean settings,** because the defaults need more than 24 GiB. With
+  `--lean`, compression is off, and each node keeps at most 512 queued broadcasts and 128 lost members. In earlier versions, both runs agreed
+  within a minute. At 1,000 nodes, lean runs agreed about as soon as normal ones, but sent six times as many bytes. The table omits these runs,
+  because `scripts/sim scale --run split --nodes 10000 --lean` alone takes most of an hour.
+- **A member that keeps accusing all others can cause a few false deaths,** so the run `accuser` allows some. With 300 nodes, a refutation
+  misses a node with a chance of e^-12, so 3.3 of the 540,000 suspicions are expected to go unrefuted. Go nodes repeat such accusations, which
+  makes false deaths more likely.
 
 ## What simulating them costs
 
-A quiet minute, on {origins}:
+All rows together took {total} of CPU time, and the largest run starts only if 17 GB of memory are free. `--run NAME --nodes N` makes a single
+run of any size. This is the cost of one quiet minute, on {origins}:
 
 {cost}
 """
+OUTDATED = "**Rows marked with † were measured with an earlier version of the protocol's code.** The present one may give other figures.\n\n"
 
 
 def load():
@@ -58,6 +69,11 @@ def key(row):
 
 def title(row):
     return row["run"] + (" (lean)" if row.get("is_lean") else "")
+
+
+def mark(row):
+    """Set "is_outdated" in docs/scale.json when the code changes. The next run replaces the row, and so removes the mark."""
+    return " †" if row.get("is_outdated") else ""
 
 
 # --- numbers in words -----------------------------------------------------------------------------
@@ -119,7 +135,7 @@ def events_table(runs):
         if "stopped" in row:
             return title(row), f"{row['nodes']:,}", "", f"stopped: {row['stopped']}", "", ""
         settled = row["settled"]
-        return (title(row), f"{row['nodes']:,}", seconds(row["bound"]),
+        return (title(row) + mark(row), f"{row['nodes']:,}", seconds(row["bound"]),
                 marked("never", True) if settled is None else marked(seconds(settled), settled > row["bound"]),
                 marked(f"{row['false_deaths']:,}", exceeds(row["false_deaths"], row["false_deaths_max"])),
                 size(row["bytes"] / row["nodes"]))
@@ -142,12 +158,15 @@ def per_minute(row):
 
 
 def cost_table(runs):
-    return table(("Nodes", "CPU time", "Memory"), [(f"{row['nodes']:,}", seconds(per_minute(row)), size(row["memory_bytes"])) for row in quiet(runs)])
+    return table(("Nodes", "CPU time", "Memory"),
+                 [(f"{row['nodes']:,}{mark(row)}", seconds(per_minute(row)), size(row["memory_bytes"])) for row in quiet(runs)])
 
 
 def pages(figures: dict) -> dict[pathlib.Path, str]:
     runs = figures["runs"]
-    return {PAGE: TEXT.format(origins=origins(quiet(runs)), events=events_table(runs), details=details(runs), cost=cost_table(runs)),
+    return {PAGE: TEXT.format(origins=origins(quiet(runs)), events=events_table(runs), details=details(runs), cost=cost_table(runs),
+                              outdated=OUTDATED if any(map(mark, runs)) else "",
+                              total=seconds(sum(row.get("processor_seconds", 0) for row in runs))),
             files.PERFORMANCE: files.performance_with({"sizing": sizing_table(figures["sizing"])})}
 
 
