@@ -97,6 +97,8 @@ public:
     bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out) {
         return pings_.ping_seed(now, seed, out);
     }
+    // Pings the member, so that it can come to count as one that has answered.
+    void verify(TimePoint now, MemberId id, Effects& out) { pings_.verify_by_packet(now, id, out); }
     // Sends a user message in a packet of its own, without gossip (Go: SendBestEffort).
     void send_user_message(const Node& to, BytesView payload, Effects& out);
     // Ignores an operation that is over or unknown.

@@ -95,6 +95,17 @@ void PingService::verify_joiner(TimePoint now, MemberId id, Effects& out) {
     out.push(StartStreamPing{member.address(), std::string(member.name()), seq_no, deadline, true});
 }
 
+void PingService::verify_by_packet(TimePoint now, MemberId id, Effects& out) {
+    if (!joiners_.take(now)) return;
+    const Member& member = context_.members[id];
+    const std::uint32_t seq_no =
+        await_ack(now + context_.config.probe_timeout,
+                  {.purpose = PingPurpose::joiner, .peer = member.address(), .joiner = id});
+    gossip_.send_alone(member.address(),
+                       wire::Ping{.seq_no = seq_no, .node = member.name(), .source = source_of(context_)},
+                       out);
+}
+
 bool PingService::ping_seed(TimePoint now, const SocketAddress& seed, Effects& out) {
     const Member* const member = context_.members.find_live(seed);
     if (member == nullptr || !member->has_answered) return false;

@@ -39,6 +39,8 @@ public:
     // first probe. It always separates the two ends of some join, so a seed pings its joiner at
     // once. The ping takes a stream, because an ack in a packet would use up the joiner's gossip.
     void verify_joiner(TimePoint now, MemberId id, Effects& out);
+    // The same in a packet, for a member that we may not dial before it has answered.
+    void verify_by_packet(TimePoint now, MemberId id, Effects& out);
 
     // Returns false if no member has answered at that address, as behind a load balancer.
     bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out);

@@ -21,7 +21,7 @@ enum class PingPurpose : std::uint8_t {
     relay,        ///< Another node has asked for it.
     application,  ///< Memberlist::ping().
     seed,         ///< Its ack may prove that a node has accepted our join (JoinEcho).
-    joiner,       ///< It verifies the address of a node that has joined us.
+    joiner,       ///< It verifies the address of a member, usually one that has joined us.
 };
 
 struct PendingAck {

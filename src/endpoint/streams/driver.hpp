@@ -155,7 +155,7 @@ private:
     core::Swim& swim_;
     security::MessageCipher& cipher_;
     core::Effects& effects_;
-    StateRelay state_relay_{swim_};
+    StateRelay state_relay_{swim_, effects_};
     SessionTable table_;
     WorkQueue work_;
     TimePoint work_due_{};  // of the first stream in `work_`: it is due at once

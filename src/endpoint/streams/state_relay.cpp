@@ -88,6 +88,7 @@ void StateRelay::begin_round(TimePoint now, std::string_view joiner) {
     unasked_.clear();
     for (const core::MemberId id : picked) unasked_.emplace_back(us.members[id].name());
     state_.reset();
+    acks_due_.reset();
     unanswered_ = 0;
     round_end_ = now + us.config.tcp_timeout * 7 / 10;
 }
@@ -103,6 +104,28 @@ void StateRelay::on_answer(TimePoint now, TimePoint round_end, const std::string
     due_ = now;
 }
 
+void StateRelay::ask_next(TimePoint now, StreamDriver& streams, Actions& out) {
+    const core::NodeContext& us = swim_.state();
+    for (std::size_t i = unasked_.size(); i-- > 0;) {
+        const auto id = us.members.find(unasked_[i]);
+        if (!id || !us.members[*id].has_answered) continue;
+        const std::string name = unasked_[i];
+        std::erase(unasked_, name);
+        ++unanswered_;
+        streams.open(now, us.members[*id].address(), name, std::make_unique<Question>(*this), out);
+        return;
+    }
+    if (unasked_.empty()) return;
+    if (!acks_due_) {
+        acks_due_ = now + us.config.probe_timeout;
+        for (const std::string& name : unasked_) {
+            if (const auto id = us.members.find(name)) swim_.verify(now, *id, effects_);
+        }
+    }
+    if (now >= *acks_due_) unasked_.clear();
+    due_ = now + us.config.probe_timeout / 20;
+}
+
 void StateRelay::advance(TimePoint now, StreamDriver& streams, Actions& out) {
     if (!due_ || now < *due_) return;
     if (joiners_.empty()) {
@@ -113,15 +136,7 @@ void StateRelay::advance(TimePoint now, StreamDriver& streams, Actions& out) {
     if (!state_ && now < round_end_ && (!unasked_.empty() || unanswered_ > 0)) {
         // The next member is asked if this one stalls.
         due_ = std::min(round_end_, now + us.config.tcp_timeout / 5);
-        if (unasked_.empty()) return;
-        const auto id = us.members.find(unasked_.back());
-        unasked_.pop_back();
-        if (!id) return;
-        ++unanswered_;
-        const core::Member& member = us.members[*id];
-        streams.open(now, member.address(), std::string(member.name()), std::make_unique<Question>(*this),
-                     out);
-        return;
+        return ask_next(now, streams, out);
     }
     if (!state_) {
         us.log.warn("a node joins without the application's state, because no member has supplied one");

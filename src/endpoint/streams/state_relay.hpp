@@ -2,9 +2,9 @@
 // (Config::relay_state). Go has no counterpart.
 //
 // It asks with an empty push/pull, which is no join, so one relay never gets its state from
-// another. Joiners share a round of questions and, for `reuse_time`, its result. A round first asks
-// members that have answered us, then a few others, because a new guest has met only its seed. It
-// ends before a joiner with our timeout gives up. Not thread-safe.
+// another. Joiners share a round of questions and, for `reuse_time`, its result. A round dials only
+// members that have answered us. A new guest has met only its seed, so it pings a few others. The
+// round ends before a joiner with our timeout gives up. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -22,8 +22,8 @@ public:
     static constexpr Duration reuse_time = std::chrono::seconds(1);
     static constexpr std::size_t asked_max = 16;
 
-    // `swim` outlives this object.
-    explicit StateRelay(const core::Swim& swim) : swim_(swim) {}
+    // Both outlive this object.
+    StateRelay(core::Swim& swim, core::Effects& effects) : swim_(swim), effects_(effects) {}
 
     bool is_needed_for(const wire::PushPull& request) const;
     // The stream rests until advance() answers it.
@@ -35,13 +35,16 @@ private:
     class Question;
 
     void begin_round(TimePoint now, std::string_view joiner);
+    void ask_next(TimePoint now, StreamDriver& streams, Actions& out);
     void on_answer(TimePoint now, TimePoint round_end, const std::string& member, BytesView state);
 
-    const core::Swim& swim_;
+    core::Swim& swim_;
+    core::Effects& effects_;
     std::vector<StreamId> joiners_;
     std::vector<std::string> unasked_;  // the last is next
     std::string last_source_;
     std::size_t unanswered_ = 0;
+    std::optional<TimePoint> acks_due_;  // once the members that have not answered are pinged
     TimePoint round_end_{};
     std::shared_ptr<const Bytes> state_;  // empty if nobody has one; null until a round has ended
     TimePoint expiry_{};

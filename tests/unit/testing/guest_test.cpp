@@ -81,6 +81,24 @@ TEST_CASE("a guest that has met only another guest asks a host all the same", "[
     CHECK(cluster.add_host("joiner", "second")->joined_with == "ring");
 }
 
+TEST_CASE("a guest dials no member for the state that has never answered it", "[relay]") {
+    Hosts cluster;
+    const auto host = cluster.add_host("host", "", "ring");
+    for (const char* const name : {"x", "y", "z"}) {
+        cluster.add_host(name, "host");
+        cluster.nodes.back().shutdown();
+    }
+    Config config = named("guest");
+    config.relay_state = [] { return true; };
+    config.disable_tcp_pings = true;
+    cluster.add(config, "host");
+    const Memberlist guest = cluster.nodes.back();
+    const auto dialed = guest.stats().streams_dialed;
+    host->state.clear();
+    cluster.add_host("joiner", "guest");
+    CHECK(guest.stats().streams_dialed - dialed == 1);  // the host
+}
+
 TEST_CASE("a host that restarts under a new name is not asked for the state that it lacks", "[relay]") {
     Hosts cluster;
     cluster.add_host("old", "", "ring");
