@@ -25,7 +25,7 @@ struct NodeLimits {
     /// Number of queued gossip messages; 1 to 16777216. Their total size is limited to 2 MiB.
     /// When the queue is full, the message that would be sent last is dropped, but never news
     /// about this node. Broadcasts on topics have a queue of their own with the same limits.
-    /// As many of our own may wait for that queue; then Memberlist::broadcast() refuses more.
+    /// As many of our own, but at least 1024, may wait for that queue; then broadcast() refuses.
     /// This number also limits how many broadcast keys are remembered (the `key` of
     /// Memberlist::broadcast()). Relayed messages (Config::relay) have a third such queue, and this
     /// many of them are remembered; beyond that, new ones are not relayed.

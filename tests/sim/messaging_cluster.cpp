@@ -81,7 +81,7 @@ private:
     }
 
     void start(std::size_t place) {
-        constexpr Duration packet_life = 410ms;
+        constexpr Duration packet_life = 810ms;  // held back, and then duplicated as late
         for (Sent& sent : sent_)
             sent.may_reach_two_runs |= sent.kind == Sent::request && sent.to == name_of(place) &&
                                        network_.now() - sent.time < packet_life;
