@@ -1,5 +1,5 @@
 # The modules, lowest first. scripts/checks/layering says which may use which.
-foreach(module os base msgpack wire security frame core messaging endpoint net api)
+foreach(module os base msgpack wire security frame core messaging tables endpoint net api)
     add_subdirectory(${module})
 endforeach()
 set(memberlist_os_libraries ${memberlist_os_libraries} PARENT_SCOPE)

@@ -265,6 +265,15 @@ auto async_request(const Memberlist& list, std::string node_name, std::string to
                                    std::move(node_name), std::move(topic), std::move(payload), timeout, mode);
 }
 
+// Completes with void(std::error_code). See Table::sync(). Does not keep the node running.
+template <class Token>
+auto async_sync(const Table& table, Duration timeout, Token&& token) {
+    const auto start = [](Memberlist&, Table synced, Duration limit, Completion<> done, OpId id) {
+        synced.start_sync(limit, std::move(done), id);
+    };
+    return detail::initiate<>(table.node(), std::forward<Token>(token), start, table, timeout);
+}
+
 // Completes with void(std::error_code, EventRecord). See EventStream::start_next(). Keeps the
 // stream alive, not the node. The event is taken only when the completion runs on its executor. If
 // the operation is canceled before that, for example because a timer combined with it expired

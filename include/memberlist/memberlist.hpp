@@ -35,6 +35,7 @@
 #include "memberlist/operation.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/stats.hpp"
+#include "memberlist/table.hpp"
 #include "memberlist/topic.hpp"
 
 namespace memberlist {
@@ -158,8 +159,7 @@ public:
     Result<void> leave(Duration timeout = no_timeout);
 
     // Pings `target`, which need not be a member, and returns the round-trip time. Errors:
-    // - `no_response`: no answer within Config::probe_timeout, or twice that if `path.through` is
-    //   set.
+    // - `no_response`: no answer within Config::probe_timeout, or twice that with `path.through`.
     // - `timed_out`: no answer within `timeout`, if that is shorter.
     // - `invalid_argument`: `target` has no name but Config::require_node_names is set, `timeout`
     //   is negative, or `path` sets both `over_stream` and `through`.
@@ -198,8 +198,7 @@ public:
     // Sends a user message of at most 20 MiB over a stream of its own. Success means that it was
     // written, not that it was read. Dialing may take up to Config::tcp_timeout and writing up to
     // twice that; together they may take at most `timeout`. For a payload that begins with
-    // 89 4d 4c 54, see send_best_effort().
-    // Errors:
+    // 89 4d 4c 54, see send_best_effort(). Errors:
     // - `message_too_large`: above 20 MiB. Nothing is sent.
     // - `invalid_argument`: `to` has no name but Config::require_node_names is set, or
     //   `timeout` is negative. Nothing is sent.
@@ -292,6 +291,8 @@ public:
     // The same for requests, whose topics are apart from those of messages.
     void on_request(std::string topic, RequestHandler handler);
     void on_restart(RestartHandler handler);  ///< The same for quick restarts of members.
+    // Opens a table (table.hpp), or returns the open one with its limits. Does not block.
+    Table table(std::string_view name, const TableLimits& limits = {});
     // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
     void wake_gossip();
 
@@ -349,8 +350,7 @@ public:
 
     // --- events ---
     // Opens a stream of all future events, with its own queue and limits (event_stream.hpp). A
-    // node may have any number of streams. If you open a stream after shutdown(), it has already
-    // ended.
+    // node may have any number of streams. One that is opened after shutdown() has already ended.
     EventStream events(EventStreamLimits limits = {});
 
     // --- the current view; these functions never wait for the node ---

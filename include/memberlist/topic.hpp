@@ -22,6 +22,8 @@
 // gossip has announced it. Then the message is dropped and counted as `unknown_sender`. Messages
 // without a handler are counted as `unhandled_topic`; broadcasts among them are still passed on.
 // The messages of a member that has left are accepted for another 30 seconds.
+//
+// Tables use the topics that begin with `$table/`. A handler of all topics does not get these.
 #pragma once
 
 #include <concepts>

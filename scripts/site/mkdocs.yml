@@ -54,6 +54,7 @@ nav:
   - Serf: docs/serf.md
   - Consul: docs/consul.md
   - Messages on topics: docs/topics.md
+  - The wire format of tables: docs/tables.md
   - Go's settings: include/README.md
 - Background:
   - Design: docs/design.md

@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "messaging/topic_envelope.hpp"
+
 namespace memberlist::api {
 
 template <class Handler>
@@ -35,12 +37,13 @@ public:
         is_over_ = true;
     }
 
-    // The topic's handler, or else that of the empty topic, or null.
+    // The topic's handler, or else that of the empty topic unless it is a table's, or null.
     std::shared_ptr<const Handler> find(std::string_view topic) const {
         const std::lock_guard lock(mutex_);
         for (const std::string_view wanted : {topic, std::string_view()}) {
             const auto handler = handlers_.find(wanted);
             if (handler != handlers_.end()) return handler->second;
+            if (messaging::is_of_table(topic)) break;
         }
         return nullptr;
     }

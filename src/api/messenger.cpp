@@ -44,16 +44,21 @@ Messenger::Messenger(RunningNode& node, const Config& config, const frame::Frame
 
 void Messenger::set_handler(std::string topic, MessageHandler handler) {
     // A handler of all messages may belong to a node that only watches a cluster of Go nodes.
-    if (handler && !topic.empty()) core_.broadcasts().numbers().note_use();
+    if (handler && !topic.empty() && !messaging::is_of_table(topic)) core_.broadcasts().numbers().note_use();
     message_handlers_.set(std::move(topic), std::move(handler));
 }
 
 // --- on the calling thread -----------------------------------------------------------------------
 
-Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
+Result<void> Messenger::check_topics() {
     if (!uses_topics_) return Error{Errc::invalid_argument, "this node does not use topics (Config::topics)"};
     if (core_.broadcasts().numbers().is_muted())
         return Error{Errc::invalid_argument, "this node has muted its topics"};
+    return {};
+}
+
+Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
+    if (auto may = check_topics(); !may) return may.error();
     if (has_left()) return Error{Errc::shutting_down, "this node has left the cluster"};
     if (topic.empty() || topic.size() > messaging::topic_bytes_max)
         return wrong_length("a topic", topic, "1 to " + std::to_string(messaging::topic_bytes_max));

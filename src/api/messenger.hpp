@@ -36,6 +36,7 @@ public:
               const HashKey& hash_key, Telemetry telemetry);
 
     // --- for any thread; see Memberlist, and RunningNode::begin() for `id` and `done` ---
+    Result<void> check_topics();
     Result<messaging::Outgoing> prepare(const Draft& draft);
     void post(messaging::Outgoing message);
     // Sends a message or request as an operation.

@@ -253,6 +253,7 @@ void RunningNode::on_event(Event event, const core::MemberTable& members) {
     view_.apply(record, members);  // which counts it
     metrics_.count(metric_of<&Stats::events>);
     const auto shared = std::make_shared<const EventRecord>(std::move(record));
+    tables_.on_event(shared->event);
     feed_queues(shared);
     Memberlist node = handle();  // after the view has changed, in case there is no memory left
     if (application_.on_event) application_.on_event(node, *shared);
@@ -314,6 +315,7 @@ void RunningNode::on_stopped() {
     messenger_.stop();
     while (!operations_.empty())
         complete({.operation = operations_.begin()->first, .error = Errc::shutting_down});
+    tables_.stop();
     application_ = {};
     std::vector<std::weak_ptr<EventQueue>> queues;
     {

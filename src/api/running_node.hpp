@@ -16,6 +16,7 @@
 #include "api/event_queue.hpp"
 #include "api/messenger.hpp"
 #include "api/node_delegate.hpp"
+#include "api/running_table.hpp"
 #include "api/view/member_view.hpp"
 #include "base/function_ref.hpp"
 #include "memberlist/config.hpp"
@@ -64,6 +65,7 @@ public:
 
     void wake_gossip();
     Messenger& messenger() { return messenger_; }
+    OpenTables& tables() { return tables_; }
 
     Stats stats() const;
     void shutdown();
@@ -105,6 +107,7 @@ private:
     MemberView view_;
     Messenger messenger_;
     NodeDelegate delegate_;
+    OpenTables tables_{*this, application_};
     const std::function<bool(TimePoint, BytesView)> on_user_packet_ =
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only

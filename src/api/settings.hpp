@@ -5,6 +5,7 @@
 #include "core/probing/ping_repeats.hpp"
 #include "frame/packet_budget.hpp"
 #include "memberlist/config.hpp"
+#include "memberlist/table.hpp"
 
 namespace memberlist::settings {
 
@@ -122,6 +123,16 @@ inline constexpr Setting<NodeLimits> of_limits[] = {
     {"Limits", "join_parallel", &NodeLimits::join_parallel, {1, 256}, "Addresses that a join dials at once"},
     {"Limits", "incarnation_jump", &NodeLimits::incarnation_jump, jump,
      "Largest accepted jump of an incarnation. Set it on all nodes or on none, and never beside Go nodes"},
+};
+
+inline constexpr Setting<TableLimits> of_table[] = {
+    {"Tables", "value_bytes", &TableLimits::value_bytes, {1, 16 * mebibyte}, "Bytes of a value that this node sets"},
+    {"Tables", "own_entries", &TableLimits::own_entries, {1, 1'000'000}, "Entries of this node in a table"},
+    {"Tables", "own_bytes", &TableLimits::own_bytes, {kibibyte, 16 * mebibyte}, "Bytes of this node's entries in a table"},
+    {"Tables", "total_bytes", &TableLimits::total_bytes, {kibibyte, 65'536 * mebibyte},
+     "Bytes of all members' entries in a table"},
+    {"Tables", "retention", &TableLimits::retention, {0ms, year},
+     "How long the hidden entries of a failed member stay in memory"},
 };
 // clang-format on
 

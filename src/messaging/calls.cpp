@@ -50,7 +50,7 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
     Call& call = open_.emplace(operation, std::move(fresh)).first->second;
     if (++count > in_packets_max && request.route == Route::packet_unless_busy)
         request.route = Route::connection_first;
-    context_.counters.count<&Stats::requests>();
+    if (!is_of_table(call.topic)) context_.counters.count<&Stats::requests>();
     try {
         by_number_.emplace(call.number, operation);
         schedule(operation, call, now + std::min(context_.probe_timeout * 2 / 5, (call.deadline - now) / 3));
@@ -68,7 +68,7 @@ bool Calls::end(OpId operation, Error error, Bytes reply) {
     by_number_.erase(call.number);
     timers_.cancel(call.timer);
     if (--count_by_member_.at(call.member.name) == 0) count_by_member_.erase(call.member.name);
-    if (error.code) context_.counters.count<&Stats::requests_failed>();
+    if (error.code && !is_of_table(call.topic)) context_.counters.count<&Stats::requests_failed>();
     context_.host.finish(operation, std::move(error), std::move(reply));
     if (call.ticket != 0) outbox_.withdraw(call.member.name, call.ticket, Errc::operation_canceled);
     return true;
@@ -76,6 +76,13 @@ bool Calls::end(OpId operation, Error error, Bytes reply) {
 
 void Calls::end_all(const Error& why) {
     while (!open_.empty()) end(open_.begin()->first, why);
+}
+
+void Calls::end_those_of_tables() {
+    for (auto next = open_.begin(); next != open_.end();) {
+        const auto& [operation, call] = *next++;
+        if (is_of_table(call.topic)) end(operation, Errc::shutting_down);
+    }
 }
 
 // After a repeat has failed, the reply to the packet may still come.
@@ -89,7 +96,7 @@ void Calls::on_outcome(const Outcome& outcome) {
     if (outcome.verdict != Verdict::accepted) {
         end(outcome.operation, error_of(outcome.verdict, call.member.name));
     } else if (outcome.error.code && !call.is_repeated) {
-        context_.counters.count<&Stats::posts_failed>();
+        if (!is_of_table(call.topic)) context_.counters.count<&Stats::posts_failed>();
         // The caller of a small request does not expect the errors of a stream.
         const std::error_code& code = outcome.error.code;
         const bool is_small =

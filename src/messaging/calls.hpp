@@ -26,6 +26,7 @@ public:
     // Returns false if the operation is not an open call.
     bool end(OpId operation, Error error, Bytes reply = {});
     void end_all(const Error& why);
+    void end_those_of_tables();
 
     void on_outcome(const Outcome& outcome);
     void on_answer(CallPart part, TopicMessage answer);

@@ -40,6 +40,7 @@ void Messaging::begin_drain(TimePoint now, TimePoint deadline) {
         return;
     }
     drain_ = {.deadline = deadline};
+    calls_.end_those_of_tables();
     responder_.begin_drain(now);
 }
 

@@ -263,6 +263,7 @@ void Peer::send_batch(TimePoint now, Wire& wire) {
         if (std::exchange(outgoing.may_have_arrived, true)) continue;
         ++fresh;
         if (outgoing.route != Route::repeat) continue;
+        if (is_of_table(decode_topic_envelope(outgoing.message).value().topic)) continue;
         context.counters.count<&Stats::requests_repeated>();
         busy_until_ = now + busy_time;
     }

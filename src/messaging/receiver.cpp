@@ -46,10 +46,14 @@ Verdict Receiver::deliver(TimePoint now, Node sender, const TopicEnvelope& envel
     const auto envelope_bytes = static_cast<std::ptrdiff_t>(message.payload.size() - envelope.payload.size());
     message.payload.erase(message.payload.begin(), message.payload.begin() + envelope_bytes);
     opened.payload = std::move(message.payload);
+    // A table asks all members whether they have it.
+    const auto drop = [&] {
+        if (!is_of_table(unhandled.detail)) context_.drop(unhandled, message.from);
+    };
     Verdict verdict = Verdict::accepted;
     switch (envelope.part.role) {
         case CallPart::none:
-            if (!context_.host.handle_message(opened)) context_.drop(unhandled, message.from);
+            if (!context_.host.handle_message(opened)) drop();
             break;
         case CallPart::request:
         case CallPart::stream_request:
@@ -58,7 +62,7 @@ Verdict Receiver::deliver(TimePoint now, Node sender, const TopicEnvelope& envel
         case CallPart::reply:
         case CallPart::failure: calls_.on_answer(envelope.part, std::move(opened)); break;
     }
-    if (verdict == Verdict::no_handler) context_.drop(unhandled, message.from);
+    if (verdict == Verdict::no_handler) drop();
     return verdict;
 }
 

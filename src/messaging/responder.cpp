@@ -93,6 +93,7 @@ void Responder::begin_drain(TimePoint now) {
         if (found == answered_.end() || now - found->second.time > repeat_time) return;
         const auto caller = context_.host.find_member(found->second.sender);
         if (!caller || found->second.answer.empty() || !understands_verdicts(found->first.call)) continue;
+        if (is_of_table(decode_topic_envelope(found->second.answer).value().topic)) continue;
         outbox_.add(now, {.to = caller->to_node(),
                           .message = found->second.answer,
                           .route = Route::connection_first,

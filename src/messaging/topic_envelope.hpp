@@ -15,6 +15,10 @@ inline constexpr std::size_t topic_bytes_max = 255;
 inline constexpr std::size_t topic_key_bytes_max = 255;
 inline constexpr std::size_t failure_text_bytes_max = 512;
 
+// Tables send on these topics. The application's counters and its leave ignore their requests.
+inline constexpr std::string_view table_prefix = "$table/";
+inline bool is_of_table(std::string_view topic) { return topic.starts_with(table_prefix); }
+
 // The part that a message plays in a request. The values are its kind on the wire.
 struct CallPart {
     enum Role : std::uint8_t { none = 0, request = 4, stream_request = 5, reply = 6, failure = 7 };

@@ -25,6 +25,7 @@ public:
     void step(Input input) override;
     // For faults that a Network does not offer.
     sim::World& world() { return world_->world(); }
+    void set_clocks_back(Duration time) { world_->set_clocks_back(time); }
 
 private:
     void stop();

@@ -8,7 +8,7 @@ namespace memberlist::testing {
 std::chrono::system_clock::time_point VirtualWorld::time_of_day() const {
     using namespace std::chrono;
     constexpr sys_days first_day{year{2024} / January / 1};
-    return first_day + duration_cast<system_clock::duration>(world_.now().time_since_epoch());
+    return first_day + duration_cast<system_clock::duration>(world_.now().time_since_epoch() - set_back_);
 }
 
 void VirtualWorld::post(Completion<> task) {

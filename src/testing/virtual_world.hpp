@@ -27,6 +27,7 @@ public:
     sim::World& world() { return world_; }
     const sim::World& world() const { return world_; }
     std::chrono::system_clock::time_point time_of_day() const;
+    void set_clocks_back(Duration time) { set_back_ += time; }
     // Sets the handler for packets; null for none. The packet is valid during the call only. The
     // handler may replace itself.
     void watch_packets(std::function<void(const Packet&)> handler) {
@@ -72,6 +73,7 @@ private:
     std::deque<std::pair<sim::HostId, Report>> reports_;
     std::deque<Completion<>> tasks_;
     std::shared_ptr<const std::function<void(const Packet&)>> on_packet_;
+    Duration set_back_{};
     bool is_busy_ = false;
 };
 

@@ -9,7 +9,7 @@ function(example_test name)
     memberlist_test(loopback "example: ${name}" ${ARGN})
 endfunction()
 
-foreach(name quickstart membership messaging raw_messages encrypted key_rotation own_transport)
+foreach(name quickstart registry membership messaging raw_messages encrypted key_rotation own_transport)
     example(${name} memberlist::shared)
     example_test(${name} example_${name})
 endforeach()

@@ -4,7 +4,7 @@
 option(MEMBERLIST_FUZZ "Build the targets with libFuzzer instead of replaying their corpora" OFF)
 
 add_library(fuzz_support STATIC node_under_test.cpp stream_extent.cpp)
-foreach(module os base msgpack wire security frame core messaging endpoint)
+foreach(module os base msgpack wire security frame core messaging tables endpoint)
     target_sources(fuzz_support PRIVATE $<TARGET_OBJECTS:memberlist_${module}>)
 endforeach()
 target_include_directories(fuzz_support PUBLIC ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
@@ -22,7 +22,7 @@ memberlist_test(unit "fuzz: corpora are as they would be made today"
 
 add_custom_target(fuzz)
 foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_framing push_pull endpoint
-        messaging serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings)
+        messaging tables serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings)
     set(support fuzz_support)
     if(target MATCHES "^serf")
         set(support memberlist_serf nlohmann_json::nlohmann_json)

@@ -12,6 +12,7 @@
 #include "messaging/topic_envelope.hpp"
 #include "peer.hpp"
 #include "recorded_seeds.hpp"
+#include "tables/codec.hpp"
 #include "wire/big_endian.hpp"
 #include "wire/compound.hpp"
 #include "wire/compress.hpp"
@@ -437,6 +438,30 @@ void add_frames(Corpora& corpora) {
     }
 }
 
+void add_tables(Corpora& corpora) {
+    using tables::Section;
+    using Payload = tables::Message;
+    Bytes whole;
+    Bytes changed;
+    for (char key = 'a'; key < 'g'; ++key) {
+        tables::append_record({1, std::string(900, key), "value"}, whole);
+        tables::append_record({2, std::string(900, key), std::nullopt}, changed);
+    }
+    const std::array<std::uint64_t, 2> digests{1, 2};
+    for (const auto type : {Payload::news, Payload::compare, Payload::pull, Payload::answer}) {
+        Bytes payload =
+            tables::begin_message(type, std::span(digests).first(type == Payload::compare ? 2 : 0));
+        tables::append_section({Section::head, "a", 5}, payload);
+        tables::append_section({Section::head, "c", 6, 3}, payload);
+        corpora.add("tables", "heads_of_type_" + std::to_string(type), payload);
+        if (type == Payload::compare || type == Payload::pull) continue;
+        tables::append_section({Section::snapshot, "b", 7, 1, 0, whole.size(), whole}, payload);
+        tables::append_section({Section::delta, "b", 7, 2, 1, 0, changed}, payload);
+        tables::append_section({Section::ended, "b", 7}, payload);
+        corpora.add("tables", "records_of_type_" + std::to_string(type), payload);
+    }
+}
+
 void add_transports(Corpora& corpora) {
     const auto recorded = nlohmann::json::parse(std::ifstream(MEMBERLIST_TRANSPORTS_RECORDED));
     for (const auto& vector : recorded.at("frames")) {
@@ -457,6 +482,7 @@ void make_corpora(const std::filesystem::path& folder) {
     add_messages(corpora);
     add_push_pulls(corpora);
     add_frames(corpora);
+    add_tables(corpora);
     add_compounds(corpora);
     add_labels(corpora);
     add_lzw(corpora);

@@ -128,6 +128,26 @@ TEST_CASE("a future tells the result, or throws the error", "[net]") {
     async_leave(b.list(), patience, asio::use_future).get();
 }
 
+TEST_CASE("threads write, read and watch a table while it is replicated", "[net]") {
+    LoopbackNode a("a");
+    LoopbackNode b("b");
+    REQUIRE(b.list().join({a.address()}));
+    const auto write = [&](const std::string& prefix) {
+        for (int i = 0; i < 300; ++i) {
+            std::vector<TableChange> changes;
+            const auto watch =
+                a.list().table("t").watch([&](const TableChange& any) { changes.push_back(any); });
+            a.list().table("t").set(prefix + std::to_string(i), "value").value();
+            b.list().table("t").snapshot().entries(prefix);
+        }
+    };
+    auto other = std::async(std::launch::async, write, "x");
+    write("y");
+    other.get();
+    async_sync(b.list().table("t"), patience, asio::use_future).get();
+    CHECK(b.list().table("t").snapshot().size() == 600);
+}
+
 // Destroyed by the node's own thread, nobody could wait for that thread, which may then still run
 // when the program ends.
 TEST_CASE("a node outlives its last handle until the pending handler runs", "[net]") {

@@ -1,0 +1,1 @@
+memberlist_module(tables USES base wire)

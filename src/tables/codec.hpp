@@ -1,0 +1,63 @@
+// Encodes and decodes the payloads of docs/tables.md. Decoded values hold views, valid as long as
+// the bytes that they were decoded from.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "memberlist/bytes.hpp"
+
+namespace memberlist::tables {
+
+inline constexpr std::size_t name_bytes_max = 128;
+inline constexpr std::size_t key_bytes_max = 1'024;
+// With its tombstones, a map fits into one reply. So no replica is ever half updated.
+inline constexpr std::size_t map_bytes_max = std::size_t{16} << 20;
+inline constexpr std::size_t sections_max = 65'536;
+
+struct Record {
+    static constexpr std::size_t head_bytes = 14;
+
+    std::uint64_t version = 0;
+    std::string_view key;
+    std::optional<std::string_view> value;  // absent in a tombstone
+
+    std::size_t bytes() const { return head_bytes + key.size() + (value ? value->size() : 0); }
+};
+
+void append_record(const Record& record, Bytes& out);
+// Removes the first record from `records`. nullopt: there is no whole one.
+std::optional<Record> take_record(BytesView& records);
+
+struct Section {
+    static constexpr std::size_t head_bytes = 35;
+    enum Kind : std::uint8_t { head, delta, snapshot, ended };
+
+    Kind kind = head;
+    std::string_view writer;
+    std::uint64_t run = 0;
+    std::uint64_t version = 0;
+    std::uint64_t base = 0;
+    std::size_t map_bytes = 0;
+    BytesView records{};
+};
+
+struct Message {
+    enum Type : std::uint8_t { news = 1, compare, pull, answer, settled_answer };
+
+    Type type = news;
+    std::vector<std::uint64_t> digests;
+    std::vector<Section> sections;
+};
+
+Bytes begin_message(Message::Type type, std::span<const std::uint64_t> digests = {});
+void append_section(const Section& section, Bytes& out);
+// Checks every record, too. nullopt: malformed.
+std::optional<Message> decode_message(BytesView payload);
+
+// What a map adds to its digest.
+std::uint64_t digest_of(std::uint64_t run, std::uint64_t version);
+
+}  // namespace memberlist::tables

@@ -1,0 +1,45 @@
+#include "tables/news.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace memberlist::tables {
+
+void News::add(std::string_view writer, std::uint64_t version) {
+    std::uint64_t& since = fresh_.try_emplace(std::string(writer), version).first->second;
+    since = std::min(since, version);
+}
+
+void News::send_due(TimePoint now) {
+    if (now < next_deadline()) return;
+    next_round_ = now + context_.timing.round;
+    const Versions repeated = std::exchange(sent_once_, fresh_);
+    for (const auto& [writer, version] : repeated) add(writer, version);
+    const std::vector<Bytes> packets = pack(std::exchange(fresh_, {}));
+    for (const std::string& member : partners_.pick_for_news()) {
+        for (const Bytes& packet : packets) context_.out.sends.push_back({member, packet});
+    }
+}
+
+// Ours comes first. The others begin behind it, so that each holder leaves out different ones.
+std::vector<Bytes> News::pack(const Versions& changes) {
+    constexpr std::size_t packets_max = 4;
+    const Bytes start = begin_message(Message::news);
+    const std::size_t room = context_.packet_bytes - std::min(context_.packet_bytes, start.size());
+    std::vector<Bytes> packets;
+    auto change = changes.lower_bound(context_.self);
+    for (std::size_t i = 0; i < changes.size(); ++i, ++change) {
+        if (change == changes.end()) change = changes.begin();
+        Bytes section;
+        replicas_.append_news(change->first, change->second, room, section);
+        if (section.empty()) continue;
+        if (packets.empty() || packets.back().size() + section.size() > context_.packet_bytes) {
+            if (packets.size() == packets_max) break;
+            packets.push_back(start);
+        }
+        append(packets.back(), section);
+    }
+    return packets;
+}
+
+}  // namespace memberlist::tables

@@ -1,0 +1,36 @@
+// News: passes changes on to other holders, each in two rounds. A round has a few packets; what
+// does not fit is left to the compares. Not thread-safe.
+#pragma once
+
+#include "tables/partners.hpp"
+#include "tables/replicas.hpp"
+
+namespace memberlist::tables {
+
+class News {
+public:
+    // All outlive this object.
+    News(Context& context, const Replicas& replicas, Partners& partners)
+        : context_(context), replicas_(replicas), partners_(partners) {}
+
+    // The writer's map has changed since `version`; 0 for a new run.
+    void add(std::string_view writer, std::uint64_t version);
+    void send_due(TimePoint now);
+    TimePoint next_deadline() const {
+        return fresh_.empty() && sent_once_.empty() ? TimePoint::max() : next_round_;
+    }
+
+private:
+    using Versions = std::map<std::string, std::uint64_t, std::less<>>;
+
+    std::vector<Bytes> pack(const Versions& changes);
+
+    Context& context_;
+    const Replicas& replicas_;
+    Partners& partners_;
+    Versions fresh_;
+    Versions sent_once_;
+    TimePoint next_round_ = TimePoint::min();
+};
+
+}  // namespace memberlist::tables

@@ -1,0 +1,83 @@
+#include "tables/pulls.hpp"
+
+#include <algorithm>
+
+namespace memberlist::tables {
+
+namespace {
+
+constexpr std::size_t sources_max = 32;  // without those that have stalled
+constexpr std::size_t wishes_per_pull = 4'096;
+
+}  // namespace
+
+void Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
+    const auto [found, is_new] = waiting_.try_emplace(std::string(writer), wish);
+    Wish& known = found->second;
+    wish.ticket = known.ticket = std::min(known.ticket, wish.ticket);
+    wish.is_news = known.is_news = known.is_news || wish.is_news;
+    if (is_new || has_stalled(now, wish.source)) return;
+    const bool promises_more = known.run != 0 && (wish.run != known.run || wish.version > known.version);
+    if (promises_more || has_stalled(now, known.source)) known = std::move(wish);
+}
+
+void Pulls::send_due(TimePoint now) {
+    const auto busy = static_cast<std::size_t>(
+        std::ranges::count_if(open_, [&](const auto& pull) { return now < pull.second.stalls_at; }));
+    std::map<std::string, Wishes> by_source;
+    for (auto next = waiting_.begin(); next != waiting_.end();) {
+        const auto entry = next++;
+        const auto& [writer, wish] = *entry;
+        if (open_.contains(wish.source)) continue;
+        if (busy + by_source.size() >= sources_max && !by_source.contains(wish.source)) continue;
+        if (replicas_.has(writer, wish.run, wish.version)) {
+            waiting_.erase(entry);
+        } else if (!is_under_way(now, writer)) {
+            Wishes& wishes = by_source[wish.source];
+            if (wishes.size() < wishes_per_pull) wishes.insert(waiting_.extract(entry));
+        }
+    }
+    for (auto& [source, wishes] : by_source) {
+        Bytes request = begin_message(Message::pull);
+        for (auto& [writer, wish] : wishes) {
+            const Section position = replicas_.position(writer);
+            wish.pulled_run = position.run;
+            append_section(position, request);
+        }
+        context_.out.sends.push_back(
+            {source, std::move(request), ++context_.last_ticket, context_.timing.pull_timeout});
+        open_[source] = {now + context_.timing.patience, std::move(wishes)};
+    }
+}
+
+Pulls::Wishes Pulls::finish(const std::string& source) {
+    auto pull = open_.extract(source);
+    return pull.empty() ? Wishes() : std::move(pull.mapped().wishes);
+}
+
+bool Pulls::lacks_any_up_to(TimePoint now, Ticket ticket) const {
+    const auto is_lacking = [&](const Wishes::value_type& entry) {
+        const Wish& wish = entry.second;
+        if (wish.ticket > ticket) return false;
+        // A writer that we cannot reach may have been confirmed by others.
+        if (wish.run == 0 && has_stalled(now, wish.source))
+            return !replicas_.has(entry.first, replicas_.position(entry.first).run, 0);
+        return !replicas_.has(entry.first, wish.run, wish.version);
+    };
+    return std::ranges::any_of(waiting_, is_lacking) || std::ranges::any_of(open_, [&](const auto& pull) {
+               return std::ranges::any_of(pull.second.wishes, is_lacking);
+           });
+}
+
+bool Pulls::has_stalled(TimePoint now, const std::string& source) const {
+    const auto pull = open_.find(source);
+    return pull != open_.end() && now >= pull->second.stalls_at;
+}
+
+bool Pulls::is_under_way(TimePoint now, const std::string& writer) const {
+    return std::ranges::any_of(open_, [&](const auto& pull) {
+        return now < pull.second.stalls_at && pull.second.wishes.contains(writer);
+    });
+}
+
+}  // namespace memberlist::tables

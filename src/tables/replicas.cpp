@@ -1,0 +1,249 @@
+#include "tables/replicas.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace memberlist::tables {
+
+namespace {
+
+constexpr std::size_t former_runs_max = 8;
+constexpr std::size_t dropped_max = 4'096;
+
+Error beyond(std::string_view what, std::string_view field, std::size_t limit) {
+    return {Errc::limit_exceeded,
+            std::string(what) + ": the table's limit " + std::string(field) + " is " + std::to_string(limit)};
+}
+
+}  // namespace
+
+bool Replicas::Replica::is_former(std::uint64_t any) const {
+    return std::ranges::count(former_runs, any) > 0;
+}
+
+void Replicas::Replica::retire_run() {
+    if (run == 0 || has_ended()) return;
+    if (former_runs.size() == former_runs_max) former_runs.erase(former_runs.begin());
+    former_runs.push_back(run);
+}
+
+Replicas::Replicas(Context& context) : context_(context), own_(replicas_[context.self]) {
+    own_.run = std::max<std::uint64_t>(context.rng.next(), 1);
+    own_.map = std::make_shared<const WriterMap>(context.self, own_.run);
+}
+
+// --- changes -------------------------------------------------------------------------------------
+
+Result<bool> Replicas::write(std::string_view key, std::optional<std::string_view> value) {
+    const TableLimits& limits = context_.limits;
+    if (key.empty() || key.size() > key_bytes_max)
+        return Error{Errc::invalid_argument, "a key is " + std::to_string(key.size()) +
+                                                 " bytes long, must be 1 to " +
+                                                 std::to_string(key_bytes_max)};
+    if (value && value->size() > limits.value_bytes)
+        return beyond("the value is too long", "value_bytes", limits.value_bytes);
+    if (own_.map->find(key) == value) return false;
+    Bytes record;
+    append_record({own_.version + 1, key, value}, record);
+    auto map = std::make_shared<const WriterMap>(own_.map->with(record, own_.version + 1));
+    if (map->entries() > limits.own_entries)
+        return beyond("this node has too many entries", "own_entries", limits.own_entries);
+    if (map->bytes() > limits.own_bytes)
+        return beyond("this node's entries are too large", "own_bytes", limits.own_bytes);
+    if (!make_room(own_, map->bytes()))
+        return beyond("the members' entries are too large", "total_bytes", limits.total_bytes);
+    ++own_.version;
+    store(own_, std::move(map));
+    return true;
+}
+
+Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const Origin& origin) {
+    auto found = replicas_.find(section.writer);
+    if (found == replicas_.end()) found = replicas_.emplace(section.writer, Replica{}).first;
+    Replica& replica = found->second;
+    const bool is_from_writer = origin.sender == section.writer;
+    const bool is_same_run = section.run == replica.run && !replica.has_ended();
+    if (section.kind == Section::ended) return is_same_run ? Outcome::ask_writer : Outcome::ignored;
+    if (replica.is_former(section.run) && !is_from_writer) return Outcome::ignored;
+    if (is_from_writer && origin.pulled_run) replica.awaits_writer_until = TimePoint::min();
+    if (now < replica.awaits_writer_until) return Outcome::known;
+    if (!is_same_run) {
+        const bool is_vouched = section.kind == Section::snapshot && origin.pulled_run == replica.run;
+        return replica.run == 0 || is_vouched ? apply(replica, section, origin) : Outcome::lacking;
+    }
+    if (section.version > replica.version || (section.version == replica.version && replica.map == nullptr))
+        return apply(replica, section, origin);
+    if (replica.map != nullptr) show(section.writer, replica);
+    return Outcome::known;
+}
+
+Replicas::Outcome Replicas::apply(Replica& replica, const Section& section, const Origin& origin) {
+    const bool fits = make_room(replica, section.map_bytes);
+    SharedMap map;
+    if (fits) {
+        const bool is_whole = section.kind == Section::snapshot;
+        const bool follows =
+            section.kind == Section::delta && replica.map != nullptr && section.base <= replica.version;
+        if (!is_whole && !follows) return Outcome::lacking;
+        const WriterMap empty(section.writer, section.run, section.base);
+        map = std::make_shared<const WriterMap>(
+            (is_whole ? empty : *replica.map).with(section.records, section.version));
+        if (map->bytes() != section.map_bytes) {
+            context_.out.malformed_senders.emplace_back(origin.sender);
+            return Outcome::ignored;
+        }
+    } else if (!replica.is_omitted) {
+        context_.out.omitted.emplace_back(section.writer);
+    }
+    if (section.run != replica.run) replica.retire_run();
+    std::erase(replica.former_runs, section.run);
+    replica.run = section.run;
+    replica.version = section.version;
+    store(replica, std::move(map));
+    replica.is_omitted = !fits;
+    show(section.writer, replica);
+    return fits ? Outcome::changed : Outcome::known;
+}
+
+void Replicas::store(Replica& replica, SharedMap map) {
+    if (replica.map != nullptr) bytes_ -= replica.map->bytes();
+    if (map != nullptr) bytes_ += map->bytes();
+    replica.map = std::move(map);
+    replica.is_omitted = false;
+    view_.reset();
+}
+
+bool Replicas::end_run(std::string_view writer, std::uint64_t run) {
+    const auto found = replicas_.find(writer);
+    if (run == 0 || found == replicas_.end()) return false;
+    Replica& replica = found->second;
+    if (replica.run != run || replica.has_ended()) return false;
+    replica.retire_run();
+    replica.awaits_writer_until = TimePoint::min();
+    store(replica, nullptr);
+    return true;
+}
+
+// --- hidden maps ---------------------------------------------------------------------------------
+
+void Replicas::on_gone(TimePoint now, const std::string& writer) {
+    const auto found = replicas_.find(writer);
+    if (found == replicas_.end() || found->second.hidden_since) return;
+    hidden_.emplace(now, writer);
+    found->second.hidden_since = now;
+    view_.reset();
+}
+
+// It may have restarted, and others may not have noticed yet.
+bool Replicas::on_return(TimePoint now, const std::string& writer) {
+    const auto found = replicas_.find(writer);
+    if (found == replicas_.end() || found->second.run == 0 || found->second.has_ended()) return false;
+    found->second.awaits_writer_until = now + context_.timing.patience;
+    return true;
+}
+
+void Replicas::show(std::string_view writer, Replica& replica) {
+    if (!replica.hidden_since) return;
+    const ByTime::value_type entry(*replica.hidden_since, writer);
+    hidden_.erase(entry);
+    dropped_.erase(entry);
+    replica.hidden_since.reset();
+    view_.reset();
+}
+
+void Replicas::expire(TimePoint now) {
+    while (hidden_.size() > dropped_max ||
+           (!hidden_.empty() && now - hidden_.begin()->first >= context_.limits.retention))
+        drop_oldest_hidden();
+    for (; dropped_.size() > dropped_max; dropped_.erase(dropped_.begin()))
+        replicas_.erase(dropped_.begin()->second);
+}
+
+void Replicas::drop_oldest_hidden() {
+    store(replicas_.at(hidden_.begin()->second), nullptr);
+    dropped_.insert(hidden_.extract(hidden_.begin()));
+}
+
+bool Replicas::make_room(const Replica& replica, std::size_t map_bytes) {
+    for (;; drop_oldest_hidden()) {
+        const std::size_t freed = replica.map != nullptr ? replica.map->bytes() : 0;
+        if (bytes_ - freed + map_bytes <= context_.limits.total_bytes) return true;
+        if (hidden_.empty()) return false;
+    }
+}
+
+// --- questions and answers -----------------------------------------------------------------------
+
+const Replicas::Replica& Replicas::find(std::string_view writer) const {
+    static const Replica none;
+    const auto found = replicas_.find(writer);
+    return found == replicas_.end() ? none : found->second;
+}
+
+Section Replicas::position(std::string_view writer) const {
+    const Replica& replica = find(writer);
+    return {.writer = writer, .run = replica.run, .version = replica.map != nullptr ? replica.version : 0};
+}
+
+bool Replicas::has(std::string_view writer, std::uint64_t run, std::uint64_t version) const {
+    const Replica& replica = find(writer);
+    return replica.is_shown() && replica.run == run && replica.version >= version;
+}
+
+std::vector<std::uint64_t> Replicas::digests(std::size_t count) const {
+    std::vector<std::uint64_t> sums(count);
+    for (const auto& [writer, replica] : replicas_) {
+        if (replica.is_shown())
+            sums[static_cast<std::size_t>(replica.run % count)] += digest_of(replica.run, replica.version);
+    }
+    return sums;
+}
+
+Bytes Replicas::compare() const {
+    const std::size_t maps = replicas_.size() - hidden_.size() - dropped_.size();
+    Bytes out = begin_message(Message::compare, digests(std::clamp<std::size_t>(maps / 8, 1, 128)));
+    append_section(own_.map->head(), out);
+    return out;
+}
+
+void Replicas::answer_compare(std::span<const std::uint64_t> theirs, Bytes& out) const {
+    const std::vector<std::uint64_t> ours = digests(theirs.size());
+    if (std::ranges::equal(ours, theirs)) return;
+    std::size_t sections = 0;
+    for (const auto& [writer, replica] : replicas_) {
+        const auto digest = static_cast<std::size_t>(replica.run % ours.size());
+        if (ours[digest] == theirs[digest] || ++sections > sections_max) continue;
+        if (replica.is_shown()) append_section(replica.map->head(), out);
+        if (replica.has_ended()) append_section({Section::ended, writer, replica.run}, out);
+    }
+}
+
+void Replicas::answer_pull(const Section& position, Bytes& out) const {
+    const Replica& replica = find(position.writer);
+    if (!replica.is_shown()) return;
+    const bool is_same_run = position.run == replica.run;
+    const bool is_later_run = position.run == 0 || &replica == &own_ || replica.is_former(position.run);
+    if (out.size() >= answer_bytes || !(is_same_run || is_later_run))
+        return append_section(replica.map->head(), out);
+    replica.map->append_since(is_same_run ? position.version : 0, SIZE_MAX, out);
+}
+
+void Replicas::append_news(std::string_view writer, std::uint64_t version, std::size_t bytes_max,
+                           Bytes& out) const {
+    const Replica& replica = find(writer);
+    const std::size_t room = bytes_max - std::min(bytes_max, Section::head_bytes + writer.size());
+    if (replica.is_shown()) replica.map->append_since(version, room, out);
+    if (replica.has_ended()) append_section({Section::ended, writer, replica.run}, out);
+}
+
+const std::shared_ptr<const View>& Replicas::view() {
+    if (view_ != nullptr) return view_;
+    auto view = std::make_shared<View>();
+    for (const auto& [writer, replica] : replicas_) {
+        if (replica.is_shown() && replica.version > 0) view->maps.push_back(replica.map);
+        if (replica.is_omitted && !replica.hidden_since) view->omitted.push_back(writer);
+    }
+    return view_ = std::move(view);
+}
+
+}  // namespace memberlist::tables

@@ -1,0 +1,82 @@
+// Replicas: our own map and those of the others, with the rules of docs/tables.md for accepting a
+// section and for answering. Bounded by TableLimits::total_bytes. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "tables/context.hpp"
+#include "tables/writer_map.hpp"
+
+namespace memberlist::tables {
+
+class Replicas {
+public:
+    static constexpr std::size_t answer_bytes = std::size_t{1} << 20;  // beyond it, one is cut
+
+    struct Origin {
+        std::string_view sender;
+        std::optional<std::uint64_t> pulled_run;  // what the pull named, if the section answers one
+    };
+    enum class Outcome : std::uint8_t { ignored, known, changed, lacking, ask_writer };
+
+    // `context` outlives this object.
+    explicit Replicas(Context& context);
+
+    // Sets or erases our entry. Returns whether that has changed anything. See Table::set().
+    Result<bool> write(std::string_view key, std::optional<std::string_view> value);
+    // The section's writer is another member.
+    Outcome accept(TimePoint now, const Section& section, const Origin& origin);
+    // The writer no longer has the table. Returns false unless `run` was its current one.
+    bool end_run(std::string_view writer, std::uint64_t run);
+    void on_gone(TimePoint now, const std::string& writer);
+    // Returns whether the writer had a map, which it now has to confirm.
+    bool on_return(TimePoint now, const std::string& writer);
+    void expire(TimePoint now);
+
+    // The head that asks for what we lack.
+    Section position(std::string_view writer) const;
+    bool has(std::string_view writer, std::uint64_t run, std::uint64_t version) const;
+    Bytes compare() const;
+    void answer_compare(std::span<const std::uint64_t> theirs, Bytes& out) const;
+    void answer_pull(const Section& position, Bytes& out) const;
+    // Appends a section of about `bytes_max` at most for a replica at `version`, or nothing.
+    void append_news(std::string_view writer, std::uint64_t version, std::size_t bytes_max, Bytes& out) const;
+    // The same object until something changes.
+    const std::shared_ptr<const View>& view();
+
+private:
+    struct Replica {
+        std::uint64_t run = 0;
+        std::uint64_t version = 0;  // outlives the map, so that no older one is accepted
+        SharedMap map;
+        std::vector<std::uint64_t> former_runs;
+        std::optional<TimePoint> hidden_since;
+        TimePoint awaits_writer_until = TimePoint::min();
+        bool is_omitted = false;
+
+        bool is_former(std::uint64_t any) const;
+        bool has_ended() const { return is_former(run); }
+        bool is_shown() const { return map != nullptr && !hidden_since; }
+        void retire_run();
+    };
+    using ByTime = std::set<std::pair<TimePoint, std::string>>;
+
+    const Replica& find(std::string_view writer) const;
+    Outcome apply(Replica& replica, const Section& section, const Origin& origin);
+    void store(Replica& replica, SharedMap map);
+    void show(std::string_view writer, Replica& replica);
+    bool make_room(const Replica& replica, std::size_t map_bytes);
+    void drop_oldest_hidden();
+    std::vector<std::uint64_t> digests(std::size_t count) const;
+
+    Context& context_;
+    std::map<std::string, Replica, std::less<>> replicas_;
+    Replica& own_;
+    ByTime hidden_;
+    ByTime dropped_;  // hidden, and without their maps
+    std::size_t bytes_ = 0;
+    std::shared_ptr<const View> view_;  // null after a change
+};
+
+}  // namespace memberlist::tables

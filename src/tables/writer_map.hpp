@@ -1,0 +1,89 @@
+// WriterMap: one member's entries at one version. Immutable, so any thread may read it.
+//
+// The records are kept as they travel, in blocks of a few kilobytes. A changed map shares the
+// untouched blocks with its predecessor, which makes snapshots free and their comparison quick.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/function_ref.hpp"
+#include "tables/codec.hpp"
+
+namespace memberlist::tables {
+
+class WriterMap {
+public:
+    // Gets a key and its new value, or nullopt if the key is gone.
+    using OnChange = FunctionRef<void(std::string_view key, std::optional<std::string_view> value)>;
+
+    WriterMap() = default;
+    WriterMap(std::string_view writer, std::uint64_t run, std::uint64_t floor = 0)
+        : writer_(writer), run_(run), floor_(floor) {}
+
+    // Returns the map in which `records`, which are valid and sorted, replace those of their keys.
+    WriterMap with(BytesView records, std::uint64_t version) const;
+
+    const std::string& writer() const { return writer_; }
+    std::uint64_t run() const { return run_; }
+    std::uint64_t version() const { return version_; }
+    std::size_t entries() const { return totals_.entries; }
+    std::size_t bytes() const { return totals_.entry_bytes; }
+    std::size_t tombstone_bytes() const { return totals_.tombstone_bytes; }
+
+    std::optional<std::string_view> find(std::string_view key) const;
+    // Visits the entries from the key `first` on, until `visit` returns false.
+    void visit_from(std::string_view first,
+                    FunctionRef<bool(std::string_view key, std::string_view value)> visit) const;
+    void visit_changes_since(const WriterMap& earlier, OnChange on_change) const;
+
+    Section head() const {
+        return {.writer = writer_, .run = run_, .version = version_, .map_bytes = bytes()};
+    }
+    // Appends what a replica of this run at `version` lacks; 0 stands for no replica. If that has
+    // more than `bytes_max` bytes of records, appends the head.
+    void append_since(std::uint64_t version, std::size_t bytes_max, Bytes& out) const;
+
+private:
+    struct Totals {
+        std::size_t entries = 0;
+        std::size_t entry_bytes = 0;
+        std::size_t tombstone_bytes = 0;
+    };
+    struct Block {
+        Bytes records;  // at least one
+        std::string_view first_key;
+        std::uint64_t newest = 0;
+        Totals totals;
+    };
+    using SharedBlock = std::shared_ptr<const Block>;
+    class Builder;
+    class Cursor;
+
+    WriterMap without_older_tombstones() const;
+
+    std::string writer_;
+    std::uint64_t run_ = 0;
+    std::uint64_t floor_ = 0;
+    std::uint64_t version_ = 0;
+    Totals totals_;
+    std::vector<SharedBlock> blocks_;  // in the order of their keys
+};
+
+using SharedMap = std::shared_ptr<const WriterMap>;
+
+// What the application sees of a table at one moment.
+struct View {
+    std::vector<SharedMap> maps;  // sorted by writer
+    std::vector<std::string> omitted;
+
+    // Null if there is none.
+    const WriterMap* find(std::string_view writer) const;
+    // Visits the maps that differ. A missing map counts as an empty one.
+    void visit_changes_since(
+        const View& earlier,
+        FunctionRef<void(const std::string& writer, const WriterMap& before, const WriterMap& after)> visit)
+        const;
+};
+
+}  // namespace memberlist::tables

@@ -1,0 +1,277 @@
+// tables_cluster FIRST LAST: for each of these seeds, lets five nodes write to a table through
+// loss, pauses, restarts with the clock set back, leaves, and partitions longer than the retention.
+// Some runs open the table late or never. These rules must hold:
+//
+// - What a node shows of a member is what that member had at some moment, and never an earlier
+//   moment than before. So no erased key returns, and no value goes back.
+// - A watcher's changes add up to the snapshot.
+// - When the faults are over, every replica equals its writer, and sync() sees every write.
+//
+// tables_cluster MEMBERS: that many members with ten entries each must converge.
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <iostream>
+#include <map>
+
+#include "api/running_node.hpp"
+#include "memberlist/testing.hpp"
+#include "testing/virtual_engine.hpp"
+
+namespace memberlist::tables_cluster {
+namespace {
+
+using namespace std::chrono_literals;
+using Entries = std::map<std::string, std::string>;
+using ByMember = std::map<std::string, Entries>;
+
+std::string name_of(std::size_t place) { return "n" + std::to_string(place); }
+
+Config config_of(std::size_t place) {
+    Config config = Config::lan();
+    config.name = name_of(place);
+    config.log = nullptr;
+    config.compression = CompressionMethod::none;
+    return config;
+}
+
+ByMember by_member(const TableSnapshot& snapshot) {
+    ByMember all;
+    for (const TableEntry& entry : snapshot.entries()) all[entry.member][entry.key] = entry.value;
+    return all;
+}
+
+std::size_t hash_of(const Entries& entries) {
+    std::size_t sum = 0;
+    for (const auto& [key, value] : entries) sum += std::hash<std::string>()(value.substr(0, 8));
+    return sum;  // no two writes have the same value
+}
+
+struct Run {
+    Memberlist node;
+    enum State : std::uint8_t { down, up, paused } state = up;
+    bool is_open = false;
+    Entries own{};
+    ByMember watched{};
+    std::map<std::string, std::ptrdiff_t> moments{};  // the latest seen of each member
+    bool is_check_due = false;
+    TableWatch watch{};
+
+    Table table() { return node.table("t", {.retention = 5s}); }
+};
+
+class Trial {
+public:
+    explicit Trial(std::uint64_t seed) : rng_(seed), network_(seed) {}
+
+    // Adds to `totals` what happened, and returns the rules that were broken.
+    std::vector<std::string> run(std::map<std::string, std::uint64_t>& totals) {
+        for (std::size_t i = 0; i < places_.size(); ++i) start(i);
+        for (int round = 0; round < 60; ++round) {
+            if (rng_.below(3) == 0) disturb(rng_.below(places_.size()));
+            write_some(rng_.below(places_.size()));
+            network_.run_for(rng_.below(20) == 0 ? 25s
+                                                 : rng_.below(rng_.below(4) == 0 ? Duration(2s) : 60ms));
+        }
+        network_.heal();
+        engine().world().network().profile() = {};
+        for (std::size_t i = 0; i < places_.size(); ++i) recover(i);
+        network_.run_for(45s);
+        for (int wait = 0; wait < 40 && !has_converged(); ++wait) network_.run_for(10s);
+        expect(has_converged(), "the replicas do not converge");
+        check_sync();
+        for (Run& run : runs_) run.node.shutdown();
+        totals["writes"] += writes_;
+        totals["checks"] += checks_;
+        totals["restarts"] += runs_.size() - places_.size();
+        return broken_;
+    }
+
+private:
+    void expect(bool holds, const char* otherwise) {
+        if (!holds) broken_.emplace_back(otherwise);
+    }
+    testing::VirtualEngine& engine() {
+        return dynamic_cast<testing::VirtualEngine&>(api::RunningNode::of(runs_.front().node).engine());
+    }
+    sim::HostId host_of(const Run& run) { return engine().world().find(run.node.bound_address()); }
+
+    void start(std::size_t place) {
+        Config config = config_of(place);
+        config.advertise = *SocketAddress::parse("10.1.0." + std::to_string(place + 1) + ":7946");
+        config.seeds = {"n0", "n1", "n2", "n3", "n4"};
+        config.seed_rejoin_interval = 10s;
+        runs_.push_back({network_.create(config).value()});
+        places_.at(place) = &runs_.back();
+        if (rng_.below(4) > 0) open(runs_.back());
+    }
+
+    void open(Run& run) {
+        run.is_open = true;
+        run.watch = run.table().watch([this, &run](const TableChange& change) {
+            Entries& entries = run.watched[change.member];
+            expect(change.value ? std::exchange(entries[change.key], *change.value) != *change.value
+                                : entries.erase(change.key) == 1,
+                   "a change that changes nothing");
+            if (entries.empty()) run.watched.erase(change.member);
+            if (!std::exchange(run.is_check_due, true))
+                run.node.defer([this, &run](std::error_code) { check(run); });
+        });
+    }
+
+    void check(Run& run) {
+        run.is_check_due = false;
+        ++checks_;
+        for (const auto& [member, entries] : run.watched) {
+            const std::vector<std::size_t>& history = histories_[member];
+            const auto moment =
+                std::find(history.begin() + run.moments[member], history.end(), hash_of(entries));
+            expect(moment != history.end(), "a replica went back, or shows what its writer never had");
+            run.moments[member] = moment - history.begin();
+        }
+    }
+
+    void write_some(std::size_t place) {
+        Run& run = *places_.at(place);
+        if (run.state == Run::up && !run.is_open && rng_.below(6) == 0) open(run);
+        if (run.state != Run::up || !run.is_open) return;
+        constexpr std::array<std::size_t, 6> sizes{8, 8, 8, 40, 300, 2'500};
+        for (std::uint64_t left = 1 + rng_.below(rng_.below(8) == 0 ? 80 : 4); left > 0; --left) {
+            // The tombstones of long keys are collected soon.
+            const std::uint64_t number = rng_.below(20);
+            const std::string key = std::to_string(number) + std::string(number % 2 * 1'000, 'k');
+            const bool erases = rng_.below(2) == 0;
+            std::string value = std::to_string(++writes_);
+            value.resize(sizes.at(rng_.below(sizes.size())), ' ');
+            run.own[key] = value;
+            if (erases) run.own.erase(key);
+            histories_[name_of(place)].push_back(hash_of(run.own));
+            expect((erases ? run.table().erase(key) : run.table().set(key, value)).has_value(),
+                   "a write failed");
+        }
+        expect(run.watched == by_member(run.table().snapshot()), "the changes do not add up to the snapshot");
+    }
+
+    void disturb(std::size_t place) {
+        Run& run = *places_.at(place);
+        if (run.state != Run::up) return recover(place);
+        const auto ppm = [&](std::uint64_t most) { return static_cast<std::uint32_t>(rng_.below(most)); };
+        switch (rng_.below(7)) {
+            case 0: run.state = Run::paused; return engine().world().pause(host_of(run));
+            case 1: std::ignore = run.node.leave(2s); [[fallthrough]];
+            case 2:
+                run.state = Run::down;
+                run.node.shutdown();
+                engine().set_clocks_back(rng_.below(Duration(72h)));
+                if (rng_.below(3) > 0) start(place);
+                return;
+            case 3: return network_.partition({name_of(place), name_of(rng_.below(places_.size()))});
+            case 4: return network_.heal();
+            case 5:
+                return engine().world().network().block_link(
+                    host_of(run), host_of(*places_.at(rng_.below(places_.size()))), true);
+            default:
+                engine().world().network().profile() = {.jitter = 5ms,
+                                                        .loss_ppm = ppm(500'000),
+                                                        .duplicate_ppm = ppm(200'000),
+                                                        .reorder_ppm = ppm(200'000),
+                                                        .reorder_by = 900ms,
+                                                        .reset_ppm = ppm(20'000)};
+        }
+    }
+
+    void recover(std::size_t place) {
+        Run& run = *places_.at(place);
+        if (run.state == Run::down) return start(place);
+        run.state = Run::up;
+        engine().world().resume(host_of(run));
+    }
+
+    ByMember written() const {
+        ByMember all;
+        for (std::size_t i = 0; i < places_.size(); ++i) {
+            if (!places_.at(i)->own.empty()) all[name_of(i)] = places_.at(i)->own;
+        }
+        return all;
+    }
+
+    bool has_converged() const {
+        return std::ranges::all_of(places_, [all = written()](const Run* run) {
+            return run->node.member_count() == 5 && (!run->is_open || run->watched == all);
+        });
+    }
+
+    void check_sync() {
+        for (Run* const reader : places_) {
+            const std::size_t writer = rng_.below(places_.size());
+            if (places_.at(writer)->is_open) write_some(writer);
+            if (!reader->is_open) open(*reader);
+            expect(reader->table().sync(5s).has_value(), "a sync failed without faults");
+            expect(by_member(reader->table().snapshot()) == written(), "a sync missed a write");
+        }
+    }
+
+    Rng rng_;
+    testing::Network network_;
+    std::map<std::string, std::vector<std::size_t>> histories_;  // by member, across its runs
+    std::vector<std::string> broken_;
+    std::uint64_t writes_ = 0;
+    std::uint64_t checks_ = 0;
+    std::array<Run*, 5> places_{};
+    std::deque<Run> runs_;
+};
+
+bool passes_seeds(std::uint64_t first, std::uint64_t last) {
+    std::map<std::string, std::uint64_t> totals;
+    int failed = 0;
+    for (std::uint64_t seed = first; seed <= last; ++seed) {
+        const auto broken = Trial(seed).run(totals);
+        if (broken.empty()) continue;
+        ++failed;
+        std::cout << "seed " << seed << ": " << broken.front() << " (" << broken.size() << " in all)\n";
+    }
+    for (const auto& [what, count] : totals) std::cout << count << ' ' << what << ", ";
+    std::cout << failed << " seeds failed\n";
+    return failed == 0 && totals["checks"] > 0;
+}
+
+// All open the table at the same moment, so none finds a holder that knows the others.
+bool converges(std::size_t members) {
+    testing::Network network;
+    std::vector<Memberlist> nodes;
+    for (std::size_t i = 0; i < members; ++i) {
+        nodes.push_back(network.create(config_of(i)).value());
+        if (i > 0) nodes.back().join({"n0"}).value();
+    }
+    const auto await = [&](const auto& is_done) {
+        int seconds = 0;
+        for (; seconds < 300 && !std::ranges::all_of(nodes, is_done); ++seconds) network.run_for(1s);
+        return seconds;
+    };
+    await([&](const Memberlist& node) { return node.member_count() == members; });
+    for (Memberlist& node : nodes) {
+        for (int key = 0; key < 10; ++key)
+            node.table("t").set(std::to_string(key), node.local_node().name).value();
+    }
+    const int seconds =
+        await([&](Memberlist& node) { return node.table("t").snapshot().size() == 10 * members; });
+    std::cout << members << " members: waited " << seconds << " s for all entries\n";
+    const auto entries = nodes.front().table("t").snapshot().entries();
+    return seconds <= 30 && std::ranges::all_of(nodes, [&](Memberlist& node) {
+               return node.table("t").snapshot().entries() == entries;
+           });
+}
+
+}  // namespace
+}  // namespace memberlist::tables_cluster
+
+int main(int argc, char** argv) try {
+    using namespace memberlist::tables_cluster;
+    if (argc == 2) return converges(std::stoul(argv[1])) ? 0 : 1;
+    if (argc == 3) return passes_seeds(std::stoull(argv[1]), std::stoull(argv[2])) ? 0 : 1;
+    std::cerr << "usage: tables_cluster FIRST LAST | MEMBERS\n";
+    return 2;
+} catch (const std::exception& error) {
+    std::cerr << "tables_cluster: " << error.what() << '\n';
+    return 2;
+}
