@@ -91,6 +91,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         if url.path == "/v1/events":
             return self.stream()
+        if url.path == "/v1/table":
+            return self.reply(200, "application/json", b'{"tables": []}')
         if url.path.startswith("/v1/"):
             answer = self.cluster.answer(url.path.removeprefix("/v1/"), urllib.parse.parse_qs(url.query))
             return self.reply(200, "application/json", json.dumps(answer).encode())

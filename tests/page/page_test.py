@@ -122,6 +122,15 @@ def text_is_never_markup(browser, cluster):
     assert browser.evaluate("document.querySelectorAll('img').length") == 0
 
 
+def tables_are_shown_as_text(browser, cluster):
+    assert browser.evaluate("document.querySelector('.tables').hidden")
+    subprocess.run([cluster.programs / "memberlist-agent", "table", "set", *[HOSTILE_NAME] * 3,
+                    "--http", urllib.parse.urlsplit(cluster.url).netloc], check=True)
+    shows(browser, "a table's name, key and value are shown as text",
+          f"document.querySelector('.tables:not([hidden])')?.innerText.split({json.dumps(HOSTILE_NAME)}).length === 4")
+    assert browser.evaluate("document.querySelectorAll('img').length") == 0
+
+
 def the_keyboard_suffices(browser):
     browser.press("/", "/")
     assert browser.evaluate("document.activeElement.id") == "filter"
@@ -210,6 +219,7 @@ def test_cluster(options, browser):
             take_images(browser, options.images)
         text_is_never_markup(browser, cluster)
         the_keyboard_suffices(browser)
+        tables_are_shown_as_text(browser, cluster)
         nothing_comes_from_elsewhere(browser, cluster)
         the_page_says_what_it_gets(browser, cluster)
 

@@ -11,10 +11,9 @@ namespace {
 
 std::vector<Command> all_subjects() {
     const std::pair<std::string_view, std::vector<Command>> subjects[] = {
-        {"Members", member_commands()},   {"Members", joining_commands()},
-        {"Messages", message_commands()}, {"Messages", query_commands()},
-        {"Keys", key_commands()},         {"Serf", tag_commands()},
-        {"Serf", serf_commands()},        {"Diagnosis", diagnosis_commands()},
+        {"Members", member_commands()}, {"Members", joining_commands()}, {"Messages", message_commands()},
+        {"Messages", query_commands()}, {"Tables", table_commands()},    {"Keys", key_commands()},
+        {"Serf", tag_commands()},       {"Serf", serf_commands()},       {"Diagnosis", diagnosis_commands()},
     };
     std::vector<Command> all;
     for (const auto& [topic, rows] : subjects) {
@@ -97,6 +96,12 @@ std::string text_in(const Json& arguments, const char* name) { return arguments.
 
 std::vector<std::string> texts_in(const Json& arguments, const char* name) {
     return arguments.value(name, std::vector<std::string>());
+}
+
+Result<void> check_topics(const Controlled& node) {
+    std::string reason = node.why_no_topics ? node.why_no_topics() : std::string();
+    if (reason.empty()) return {};
+    return Error{Errc::invalid_argument, std::move(reason)};
 }
 
 Result<Json> when_done(const Result<void>& result, const char* what) {

@@ -136,6 +136,7 @@ std::vector<Command> member_commands();
 std::vector<Command> joining_commands();
 std::vector<Command> message_commands();
 std::vector<Command> query_commands();
+std::vector<Command> table_commands();
 std::vector<Command> key_commands();
 std::vector<Command> tag_commands();
 std::vector<Command> serf_commands();
@@ -144,6 +145,9 @@ std::vector<Command> diagnosis_commands();
 // The value of an argument; empty if it is absent.
 std::string text_in(const Json& arguments, const char* name);
 std::vector<std::string> texts_in(const Json& arguments, const char* name);
+
+// Error: `invalid_argument`, with Controlled::why_no_topics.
+Result<void> check_topics(const Controlled& node);
 
 // Returns the answer {`what`: true}, or the error.
 Result<Json> when_done(const Result<void>& result, const char* what);

@@ -13,6 +13,7 @@
 
 namespace memberlist::agent {
 
+class AgentTables;
 class EventFeed;
 class LogHistory;
 class PeerList;
@@ -42,6 +43,7 @@ struct Controlled {
     std::function<std::string()> why_no_topics = {};
     /// Answers `doctor`, see cluster_access.hpp. Null except on the control socket.
     std::function<Result<Json>()> cluster_access = {};
+    AgentTables* tables = nullptr;  ///< Null with --serf.
 };
 
 }  // namespace memberlist::agent

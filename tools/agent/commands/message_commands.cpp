@@ -9,12 +9,6 @@ namespace memberlist::agent {
 
 namespace {
 
-Result<void> check_topics(const Controlled& node) {
-    std::string reason = node.why_no_topics ? node.why_no_topics() : std::string();
-    if (reason.empty()) return {};
-    return Error{Errc::invalid_argument, std::move(reason)};
-}
-
 Result<Json> send_to_member(Controlled& node, const Json& arguments) {
     if (auto may = check_topics(node); !may) return may.error();
     const std::string name = member_name(arguments, "node");

@@ -63,6 +63,8 @@ public:
     void watch(std::function<void()> on_event, const void* owner) {
         watchers_.set(owner, std::move(on_event));
     }
+    // Calls these functions, because a stream of another kind has something new.
+    void wake_followers() { watchers_.notify(); }
 
 private:
     template <class Lines>

@@ -60,7 +60,8 @@ Owner& part_of(Options& options) {
     serf::Config& serf_config = options.serf;
     return std::get<Owner&>(std::tie(options, options.config, options.config.limits, options.http,
                                      options.serf, serf_config, options.serf.consul.client,
-                                     options.transport_limits, options.route_options.tls));
+                                     options.transport_limits, options.route_options.tls,
+                                     options.table_limits));
 }
 
 // `parse` turns the text into a Result, and `store(options, value)` keeps it.

@@ -15,6 +15,7 @@
 #include "agent/system/stop_request.hpp"
 #include "common/manual.hpp"
 #include "common/route_options.hpp"
+#include "memberlist/table.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::agent {
@@ -48,6 +49,8 @@ struct Options {
     std::optional<Duration> stats_every;
     bool leaves_on_terminate = true;
     bool leaves_on_interrupt = true;
+    std::vector<std::string> tables;
+    TableLimits table_limits;
     SerfOptions serf;
     ConfigSources sources;
     /// The options that were given, by the flag_of() of their field: "--metadata" leads to "--meta"

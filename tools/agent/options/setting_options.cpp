@@ -94,6 +94,11 @@ Result<void> use_limit(Options& to, const std::string& text) {
     return must_be("one of " + names, name);
 }
 
+Result<void> use_table(Options& to, const std::string& name) {
+    to.tables.push_back(name);
+    return {};
+}
+
 }  // namespace
 
 OptionRows setting_options() {
@@ -112,6 +117,13 @@ OptionRows setting_options() {
                     "Set a limit by the name of its field, such as accepted_streams=100"});
     for (const Setting<NodeLimits>& row : settings::of_limits)
         rows.push_back(option_of(row, flag_of("limits-" + std::string(row.name))));
+    rows.push_back({"Tables",
+                    "--table",
+                    {.name = "NAME", .read = use_table, .is_list = true},
+                    "Open this table at the start. The commands that name a table open it, too",
+                    {.excludes = {"--serf"}}});
+    for (const Setting<TableLimits>& row : settings::of_table)
+        rows.push_back(option_of(row, flag_of("table-" + std::string(row.name))));
     for (const Setting<serf::Config>& row : settings::of_serf) {
         rows.push_back(option_of(row, flag_of(row.name)));
         // The name --protocol is taken by memberlist's version.

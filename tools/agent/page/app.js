@@ -11,11 +11,13 @@ import {MembersTable} from "./members_table.js";
 import {Roster} from "./roster.js";
 import {StateFilter} from "./state_filter.js";
 import {agentFacts, clusterState} from "./summary.js";
+import {showTables} from "./tables.js";
 import {offerThemes} from "./theme.js";
 import {Timeline} from "./timeline.js";
 
 const statsMilliseconds = 1000;
 const membersMilliseconds = 10_000;  // for new round-trip times; events refresh the list at once
+const tablesMilliseconds = 2000;
 const coordinatesMilliseconds = 60_000;
 
 const place = id => document.getElementById(id);
@@ -131,6 +133,8 @@ repeat(async () => {
         showSummary();
     }
 }, statsMilliseconds);
+
+repeat(async () => showTables(place("tables"), (await ask("table")).tables), tablesMilliseconds);
 
 follow(event => {
     const entry = explain(event);

@@ -1,6 +1,7 @@
 // The node of an agent without --serf.
 #include <mutex>
 
+#include "agent/node/agent_tables.hpp"
 #include "agent/node/consul_hints.hpp"
 #include "agent/node/guest.hpp"
 #include "agent/node/test_traffic.hpp"
@@ -74,7 +75,12 @@ public:
         };
         list_ = Memberlist::create(std::move(config));
         if (!list_) return list_.error();
+        for (const std::string& name : options_.tables) {
+            if (const auto table = tables_.open(*list_, name); !table)
+                return Error{table.error().code, "--table: " + table.error().message()};
+        }
         Controlled node = process_.control(*list_, options_);
+        node.tables = &tables_;
         node.seed_port = tools::default_port(options_.route.framing);
         node.why_no_topics = [this] {
             const bool is_guest = options_.route.framing && !options_.config.topics;
@@ -145,6 +151,7 @@ private:
     Guest guest_{options_.relays, options_.config};
     ConsulHints hints_{false, options_.config};
     SeedAdvice seed_advice_{options_};
+    AgentTables tables_{options_.table_limits};
     const std::shared_ptr<AgentDelegate> delegate_ = std::make_shared<AgentDelegate>(options_, guest_);
     Result<Memberlist> list_ = Errc::shutting_down;  // last, because it calls the others
 };
