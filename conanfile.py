@@ -26,7 +26,7 @@ class Memberlist(ConanFile):
         "CMakeLists.txt", "include/*", "src/*", "scripts/cmake/*",
         # The documentation.
         "LICENSE", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/*", "tests/examples/*",
-        "interop/README.md", "interop/clusters/README.md", "interop/go-peer/topics.go", "tests/unit/serf/go_metrics.txt",
+        "interop/README.md", "interop/clusters/README.md", "interop/go/README.md", "tests/unit/serf/go_metrics.txt",
         "interop/twin/README.md", "tools/sim/README.md",
     )
     test_package_folder = "tests/install/conan"

@@ -25,7 +25,7 @@ if(go_is_recent)
     endif()
 endif()
 
-# go_program(TARGET PACKAGE [EMBEDDED...]): the program is named after the last part of PACKAGE.
+# go_program(TARGET PACKAGE [DEPENDENCY...]): the program is named after the last part of PACKAGE.
 function(go_program target package)
     cmake_path(GET package FILENAME name)
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.go)
@@ -44,7 +44,8 @@ if(NOT go_builds_peer)
         "modules that scripts/bootstrap downloads. ${go_error}")
     return()
 endif()
-go_program(go_peer ./go-peer)
+file(GLOB package CONFIGURE_DEPENDS go/*.go go/go.mod)
+go_program(go_peer ./go-peer ${package})
 if(MEMBERLIST_DEVELOPER_MODE)
     go_program(go_serf github.com/hashicorp/serf/cmd/serf)  # Serf's agent, as it is
     go_program(oracle ./oracle)

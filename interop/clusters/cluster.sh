@@ -25,10 +25,12 @@
 #
 # Only for some scenarios:
 #
-#   --loss PERCENT       `packet-loss`: how many of all packets are lost (default 10)
+#   --loss PERCENT       `packet-loss`: how many of all packets are lost (default 10); also
+#                        `tables` (default 0)
 #   --delay MS, --jitter MS    `delay`: packets arrive MS milliseconds late, give or take the jitter
 #                        (default 200 and 100)
-#   --large-bytes N      `user-messages`: the size of the large message (default 5000000)
+#   --large-bytes N      `user-messages`: the size of the large message (default 5000000);
+#                        `tables`: that of the large values (default 3000)
 #   --departing KIND     `full`: whose second node leaves and third is killed, cpp (default) or go
 #   --release REF        `upgrade`: the commit or tag to upgrade from (default: the last release)
 #

@@ -25,7 +25,6 @@ type delegate struct {
 	listing    map[string]struct{} // names alive or suspect; guarded by memberlist's node lock
 	list       atomic.Pointer[memberlist.Memberlist]
 	broadcasts *memberlist.TransmitLimitedQueue
-	topics     *topics
 }
 
 func newDelegate(o *options, retransmitMult int, events *eventPrinter, counted *counters) *delegate {
@@ -35,7 +34,6 @@ func newDelegate(o *options, retransmitMult int, events *eventPrinter, counted *
 	}
 	d.meta.Store(&o.meta)
 	d.broadcasts = queueBroadcasts(o.name, o.broadcasts, retransmitMult, d.members)
-	d.topics = newTopics(o.name, d.broadcasts, events)
 	return d
 }
 
@@ -58,7 +56,6 @@ func (d *delegate) NotifyJoin(node *memberlist.Node) {
 
 func (d *delegate) NotifyLeave(node *memberlist.Node) {
 	delete(d.listing, node.Name)
-	d.topics.forget(node.Name)
 	gone := event{
 		Event: "leave", Node: &node.Name, Address: ptr(node.Address()), Graceful: ptr(d.leftByItself(node.Name)),
 		Members: ptr(len(d.listing)),
@@ -82,10 +79,10 @@ func (d *delegate) NotifyConflict(existing, claimant *memberlist.Node) {
 	})
 }
 
-// NotifyMsg copies the payload, because memberlist reuses the buffer.
+// NotifyMsg gets the user messages that are not on a topic.
 func (d *delegate) NotifyMsg(payload []byte) {
 	d.counted.userMessages.Add(1)
-	if d.topics.receive(d.list.Load(), append([]byte(nil), payload...)) || !d.showsUser {
+	if !d.showsUser {
 		return
 	}
 	d.events.print(withPayload(event{Event: "user"}, payload))

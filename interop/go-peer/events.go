@@ -28,6 +28,8 @@ type event struct {
 	TopicBytes  *string `json:"topic_bytes,omitempty"`
 	TopicSHA256 *string `json:"topic_sha256,omitempty"`
 	Payload     *string `json:"payload,omitempty"`
+	Key         *string `json:"key,omitempty"`
+	Value       *string `json:"value,omitempty"`
 	Bytes       *int    `json:"bytes,omitempty"`
 	CRC32       *string `json:"crc32,omitempty"`
 	Count       *int    `json:"count,omitempty"`
@@ -92,6 +94,12 @@ func textLine(e event) []byte {
 	}
 	if e.Payload != nil {
 		parts = append(parts, fmt.Sprintf("%q", *e.Payload))
+	}
+	if e.Key != nil {
+		parts = append(parts, fmt.Sprintf("key=%q", *e.Key))
+	}
+	if e.Value != nil {
+		parts = append(parts, fmt.Sprintf("value=%q", *e.Value))
 	}
 	if e.Bytes != nil {
 		parts = append(parts, fmt.Sprintf("bytes=%d crc32=%s", *e.Bytes, *e.CRC32))

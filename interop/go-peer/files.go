@@ -1,4 +1,4 @@
-// Metadata and keys that change while the node runs: SIGHUP rereads their files.
+// Metadata, keys and entries that change while the node runs: SIGHUP rereads their files.
 package main
 
 import (
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"memberlist-cpp/cluster"
 )
 
 const updateTimeout = 5 * time.Second
@@ -27,21 +28,24 @@ func readMeta(path string) (string, error) {
 
 // followFiles rereads the files on every hangup and announces the metadata. A file that cannot be
 // used changes nothing.
-func followFiles(list *memberlist.Memberlist, o *options, d *delegate, hangups <-chan os.Signal, events *eventPrinter,
-	logger *log.Logger, stop <-chan struct{}) {
+func followFiles(list *memberlist.Memberlist, table *cluster.Table, o *options, d *delegate, hangups <-chan os.Signal,
+	events *eventPrinter, logger *log.Logger, stop <-chan struct{}) {
 	for {
 		select {
 		case <-stop:
 			return
 		case <-hangups:
 		}
-		if o.metaFile == "" && o.keysFile == "" {
+		if o.metaFile == "" && o.keysFile == "" && o.tableFile == "" {
 			logger.Printf("[WARN] go-peer: SIGHUP: there is nothing to read again without --meta-file or --keys-file")
 		}
 		if o.metaFile != "" {
 			if err := updateMeta(list, o.metaFile, d); err != nil {
 				logger.Printf("[WARN] go-peer: -meta-file %s: %v", o.metaFile, err)
 			}
+		}
+		if err := updateEntries(table, o); err != nil {
+			logger.Printf("[WARN] go-peer: %v", err)
 		}
 		if o.keysFile != "" {
 			count, err := updateKeys(o.keysFile, o.keyring)

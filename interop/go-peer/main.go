@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"memberlist-cpp/cluster"
 )
 
 const (
@@ -69,17 +70,23 @@ func run(arguments []string) error {
 	if o.ackPayload != nil {
 		c.Ping = o.ackPayload
 	}
-	list, err := memberlist.Create(c)
+	node, err := cluster.Create(c, cluster.Options{OnMessage: events.printMessage, OnRequest: requestHandlers})
 	if err != nil {
 		return err
 	}
+	list := node.Memberlist
 	delegate.list.Store(list)
+	counted.node = node
+	table, err := openTable(node, o, events)
+	if err != nil {
+		return usageError{err}
+	}
 
 	stop := make(chan struct{})
 	go joinUntilReached(list, o.seeds, events, logger, stop)
 	go sendMessages(list, o.sendEvery, o.onStreams, logger, stop)
-	go sendOnTopic(list, o.topicsEvery, delegate.topics, logger, stop)
-	go followFiles(list, o, delegate, hangups, events, logger, stop)
+	go sendOnTopic(node, o.topicsEvery, logger, stop)
+	go followFiles(list, table, o, delegate, hangups, events, logger, stop)
 	go printStats(counted, o.statsEvery, events, stop)
 
 	<-signals
@@ -94,7 +101,7 @@ func run(arguments []string) error {
 	if o.statsEvery != 0 {
 		events.print(event{Event: "stats", stats: counted.snapshot()})
 	}
-	return list.Shutdown()
+	return node.Shutdown()
 }
 
 // listen opens the sockets first, so that a port in use is distinct from later failures.

@@ -42,6 +42,8 @@ type options struct {
 	statsEvery       time.Duration // 0: never
 	showMessages     bool          // print user messages, instead of only counting them
 	ackPayload       ackPayload    // nil: none
+	table            string        // empty: none
+	tableFile        string        // empty: no entries of its own
 }
 
 type delegateVersions struct{ min, max, current uint8 }
@@ -75,6 +77,9 @@ func parseOptions(arguments []string) (*options, error) {
 	}
 	if o.name == "" {
 		return nil, usageError{errors.New("missing flag: -name, unique in the cluster")}
+	}
+	if o.tableFile != "" && o.table == "" {
+		return nil, usageError{errors.New("-table-file: needs -table")}
 	}
 	if o.metaFile != "" {
 		if err := takeMetaFromFile(o); err != nil {
@@ -164,6 +169,9 @@ func flagSet(o *options) *flag.FlagSet {
 	flags.Func("stats-every", "`DURATION` between stats events; one more follows after leaving (default: none)", into(&o.statsEvery, parseInterval))
 	flags.Func("ack-payload", "`BYTES` of payload in each answer to a ping by packet: text, or hex:00ff (default: none)",
 		into(&o.ackPayload, parseAckPayload))
+	flags.Func("table", "`NAME` of a table to open; its changes become events (default: none)", into(&o.table, notEmpty))
+	flags.Func("table-file", "`FILE` with this node's entries in that table, as a JSON object of strings; SIGHUP rereads it",
+		into(&o.tableFile, notEmpty))
 	return flags
 }
 

@@ -10,11 +10,14 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-metrics"
+	"memberlist-cpp/cluster"
 )
 
 // counters is the metrics sink of the process. Many goroutines use it at once.
 type counters struct {
 	metrics.BlackholeSink // of gauges and samples
+
+	node *cluster.Node // counts the messages on topics; set before the first snapshot
 
 	suspicions, deaths, refutations  atomic.Int64
 	packetsSent, bytesSent           atomic.Int64
@@ -85,7 +88,7 @@ func (c *counters) snapshot() *stats {
 		PacketsReceived: c.packetsReceived.Load(),
 		BytesSent:       c.bytesSent.Load(),
 		BytesReceived:   c.bytesReceived.Load(),
-		UserMessages:    c.userMessages.Load(),
+		UserMessages:    c.userMessages.Load() + int64(c.node.Stats().Received),
 		StreamsAccepted: c.streamsAccepted.Load(),
 		PushPullsDialed: c.pushPullsDialed.Load(),
 	}

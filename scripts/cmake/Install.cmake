@@ -71,7 +71,7 @@ endforeach()
 # it links to. So its links work, and names such as docs/errors.md are right in both places. A test
 # checks this with scripts/checks/links. The list is also in conanfile.py.
 foreach(file LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md include/README.md include/memberlist/config.hpp
-        interop/README.md interop/clusters/README.md interop/go-peer/topics.go src/msgpack/README.md
+        interop/README.md interop/clusters/README.md interop/go/README.md src/msgpack/README.md
         interop/twin/README.md tools/sim/README.md src/wire/README.md tests/unit/serf/go_metrics.txt)
     cmake_path(GET file PARENT_PATH folder)
     install(FILES ${PROJECT_SOURCE_DIR}/${file} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder} COMPONENT library)

@@ -7,7 +7,7 @@ quick=(
 )
 # What scripts/interop runs without arguments, in this order.
 matrix=(
-    "${quick[@]}" protocol-versions ghost plaintext-to-encrypted udp-only tcp-only pause partition-heal
+    "${quick[@]}" protocol-versions ghost plaintext-to-encrypted udp-only tcp-only pause tables partition-heal
     partition-heal-go packet-loss-10 packet-loss-25 packet-loss-40 delay-200 delay-262 delay-525
     serf-tcp-only serf-partition-heal serf-delay-262 upgrade old-peers serf guest transports twenty soak
 )
@@ -16,7 +16,7 @@ matrix=(
 longest=(
     soak twenty old-peers delay-525 delay-262 packet-loss-40 packet-loss-10 packet-loss-25 serf
     serf-tcp-only serf-delay-262 serf-partition-heal
-    partition-heal-go udp-only partition-heal pause large-meta tcp-only upgrade delay-200
+    partition-heal-go udp-only partition-heal tables pause large-meta tcp-only upgrade delay-200
 )
 solitary=(key-rotation guest transports)
 

@@ -13,7 +13,7 @@ endfunction()
 
 # The quick scenarios. `scripts/interop` runs more of them, and for longer.
 foreach(scenario encrypted go-joins cpp-joins labels labels-encrypted ipv6 large-meta rolling-restart
-        mass-restart leave crash name-conflict protocol-versions ghost udp-only partition-heal)
+        mass-restart leave crash name-conflict protocol-versions ghost udp-only partition-heal tables)
     cluster_test("${scenario}" ${scenario})
 endforeach()
 # Under ThreadSanitizer, compressing 5 MB takes so long that nodes on a busy machine answer too
@@ -41,3 +41,12 @@ cluster_test("C++ cluster, lz4, label and AES-256" full --go 0 --cpp 5 --compres
 # Nothing may run beside it, because no node may be suspected even for a moment.
 cluster_test("key-rotation" key-rotation)
 set_tests_properties("interop: key-rotation" PROPERTIES RUN_SERIAL TRUE)
+
+# The module interop/go. With an empty cache, Go first compiles its standard library for -race.
+if(TARGET go_peer)
+    interop_test(mixed "the Go package" ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off
+        ${GO_EXECUTABLE} -C ${PROJECT_SOURCE_DIR}/interop/go test -race -trimpath -vet=off .)
+    set_tests_properties("interop: the Go package" PROPERTIES TIMEOUT 900)
+    interop_test(mixed "the Go package, imported from outside the checkout"
+        ${CMAKE_CURRENT_SOURCE_DIR}/go_import.sh ${GO_EXECUTABLE} ${bin}/go-peer)
+endif()

@@ -1,0 +1,173 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// network connects real memberlist nodes in memory, on virtual time.
+type network struct {
+	*testing.T
+	nodes []*Node
+
+	mu    sync.Mutex
+	ports map[string]*port // by address
+	drops func(from, to string, packet []byte) bool
+}
+
+func simulate(t *testing.T, test func(*network)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &network{T: t, ports: map[string]*port{}}
+		defer func() {
+			for _, n := range w.nodes {
+				w.ok(n.Shutdown())
+			}
+			time.Sleep(time.Minute) // synctest then reports any goroutine that is left
+		}()
+		test(w)
+	})
+}
+
+// start adds a node, whose name is one letter, and joins all that run.
+func (w *network) start(name string, options Options, adjust ...func(*memberlist.Config)) *Node {
+	p := &port{network: w, name: name, address: &net.UDPAddr{IP: net.IPv4(127, 0, 0, name[0]), Port: 1},
+		packets: make(chan *memberlist.Packet, 4096), streams: make(chan net.Conn, 256)}
+	w.mu.Lock()
+	w.ports[p.address.String()] = p
+	w.mu.Unlock()
+	config := memberlist.DefaultLANConfig()
+	config.Name, config.Transport, config.LogOutput, config.EnableCompression = name, p, io.Discard, false
+	for _, change := range adjust {
+		change(config)
+	}
+	n, err := Create(config, options)
+	w.ok(err)
+	w.nodes = append(w.nodes, n)
+	w.join(n)
+	return n
+}
+
+func (w *network) join(n *Node) {
+	for _, other := range w.nodes {
+		if other != n && other.ctx.Err() == nil {
+			_, err := n.Join([]string{other.config.Transport.(*port).address.String()})
+			w.ok(err)
+		}
+	}
+	synctest.Wait()
+}
+
+// drop sets what is lost. A stream has no packet.
+func (w *network) drop(drops func(from, to string, packet []byte) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.drops = drops
+}
+
+func (w *network) isolate(name string) {
+	w.drop(func(from, to string, _ []byte) bool { return from == name || to == name })
+}
+
+func (w *network) lose(percent int) {
+	w.drop(func(_, _ string, packet []byte) bool { return packet != nil && rand.N(100) < percent })
+}
+
+func (w *network) ok(err error) { w.Helper(); w.fails(err, nil) }
+
+func (w *network) fails(err, expected error) {
+	w.Helper()
+	if !errors.Is(err, expected) {
+		w.Fatalf("got %v, expected %v", err, expected)
+	}
+}
+
+func (w *network) within(timeout time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(w.Context(), timeout)
+	w.Cleanup(cancel)
+	return ctx
+}
+
+func (w *network) eventually(what string, holds func() bool) {
+	w.Helper()
+	for deadline := time.Now().Add(10 * time.Minute); !holds(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			w.Fatal("never true: " + what)
+		}
+	}
+}
+
+func expect[T comparable](t testing.TB, got []T, expected ...T) {
+	t.Helper()
+	if !slices.Equal(got, expected) {
+		t.Fatalf("got %.500s, expected %.500s", fmt.Sprint(got), fmt.Sprint(expected))
+	}
+}
+
+func drain[T any](values chan T) (all []T) {
+	for synctest.Wait(); len(values) > 0; synctest.Wait() {
+		all = append(all, <-values)
+	}
+	return all
+}
+
+type port struct {
+	network *network
+	name    string
+	address *net.UDPAddr
+	packets chan *memberlist.Packet
+	streams chan net.Conn
+}
+
+func (p *port) reach(address string, packet []byte) *port {
+	w := p.network
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	to := w.ports[address]
+	if to == nil || w.ports[p.address.String()] != p || (w.drops != nil && w.drops(p.name, to.name, packet)) {
+		return nil
+	}
+	return to
+}
+
+func (p *port) WriteTo(packet []byte, address string) (time.Time, error) {
+	if to := p.reach(address, packet); to != nil {
+		arrival := &memberlist.Packet{Buf: slices.Clone(packet), From: p.address, Timestamp: time.Now()}
+		time.AfterFunc(rand.N(5*time.Millisecond), func() { to.packets <- arrival })
+	}
+	return time.Now(), nil
+}
+
+func (p *port) DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
+	to := p.reach(address, nil)
+	if to == nil {
+		time.Sleep(timeout)
+		return nil, errors.New("unreachable")
+	}
+	near, far := net.Pipe()
+	to.streams <- far
+	return near, near.SetDeadline(time.Now().Add(timeout))
+}
+
+func (p *port) Shutdown() error {
+	p.network.mu.Lock()
+	defer p.network.mu.Unlock()
+	delete(p.network.ports, p.address.String())
+	return nil
+}
+
+func (p *port) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
+	return p.address.IP, p.address.Port, nil
+}
+func (p *port) PacketCh() <-chan *memberlist.Packet { return p.packets }
+func (p *port) StreamCh() <-chan net.Conn           { return p.streams }

@@ -1,0 +1,320 @@
+// Package cluster adds the topics, requests, key owners and replicated tables of memberlist for
+// C++ to a node of HashiCorp memberlist. docs/topics.md and docs/tables.md specify what it sends.
+//
+// All methods are safe for concurrent use.
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// Errors may be wrapped, so test for them with [errors.Is].
+var (
+	ErrInvalid   = errors.New("invalid argument")
+	ErrLimit     = errors.New("limit exceeded")
+	ErrBusy      = errors.New("too much is waiting to be sent")
+	ErrNoMember  = errors.New("no such member")
+	ErrNoHandler = errors.New("no handler")
+	ErrFailed    = errors.New("the member reports a failure")
+	ErrShutdown  = errors.New("the node has shut down")
+)
+
+const (
+	maxHeldBytes        = 128 << 20 // in open streams and running request handlers
+	maxStreams          = 256
+	maxStreamsPerMember = 16
+	maxHandlers         = 256
+	maxFormerMembers    = 4096
+	formerMemberGrace   = 30 * time.Second
+	packetOverheadBytes = 64 // memberlist's headers, checksum and encryption, without the label
+)
+
+// Options holds the handlers and limits of a node. The zero value is valid.
+type Options struct {
+	// OnMessage receives the messages and broadcasts of all topics. Like a delegate's NotifyMsg,
+	// it is called from several goroutines and must not block.
+	OnMessage func(Message)
+	// OnRequest holds the handler for the requests of each topic.
+	OnRequest map[string]Handler
+	// Limits apply to each table.
+	Limits Limits
+}
+
+// Stats holds counts since the node's start.
+type Stats struct {
+	Received  uint64 // user messages with an envelope, which the application's delegate never sees
+	Malformed uint64 // envelopes and payloads of tables that break the specification
+}
+
+// Node is a memberlist with topics, requests and tables.
+type Node struct {
+	*memberlist.Memberlist
+
+	config      memberlist.Config // with the application's delegates
+	options     Options
+	packetBytes int // the largest envelope that fits a packet
+	ctx         context.Context
+	cancel      context.CancelFunc
+	created     chan struct{} // closed once Memberlist is set
+	joined      signal
+
+	streams, handlers, tableHandlers semaphore
+	heldBytes                        atomic.Int64
+	received, malformed              atomic.Uint64
+
+	// mu guards the fields below. The order of locks is memberlist's, this one, a table's.
+	mu       sync.Mutex
+	members  map[string]*member
+	former   map[string]*member
+	early    []earlyMessage
+	calls    map[callID]chan envelope
+	refusals rateLimit
+	gossip   gossip
+	tables   map[string]*Table // by topic
+}
+
+// member lasts from one join of a node until the next.
+type member struct {
+	node    memberlist.Node // a copy, because memberlist changes its own under a private lock
+	streams semaphore
+	seen    window
+	goneAt  time.Time
+}
+
+// Create starts a node, as [memberlist.Create] does, from a copy of config. Its Delegate and Events
+// may be nil. They get all their usual calls, except for user messages that have an envelope.
+// Topics, requests and tables need a name of 1 to 512 bytes.
+func Create(config *memberlist.Config, options Options) (*Node, error) {
+	for topic := range options.OnRequest {
+		if err := checkTopic(topic); err != nil {
+			return nil, err
+		}
+	}
+	if err := options.Limits.complete(); err != nil {
+		return nil, err
+	}
+	options.OnRequest = maps.Clone(options.OnRequest)
+	n := &Node{
+		config: *config, options: options,
+		packetBytes: config.UDPBufferSize - packetOverheadBytes - len(config.Label),
+		created:     make(chan struct{}), joined: make(signal, 1),
+		streams:  make(semaphore, maxStreams),
+		handlers: make(semaphore, maxHandlers), tableHandlers: make(semaphore, maxHandlers),
+		members: map[string]*member{}, former: map[string]*member{},
+		calls: map[callID]chan envelope{}, tables: map[string]*Table{},
+		gossip: gossip{number: uint64(time.Now().UnixMicro()), newest: map[broadcastKey]keyState{}},
+	}
+	n.ctx, n.cancel = context.WithCancel(context.Background())
+	defer close(n.created)
+
+	wrapped, d := *config, &delegate{Delegate: config.Delegate, node: n}
+	if d.Delegate == nil {
+		d.Delegate = noDelegate{}
+	}
+	wrapped.Delegate, wrapped.Events = d, d
+	var err error
+	if n.Memberlist, err = memberlist.Create(&wrapped); err != nil {
+		n.cancel()
+		return nil, err
+	}
+	go n.deliverEarlyMessages()
+	return n, nil
+}
+
+// Shutdown stops the node without leaving. Calls that wait return [ErrShutdown], and watches end.
+// It does not wait for handlers.
+func (n *Node) Shutdown() error {
+	n.cancel()
+	return n.Memberlist.Shutdown()
+}
+
+// Stats returns the node's counts.
+func (n *Node) Stats() Stats {
+	return Stats{Received: n.received.Load(), Malformed: n.malformed.Load()}
+}
+
+func (n *Node) onAlive(node *memberlist.Node) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	m := n.members[node.Name]
+	if m == nil {
+		m = &member{streams: make(semaphore, maxStreamsPerMember)}
+		n.members[node.Name] = m
+		delete(n.former, node.Name)
+		for _, t := range n.tables {
+			t.onJoin(node.Name)
+		}
+		n.joined.raise()
+	}
+	m.node = *node
+	m.node.Addr, m.node.Meta = slices.Clone(node.Addr), slices.Clone(node.Meta)
+}
+
+func (n *Node) onLeave(name string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	m := n.members[name]
+	if m == nil {
+		return
+	}
+	delete(n.members, name)
+	m.goneAt = time.Now()
+	maps.DeleteFunc(n.former, func(_ string, f *member) bool { return m.goneAt.Sub(f.goneAt) >= formerMemberGrace })
+	if len(n.former) < maxFormerMembers {
+		n.former[name] = m
+	}
+	for id, answer := range n.calls {
+		if id.member == name {
+			delete(n.calls, id)
+			close(answer)
+		}
+	}
+	for _, t := range n.tables {
+		t.onLeave(name)
+	}
+}
+
+// hold reserves a part of maxHeldBytes, if there is room.
+func (n *Node) hold(data []byte) bool {
+	if n.heldBytes.Add(int64(len(data))) > maxHeldBytes {
+		n.release(data)
+		return false
+	}
+	return true
+}
+
+func (n *Node) release(data []byte) { n.heldBytes.Add(-int64(len(data))) }
+
+// delegate stands between memberlist and the application's Delegate and EventDelegate.
+type delegate struct {
+	memberlist.Delegate
+	node  *Node
+	turns atomic.Uint32
+}
+
+func (d *delegate) NotifyMsg(message []byte) {
+	if !bytes.HasPrefix(message, []byte(magic)) {
+		d.Delegate.NotifyMsg(message)
+		return
+	}
+	n := d.node
+	<-n.created
+	n.received.Add(1)
+	if e, ok := decodeEnvelope(message); !ok {
+		n.malformed.Add(1)
+	} else if n.ctx.Err() == nil {
+		n.receive(e)
+	}
+}
+
+// GetBroadcasts lets the application and the topics go first in turn, so that neither starves.
+func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {
+	first, second := d.Delegate.GetBroadcasts, d.node.takeBroadcasts
+	if d.turns.Add(1)%2 == 0 {
+		first, second = second, first
+	}
+	messages := first(overhead, limit)
+	for _, message := range messages {
+		limit -= overhead + len(message)
+	}
+	if limit <= overhead {
+		return messages
+	}
+	return slices.Concat(messages, second(overhead, limit))
+}
+
+func (d *delegate) NotifyJoin(node *memberlist.Node) {
+	d.node.onAlive(node)
+	if events := d.node.config.Events; events != nil {
+		events.NotifyJoin(node)
+	}
+}
+
+func (d *delegate) NotifyUpdate(node *memberlist.Node) {
+	d.node.onAlive(node)
+	if events := d.node.config.Events; events != nil {
+		events.NotifyUpdate(node)
+	}
+}
+
+func (d *delegate) NotifyLeave(node *memberlist.Node) {
+	d.node.onLeave(node.Name)
+	if events := d.node.config.Events; events != nil {
+		events.NotifyLeave(node)
+	}
+}
+
+type noDelegate struct{}
+
+func (noDelegate) NodeMeta(int) []byte             { return nil }
+func (noDelegate) NotifyMsg([]byte)                {}
+func (noDelegate) GetBroadcasts(int, int) [][]byte { return nil }
+func (noDelegate) LocalState(bool) []byte          { return nil }
+func (noDelegate) MergeRemoteState([]byte, bool)   {}
+
+// signal wakes one goroutine. Its capacity is 1.
+type signal chan struct{}
+
+func (s signal) raise() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
+
+type semaphore chan struct{}
+
+func (s semaphore) tryAcquire() bool {
+	select {
+	case s <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (s semaphore) acquire(ctx context.Context) bool {
+	select {
+	case s <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (s semaphore) release() { <-s }
+
+// untilShutdown derives a context that also ends with the node, then with the cause ErrShutdown.
+func (n *Node) untilShutdown(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	if n.ctx.Err() != nil {
+		cancel(ErrShutdown)
+	}
+	stop := context.AfterFunc(n.ctx, func() { cancel(ErrShutdown) })
+	return ctx, func() { stop(); cancel(nil) }
+}
+
+// checkUsable returns why the node cannot send envelopes, if it cannot.
+func (n *Node) checkUsable() error {
+	if n.ctx.Err() != nil {
+		return ErrShutdown
+	}
+	return checkLength("the node's name", n.config.Name, maxNameBytes)
+}
+
+func checkLength(what, text string, maxBytes int) error {
+	if text == "" || len(text) > maxBytes {
+		return fmt.Errorf("%w: %s must have 1 to %d bytes", ErrInvalid, what, maxBytes)
+	}
+	return nil
+}

@@ -1,0 +1,158 @@
+package cluster
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"time"
+)
+
+const (
+	verdictNoHandler     = 1
+	verdictFailed        = 4
+	maxFailureTextBytes  = 512
+	maxRefusalsPerSecond = 1024
+)
+
+// Handler answers a request, in a goroutine of its own. The caller gets the reply, or the text of
+// the error. The context ends when the node shuts down.
+type Handler func(ctx context.Context, request Message) (reply []byte, err error)
+
+type callID struct {
+	member, topic string
+	number        uint64
+}
+
+// Request sends a request to one member and waits for the reply. A lost packet is not repeated, so
+// give the context a deadline. It fails as [Node.Send] does, and with [ErrNoHandler], [ErrFailed],
+// or [ErrNoMember] if the member fails or leaves meanwhile.
+func (n *Node) Request(ctx context.Context, member, topic string, payload []byte) ([]byte, error) {
+	if err := checkTopic(topic); err != nil {
+		return nil, err
+	}
+	return n.request(ctx, member, topic, payload, false)
+}
+
+// RequestReliable is like [Node.Request], but both directions use a stream, whatever their size.
+func (n *Node) RequestReliable(ctx context.Context, member, topic string, payload []byte) ([]byte, error) {
+	if err := checkTopic(topic); err != nil {
+		return nil, err
+	}
+	return n.request(ctx, member, topic, payload, true)
+}
+
+func (n *Node) request(ctx context.Context, member, topic string, payload []byte, onStream bool) ([]byte, error) {
+	ctx, cancel := n.untilShutdown(ctx)
+	defer cancel()
+	var random [8]byte
+	rand.Read(random[:])
+	// Only a request with an even number gets all verdicts.
+	id, answer := callID{member, topic, max(2, be.Uint64(random[:])&^1)}, make(chan envelope, 1)
+	n.mu.Lock()
+	n.calls[id] = answer
+	n.mu.Unlock()
+	defer n.takeCall(id)
+
+	request := envelope{kind: kindRequest, topic: topic, number: id.number, payload: payload}
+	if onStream {
+		request.kind = kindStreamRequest
+	}
+	if err := n.send(ctx, member, request, onStream); err != nil {
+		return nil, err
+	}
+	select {
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	case e, ok := <-answer:
+		switch {
+		case !ok:
+			return nil, fmt.Errorf("%w: %q has failed or left", ErrNoMember, member)
+		case e.kind == kindReply:
+			return e.payload, nil
+		case len(e.payload) == 0 || e.payload[0] == verdictNoHandler:
+			return nil, ErrNoHandler
+		}
+		return nil, fmt.Errorf("%w: verdict %d, %q", ErrFailed, e.payload[0], cutFailure(e.payload)[1:])
+	}
+}
+
+func (n *Node) takeCall(id callID) chan envelope {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	answer := n.calls[id]
+	delete(n.calls, id)
+	return answer
+}
+
+func (n *Node) onAnswer(e envelope) {
+	if answer := n.takeCall(callID{e.sender, e.topic, e.number}); answer != nil {
+		answer <- e
+	}
+}
+
+func (n *Node) onRequest(e envelope) {
+	handler, places := n.options.OnRequest[e.topic], n.handlers
+	if t := n.tableOf(e.topic); t != nil {
+		// Slow handlers of the application must not stop replication.
+		handler, places = t.onRequest, n.tableHandlers
+	}
+	switch {
+	case handler == nil:
+		n.refuse(e, verdictNoHandler, "")
+	case !places.tryAcquire():
+		n.refuse(e, verdictFailed, "too many open requests")
+	case !n.hold(e.payload):
+		places.release()
+		n.refuse(e, verdictFailed, "too many bytes in open requests")
+	default:
+		go func() {
+			defer places.release()
+			defer n.release(e.payload)
+			n.serve(handler, e)
+		}()
+	}
+}
+
+func (n *Node) serve(handler Handler, e envelope) {
+	reply, err := handler(n.ctx, n.messageOf(e))
+	ctx, cancel := context.WithTimeout(n.ctx, n.config.TCPTimeout)
+	defer cancel()
+	onStream := e.kind == kindStreamRequest
+	if err == nil {
+		err = n.send(ctx, e.sender, envelope{kind: kindReply, topic: e.topic, number: e.number, payload: reply}, onStream)
+	}
+	if err != nil {
+		// If this fails too, the caller times out.
+		_ = n.send(ctx, e.sender, failure(e, verdictFailed, err.Error()), onStream)
+	}
+}
+
+// refuse runs on memberlist's goroutine, which must not wait for a stream.
+func (n *Node) refuse(request envelope, verdict byte, text string) {
+	n.mu.Lock()
+	allowed := n.refusals.allow(maxRefusalsPerSecond)
+	n.mu.Unlock()
+	if e := failure(request, verdict, text); allowed && len(e.payload) <= n.packetRoom(e.topic) {
+		_ = n.send(n.ctx, request.sender, e, false)
+	}
+}
+
+func failure(request envelope, verdict byte, text string) envelope {
+	payload := cutFailure(append([]byte{verdict}, text...))
+	return envelope{kind: kindFailure, topic: request.topic, number: request.number, payload: payload}
+}
+
+func cutFailure(payload []byte) []byte { return payload[:min(len(payload), 1+maxFailureTextBytes)] }
+
+type rateLimit struct {
+	since time.Time
+	count int
+}
+
+func (r *rateLimit) allow(perSecond int) bool {
+	if time.Since(r.since) >= time.Second {
+		*r = rateLimit{since: time.Now()}
+	}
+	r.count++
+	return r.count <= perSecond
+}

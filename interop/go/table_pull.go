@@ -1,0 +1,228 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+const (
+	maxPulls     = 32
+	maxPullHeads = 1024
+)
+
+// want is the wish to pull one writer's map.
+type want struct {
+	source       *peer
+	run, version uint64 // what a section has shown; run is 0 if only a confirmation is wanted
+	since        uint64
+	isNews       bool
+	isLarge      bool   // the answer cannot fit a packet
+	namedRun     uint64 // by the pull
+}
+
+func (w *want) isMet(p *peer) bool {
+	if w.run == 0 || (p.isFormer(w.run) && w.source != p) {
+		return true
+	}
+	return w.run == p.run && w.version <= p.version && (p.contents != nil || p.isTooLarge)
+}
+
+// addWant merges a wish into the one that waits already.
+func (p *peer) addWant(w want) {
+	if old := p.want; old != nil {
+		w.since, w.isNews = min(w.since, old.since), w.isNews || old.isNews
+		if old.run == w.run {
+			w.version = max(w.version, old.version)
+		}
+	}
+	p.want = &w
+}
+
+func (t *Table) wantSection(from origin, p *peer, s section) {
+	w := want{source: from.sender, run: s.run, version: s.version, since: t.now(), isNews: from.isNews}
+	growth := s.size
+	if s.run == p.run {
+		growth -= p.size()
+	}
+	w.isLarge = growth > t.node.packetBytes
+	if pulled := from.pulled[p]; pulled != nil {
+		w.since, w.isNews = pulled.since, pulled.isNews
+	}
+	if from.pulled != nil && !from.isCut {
+		if from.sender == p {
+			return
+		}
+		w.source = p
+	}
+	p.addWant(w)
+}
+
+func (t *Table) hasPulledUpTo(moment uint64) bool {
+	for _, p := range t.members {
+		if (p.want != nil && p.want.since <= moment) || (p.fetching != nil && p.fetching.since <= moment) {
+			return false
+		}
+	}
+	return true
+}
+
+func (t *Table) startPulls() {
+	batches := map[*peer]map[*peer]*want{} // by source and writer
+	for _, p := range t.members {
+		if p.want != nil && p.want.isMet(p) {
+			p.want = nil
+		}
+		if p.fetching != nil || (p.want == nil && !p.mustConfirm) {
+			continue
+		}
+		w := p.want
+		if w == nil {
+			w = &want{source: p, since: t.now()}
+		}
+		if (p.mustConfirm && !p.isPulling) || !t.isMember(w.source) {
+			w.source = p
+		}
+		if batches[w.source] == nil && !w.source.isPulling && t.pulls+len(batches) < maxPulls {
+			batches[w.source] = map[*peer]*want{}
+		}
+		if batch := batches[w.source]; batch != nil && len(batch) < maxPullHeads {
+			batch[p], p.fetching, p.want = w, w, nil
+			p.mustConfirm = p.mustConfirm && w.source != p
+		}
+	}
+	for source, wants := range batches {
+		t.startPull(source, wants)
+	}
+}
+
+func (t *Table) startPull(source *peer, wants map[*peer]*want) {
+	request, routes := tablePayload{typ: typePull}, persistently
+	for p, w := range wants {
+		head := section{kind: sectionHead, run: p.run, writer: p.name}
+		if p.contents != nil {
+			head.version = p.version
+		}
+		if w.isLarge {
+			routes = []route{byStream} // a repeat would be costly, and the answer needs TCP anyway
+		}
+		w.namedRun = p.run
+		request.sections = append(request.sections, head)
+	}
+	source.isPulling = true
+	t.pulls++
+	run, sentAt := source.run, t.now()
+	go func() {
+		// A large answer may only be slow, so the pull stays open when its maps are asked elsewhere.
+		stall := time.AfterFunc(t.patience(), func() { t.onEvent(func() { t.redirect(source, wants) }) })
+		answer, isCut, err := t.ask(source.name, request, routes, t.patience()+t.node.config.TCPTimeout)
+		stall.Stop()
+		t.onEvent(func() {
+			if err == nil && t.isMember(source) {
+				t.finishPull(origin{sender: source, pulled: wants, isCut: isCut}, answer.sections)
+				return
+			}
+			t.redirect(source, wants)
+			if errors.Is(err, ErrNoHandler) && t.isMember(source) {
+				t.noteRefusal(source, run, sentAt)
+			}
+		})
+		t.pauseAfter(err)
+		t.onEvent(func() {
+			source.isPulling = false
+			t.pulls--
+		})
+	}()
+}
+
+// finishPull applies an answer, and turns to the writers for what its sender could not give.
+func (t *Table) finishPull(from origin, sections []section) {
+	t.receive(from, sections)
+	for p, w := range from.pulled {
+		if p.fetching != w {
+			continue
+		}
+		p.fetching = nil
+		if from.sender == p || w.isMet(p) {
+			continue
+		}
+		if from.isCut && p.want != nil {
+			p.addWant(w.from(p.want.source))
+		} else {
+			p.addWant(w.from(p))
+		}
+	}
+}
+
+func (w want) from(source *peer) want {
+	w.source = source
+	return w
+}
+
+// redirect hands the maps of a pull that has stalled or failed to another holder, if there is one.
+func (t *Table) redirect(source *peer, wants map[*peer]*want) {
+	others := t.peers(func(p *peer) bool { return p.isHolder && p != source && !p.isPulling })
+	for p, w := range wants {
+		if p.fetching != w {
+			continue
+		}
+		p.fetching = nil
+		if w.isMet(p) {
+			continue
+		}
+		if len(others) > 0 {
+			p.addWant(w.from(others[0]))
+		} else {
+			p.addWant(w.from(p))
+		}
+	}
+}
+
+type route bool
+
+const byPacket, byStream route = false, true
+
+var persistently = []route{byPacket, byPacket, byStream, byPacket, byPacket}
+
+// ask sends a request on each route in turn, with pauses that double, until one is answered. This
+// replaces the repeats that connections give. Compares and pulls may safely be handled twice.
+func (t *Table) ask(member string, request tablePayload, routes []route, timeout time.Duration) (answer tablePayload, isCut bool, err error) {
+	ctx, cancel := context.WithTimeout(t.node.ctx, timeout)
+	defer cancel()
+	type result struct {
+		reply []byte
+		err   error
+	}
+	results, payload := make(chan result, len(routes)), request.encode()
+	for i, route := range routes {
+		defer time.AfterFunc(t.node.config.ProbeTimeout*2/5*(1<<i-1), func() {
+			reply, err := t.node.request(ctx, member, t.topic, payload, route == byStream)
+			results <- result{reply, err}
+		}).Stop()
+	}
+	for range routes {
+		select {
+		case <-ctx.Done():
+			return answer, false, ctx.Err()
+		case r := <-results:
+			if err = r.err; err == nil {
+				answer, err = t.node.decode(r.reply, typeAnswer, typeSettledAnswer)
+				return answer, len(r.reply) >= cutBytes, err
+			}
+			if errors.Is(err, ErrNoHandler) || errors.Is(err, ErrNoMember) {
+				return answer, false, err
+			}
+		}
+	}
+	return answer, false, err
+}
+
+// pauseAfter keeps a request that fails at once from being repeated in a tight loop.
+func (t *Table) pauseAfter(err error) {
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		select {
+		case <-t.node.ctx.Done():
+		case <-time.After(t.node.config.ProbeTimeout):
+		}
+	}
+}

@@ -1,0 +1,244 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+var errMalformed = errors.New("malformed message")
+
+// peer is a member as a table sees it. Its times of type uint64 are those of Table.clock.
+type peer struct {
+	writer
+	want, fetching *want // for its map: before and during a pull
+
+	isHolder, hasRefused   bool
+	isComparing, isPulling bool // such a request to it is open
+	wasSearched            bool
+	mustConfirm            bool // its run is in doubt, so pull its map from itself
+	heardAt, comparedAt    uint64
+	pause                  time.Duration // between compares while it is silent
+	pausedUntil            time.Time
+	goneAt                 time.Time
+	returnsUntil           time.Time // until then, only its answer to a pull counts
+}
+
+func (p *peer) isReturning() bool { return time.Now().Before(p.returnsUntil) }
+
+func (t *Table) onJoin(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.members[name] != nil || len(name) > maxNameBytes {
+		return
+	}
+	// A new peer even for a known name, so that requests from before the failure cannot affect it.
+	p := &peer{writer: writer{name: name}}
+	if i := slices.IndexFunc(t.departed, func(d *peer) bool { return d.name == name }); i >= 0 {
+		p.writer, p.mustConfirm, p.returnsUntil = t.departed[i].writer, true, time.Now().Add(t.patience())
+		t.departed = slices.Delete(t.departed, i, i+1)
+	}
+	t.members[name] = p
+	if len(t.members) >= 2*t.search.members {
+		t.search = search{isActive: true, members: len(t.members)}
+		for _, other := range t.members {
+			other.wasSearched = false
+		}
+	}
+	t.wake.raise()
+}
+
+func (t *Table) onLeave(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := t.members[name]
+	if p == nil || p == t.self {
+		return
+	}
+	delete(t.members, name)
+	t.search.members = min(t.search.members, len(t.members))
+	t.setHidden(p, true)
+	if p.run != 0 {
+		t.departed = append(t.departed, &peer{writer: p.writer, goneAt: time.Now()})
+	}
+	if len(t.departed) > maxFormerMembers {
+		t.replace(t.departed[0], nil)
+		t.departed = slices.Delete(t.departed, 0, 1)
+	}
+	t.wake.raise()
+}
+
+func (t *Table) isMember(p *peer) bool { return t.members[p.name] == p }
+
+// decode accepts a payload of one of these types, and counts all others.
+func (n *Node) decode(data []byte, types ...byte) (tablePayload, error) {
+	payload, ok := decodeTablePayload(data)
+	if !ok || !slices.Contains(types, payload.typ) {
+		n.malformed.Add(1)
+		return tablePayload{}, errMalformed
+	}
+	return payload, nil
+}
+
+func (t *Table) onNews(sender string, data []byte) {
+	if news, err := t.node.decode(data, typeNews); err == nil {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.receive(origin{sender: t.members[sender], isNews: true}, news.sections)
+	}
+}
+
+func (t *Table) onRequest(_ context.Context, m Message) ([]byte, error) {
+	request, err := t.node.decode(m.Payload, typeCompare, typePull)
+	if err != nil {
+		return nil, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	answer := tablePayload{typ: typeAnswer}
+	if t.search.isSettled {
+		answer.typ = typeSettledAnswer
+	}
+	from := origin{sender: t.members[m.Sender], isNews: true}
+	if request.typ == typeCompare {
+		t.receive(from, request.sections)
+		answer.sections = t.answerCompare(request.digests)
+	} else {
+		t.receive(from, nil)
+		answer.sections = t.answerPull(request.sections)
+	}
+	return answer.encode(), nil
+}
+
+func (t *Table) digests(count int) []uint64 {
+	digests := make([]uint64, count)
+	for _, p := range t.members {
+		if p.isShown() {
+			digests[p.run%uint64(count)] += mix(p.run + p.version)
+		}
+	}
+	return digests
+}
+
+func (t *Table) answerCompare(theirs []uint64) (sections []section) {
+	ours := t.digests(len(theirs))
+	for _, p := range t.members {
+		i := p.run % uint64(len(ours))
+		if ours[i] != theirs[i] && (p.isShown() || p.hasEnded()) && len(sections) < maxSections {
+			sections = append(sections, p.head())
+		}
+	}
+	return sections
+}
+
+func (t *Table) answerPull(heads []section) (sections []section) {
+	size, answered := payloadHeadBytes, map[*peer]bool{}
+	for _, named := range heads {
+		p := t.members[named.writer]
+		if p == nil || !p.isShown() || answered[p] {
+			continue
+		}
+		answered[p] = true
+		s := p.head()
+		switch {
+		case size >= cutBytes:
+		case named.run == p.run:
+			s = p.since(named.version)
+		case named.run == 0 || p.isFormer(named.run) || p == t.self:
+			s = p.since(0)
+		}
+		size += s.bytes()
+		sections = append(sections, s)
+	}
+	return sections
+}
+
+// origin says how sections have arrived.
+type origin struct {
+	sender *peer
+	isNews bool            // or the head in a compare
+	pulled map[*peer]*want // by writer, if they answer a pull
+	isCut  bool
+}
+
+func (t *Table) receive(from origin, sections []section) {
+	if from.sender == nil || from.sender == t.self {
+		return
+	}
+	from.sender.isHolder, from.sender.heardAt = true, t.now()
+	for _, s := range sections {
+		p := t.members[s.writer]
+		if p == nil || p == t.self || (p.isReturning() && (from.sender != p || from.pulled[p] == nil)) {
+			continue
+		}
+		p.returnsUntil = time.Time{}
+		t.receiveSection(from, p, s)
+	}
+	t.wake.raise()
+}
+
+// receiveSection follows the numbered rules of docs/tables.md.
+func (t *Table) receiveSection(from origin, p *peer, s section) {
+	if s.kind == sectionEnded { // 1
+		p.mustConfirm = p.mustConfirm || (s.run == p.run && !p.hasEnded())
+		return
+	}
+	if p.isFormer(s.run) && from.sender != p { // 2
+		return
+	}
+	p.isHolder = true
+	pulled := from.pulled[p]
+	if p.run != 0 && (s.run != p.run || p.hasEnded()) { // 3
+		if s.kind != sectionSnapshot || pulled == nil || pulled.namedRun != p.run {
+			t.wantSection(from, p, s)
+			return
+		}
+		p.retireRun()
+		p.formerRuns = slices.DeleteFunc(p.formerRuns, func(run uint64) bool { return run == s.run })
+		p.run, p.version = s.run, 0
+		t.replace(p, nil)
+	}
+	before := p.version
+	switch {
+	case s.version < p.version || (s.version == p.version && p.contents != nil): // 4
+		t.setHidden(p, false)
+		return
+	case !t.canHold(p, s.size): // 5
+		t.replace(p, nil)
+		p.run, p.version, p.isTooLarge = s.run, s.version, true
+		return
+	case s.kind == sectionSnapshot: // 6
+		t.replace(p, newContents(s.base, s.records))
+		p.run, p.version = s.run, s.version
+	case s.kind == sectionDelta && p.contents != nil && s.base <= p.version: // 7
+		if p.contents.sizeWith(s.records...) != s.size {
+			t.node.malformed.Add(1)
+			return
+		}
+		t.setHidden(p, false)
+		t.apply(p, s.version, s.records...)
+	default: // 8
+		p.isTooLarge = false
+		t.wantSection(from, p, s)
+		return
+	}
+	if from.isNews || (pulled != nil && pulled.isNews) {
+		t.announce(p, before)
+	}
+}
+
+// noteRefusal handles verdict 1 for a request that left at sentAt, when run was remembered.
+func (t *Table) noteRefusal(p *peer, run, sentAt uint64) {
+	if p.run != run {
+		return
+	}
+	if p.heardAt < sentAt { // or else it may have opened the table since
+		p.isHolder, p.hasRefused, p.want, p.returnsUntil = false, true, nil, time.Time{}
+	}
+	if run != 0 && !p.hasEnded() {
+		p.retireRun()
+		t.replace(p, nil)
+		t.announce(p, 0)
+	}
+}
