@@ -150,10 +150,10 @@ public:
     /// The same for all keys.
     [[nodiscard]] TableWatch watch(Handler handler) { return watch_prefix({}, std::move(handler)); }
 
-    /// Asks each member that has opened the table, and waits until this node has all that they had
-    /// at the call. Join first: a node that is alone is in sync at once. A member that is silent
-    /// for three Config::probe_timeout is skipped, unless all that are known to have the table are.
-    /// Errors:
+    /// Asks each member that is known to have the table, and waits until this node has all that
+    /// they had at the call. A member becomes known a moment after it has opened the table. One
+    /// that is silent for three Config::probe_timeout is skipped if another has answered. Join
+    /// first: a node that is alone is in sync at once. Errors:
     /// - `timed_out`: `timeout` has passed; zero means no limit. The table keeps catching up.
     /// - `limit_exceeded`: see TableSnapshot::omitted_members().
     /// - `invalid_argument`: `timeout` is negative.

@@ -154,6 +154,9 @@ void RunningTable::send(const tables::Outputs::Send& message) {
         [this, alive = node_.weak_from_this(), member = message.member, request = message.request](
             std::error_code error, const endpoint::Finish& finish) {
             if (alive.expired() || node_.is_shut_down()) return;
+            if (error == Errc::timed_out &&
+                node_.messenger().core().outbox().takes_singles(node_.engine().now(), member))
+                error = Errc::incompatible_protocol;
             apply([&](TimePoint now) { core_.on_reply(now, member, request, error, finish.reply); });
             wake();
         });

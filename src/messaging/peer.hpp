@@ -74,6 +74,8 @@ public:
     // When to call advance() again, if nothing else happens.
     TimePoint next_deadline(TimePoint now) const;
 
+    // Whether it has lately accepted a connection and closed it, as Go does.
+    bool takes_singles(TimePoint now) const { return now < singles_until_; }
     MessageQueue& queue() { return queue_; }
     const MessageQueue& queue() const { return queue_; }
     bool is_unused() const { return phase_ == Phase::closed && singles_.empty() && !has_work(); }
@@ -88,7 +90,6 @@ private:
         return phase_ == Phase::dialing || phase_ == Phase::connected || phase_ == Phase::sending;
     }
     TimePoint stalls_at() const { return waiting_since_ + 2 * commons_.context.probe_timeout; }
-    bool takes_singles(TimePoint now) const { return now < singles_until_; }
     bool prefers_connection(TimePoint now, const Outgoing& message);
     void on_greeting(TimePoint now, const Greeting& greeting);
     void on_confirmation(TimePoint now, BytesView verdicts);

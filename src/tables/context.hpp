@@ -30,7 +30,7 @@ struct Timing {
     Duration round{};         // between rounds of news, and between waves of compares
     Duration compare{};       // between compares at rest
     Duration patience{};      // for an answer, before we turn to another member
-    Duration pull_timeout{};  // its answer may have megabytes
+    Duration pull_timeout{};  // the longest
 };
 
 struct Context {

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t first_wave = 16;
 constexpr std::size_t open_max = 256;
+constexpr std::uint8_t unreached_max = 8;
 
 }  // namespace
 
@@ -96,16 +97,19 @@ std::vector<Partners::Entry*> Partners::pick_at_tick(TimePoint now) {
 }
 
 void Partners::on_compared(TimePoint now, const std::string& member, Ticket ticket, Answer answer) {
-    if (--open_ == 0 && answer != Answer::none && next_wave_ != TimePoint::max()) next_wave_ = now;
+    if (--open_ == 0 && answer > Answer::silent && next_wave_ != TimePoint::max()) next_wave_ = now;
     const auto found = partners_.find(member);
     if (found == partners_.end()) return;
     Partner& partner = found->second;
     partner.is_being_asked = false;
     partner.compared = std::max(partner.compared, ticket);
-    if (answer == Answer::none && partner.next_attempt != TimePoint::max()) {
+    if (answer <= Answer::silent && partner.next_attempt != TimePoint::max()) {
         if (partner.silences < UINT8_MAX) ++partner.silences;
         const Backoff pauses{context_.timing.compare, std::chrono::minutes(5)};
-        partner.next_attempt = now + pauses.after(partner.silences);
+        // It may be the only holder. If it is down, it will soon cease to be a member.
+        const bool stays_unknown = answer == Answer::unreached && last_answered_ == 0 &&
+                                   partner.is_unknown() && partner.silences < unreached_max;
+        if (!stays_unknown) partner.next_attempt = now + pauses.after(partner.silences);
     }
     if (answer >= Answer::unsettled) last_answered_ = std::max(last_answered_, ticket);
     if (answer == Answer::settled && !search_end_) search_end_ = context_.last_ticket;

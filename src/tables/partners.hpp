@@ -13,7 +13,7 @@ namespace memberlist::tables {
 
 class Partners {
 public:
-    enum class Answer : std::uint8_t { none, refused, unsettled, settled };
+    enum class Answer : std::uint8_t { unreached, silent, refused, unsettled, settled };
 
     // `context` outlives this object.
     explicit Partners(Context& context) : context_(context) {}

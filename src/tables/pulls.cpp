@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
+
 namespace memberlist::tables {
 
 namespace {
@@ -37,32 +39,45 @@ void Pulls::send_due(TimePoint now) {
             if (wishes.size() < wishes_per_pull) wishes.insert(waiting_.extract(entry));
         }
     }
-    for (auto& [source, wishes] : by_source) {
-        Bytes request = begin_message(Message::pull);
-        for (auto& [writer, wish] : wishes) {
-            const Section position = replicas_.position(writer);
-            wish.pulled_run = position.run;
-            append_section(position, request);
-        }
-        context_.out.sends.push_back(
-            {source, std::move(request), ++context_.last_ticket, context_.timing.pull_timeout});
-        open_[source] = {now + context_.timing.patience, std::move(wishes)};
-    }
+    for (auto& [source, wishes] : by_source) send(now, source, std::move(wishes));
 }
 
-Pulls::Wishes Pulls::finish(const std::string& source) {
+// Only the timeout tells us of a lost answer. It allows for a megabyte a second, and doubles.
+void Pulls::send(TimePoint now, const std::string& source, Wishes wishes) {
+    Bytes request = begin_message(Message::pull);
+    std::size_t answer_bytes = 0;
+    for (auto& [writer, wish] : wishes) {
+        const Section position = replicas_.position(writer);
+        wish.pulled_run = position.run;
+        append_section(position, request);
+        if (answer_bytes < Replicas::answer_bytes) answer_bytes += wish.map_bytes;
+    }
+    const Timing& timing = context_.timing;
+    const Backoff timeouts{timing.patience + std::chrono::microseconds(answer_bytes), timing.pull_timeout};
+    context_.out.sends.push_back(
+        {source, std::move(request), ++context_.last_ticket, timeouts.after(timeouts_[source] + 1)});
+    open_[source] = {now + timing.patience, std::move(wishes)};
+}
+
+Pulls::Wishes Pulls::finish(const std::string& source, bool has_timed_out) {
+    ++timeouts_[source];
+    if (!has_timed_out) forget(source);
     auto pull = open_.extract(source);
     return pull.empty() ? Wishes() : std::move(pull.mapped().wishes);
 }
 
+// A writer that we cannot reach may have been confirmed by others.
+bool Pulls::is_dispensable(const Wishes::value_type& entry) const {
+    const auto& [writer, wish] = entry;
+    const std::uint64_t run = wish.run != 0 ? wish.run : replicas_.position(writer).run;
+    return replicas_.has(writer, run, wish.version) || replicas_.is_former(writer, run);
+}
+
 bool Pulls::lacks_any_up_to(TimePoint now, Ticket ticket) const {
     const auto is_lacking = [&](const Wishes::value_type& entry) {
-        const Wish& wish = entry.second;
-        if (wish.ticket > ticket) return false;
-        // A writer that we cannot reach may have been confirmed by others.
-        if (wish.run == 0 && has_stalled(now, wish.source))
-            return !replicas_.has(entry.first, replicas_.position(entry.first).run, 0);
-        return !replicas_.has(entry.first, wish.run, wish.version);
+        const auto& [writer, wish] = entry;
+        return wish.ticket <= ticket && !replicas_.has(writer, wish.run, wish.version) &&
+               !(has_stalled(now, wish.source) && is_dispensable(entry));
     };
     return std::ranges::any_of(waiting_, is_lacking) || std::ranges::any_of(open_, [&](const auto& pull) {
                return std::ranges::any_of(pull.second.wishes, is_lacking);

@@ -16,6 +16,7 @@ public:
         std::uint64_t version = 0;
         bool is_news = false;  // we pass on what it brings
         Ticket ticket = 0;
+        std::size_t map_bytes = 0;
         std::uint64_t pulled_run = 0;  // what the pull has named
     };
     using Wishes = std::map<std::string, Wish, std::less<>>;  // by writer
@@ -26,7 +27,10 @@ public:
     void add(TimePoint now, std::string_view writer, Wish wish);
     void send_due(TimePoint now);
     // The pull from `source` has ended. Returns what it was for.
-    Wishes finish(const std::string& source);
+    Wishes finish(const std::string& source, bool has_timed_out);
+    void forget(const std::string& source) { timeouts_.erase(source); }
+    // Whether a sync may do without this wish, whose source has failed us.
+    bool is_dispensable(const Wishes::value_type& entry) const;
     // Whether we still lack something that we knew of at `ticket`.
     bool lacks_any_up_to(TimePoint now, Ticket ticket) const;
 
@@ -36,13 +40,15 @@ private:
         Wishes wishes;
     };
 
+    void send(TimePoint now, const std::string& source, Wishes wishes);
     bool has_stalled(TimePoint now, const std::string& source) const;
     bool is_under_way(TimePoint now, const std::string& writer) const;
 
     Context& context_;
     const Replicas& replicas_;
     Wishes waiting_;
-    std::map<std::string, Pull> open_;  // by source
+    std::map<std::string, Pull> open_;             // by source
+    std::map<std::string, std::size_t> timeouts_;  // in a row, by source
 };
 
 }  // namespace memberlist::tables

@@ -27,6 +27,7 @@ void Replicator::on_joined(TimePoint now, const std::string& member) {
 void Replicator::on_gone(TimePoint now, const std::string& member) {
     if (member == context_.self) return;
     partners_.remove(member);
+    pulls_.forget(member);
     replicas_.on_gone(now, member);
 }
 
@@ -64,23 +65,28 @@ std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& se
 void Replicator::on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
                           BytesView payload) {
     const bool is_refused = error == Errc::unhandled_topic;
+    const bool is_silent = error == Errc::timed_out || error == Errc::incompatible_protocol;
     std::optional<Message> answer;
     if (!error) answer = read(sender, payload, Message::answer, Message::settled_answer);
     if (const auto compare = compares_.extract(request)) {
         using Answer = Partners::Answer;
-        Answer how = is_refused ? Answer::refused : Answer::none;
-        if (is_refused) on_refused(sender, compare.mapped());
+        Answer how = error == Errc::timed_out ? Answer::unreached : Answer::silent;
+        if (is_refused) {
+            how = Answer::refused;
+            on_refused(sender, compare.mapped());
+        }
         if (answer) {
             how = answer->type == Message::settled_answer ? Answer::settled : Answer::unsettled;
             accept_or_pull(now, sender, *answer);
         }
         return partners_.on_compared(now, sender, request, how);
     }
-    const Pulls::Wishes wishes = pulls_.finish(sender);
+    const Pulls::Wishes wishes = pulls_.finish(sender, is_silent);
     if (answer) return on_pulled(now, sender, *answer, payload.size() >= Replicas::answer_bytes, wishes);
     if (const auto own = wishes.find(sender); is_refused && own != wishes.end())
         on_refused(sender, own->second.pulled_run);
-    restart_syncs();
+    if (!std::ranges::all_of(wishes, [&](const auto& wish) { return pulls_.is_dispensable(wish); }))
+        restart_syncs();
 }
 
 // A refusal says nothing about a run that we have learned of since our request.
@@ -107,8 +113,9 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
     for (const Section& section : message.sections) {
         const Outcome outcome = accept(now, section, {sender, std::nullopt}, is_news);
         if (outcome == Outcome::lacking)
-            pulls_.add(now, section.writer,
-                       {sender, section.run, section.version, is_news, ++context_.last_ticket});
+            pulls_.add(
+                now, section.writer,
+                {sender, section.run, section.version, is_news, ++context_.last_ticket, section.map_bytes});
         if (outcome == Outcome::ask_writer)
             pulls_.add(now, section.writer,
                        {std::string(section.writer), 0, 0, is_news, ++context_.last_ticket});
@@ -125,7 +132,7 @@ void Replicator::on_pulled(TimePoint now, const std::string& sender, const Messa
         if (is_cut) {
             pulls_.add(now, writer, wish);
         } else if (sender != writer) {
-            pulls_.add(now, writer, {writer, 0, 0, wish.is_news, wish.ticket});
+            pulls_.add(now, writer, {writer, 0, 0, wish.is_news, wish.ticket, section.map_bytes});
         } else {
             restart_syncs();
         }

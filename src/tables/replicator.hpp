@@ -29,6 +29,7 @@ public:
     void on_news(TimePoint now, const std::string& sender, BytesView payload);
     // Returns the reply, or nullopt if the request is malformed.
     std::optional<Bytes> on_request(TimePoint now, const std::string& sender, BytesView payload);
+    // `incompatible_protocol` stands for the timeout of a member that is reachable.
     void on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
                   BytesView payload);
 

@@ -1,13 +1,18 @@
 #include "tables/writer_map.hpp"
 
 #include <algorithm>
+#include <bit>
 
 namespace memberlist::tables {
 
 namespace {
 
-constexpr std::size_t block_bytes = 2'048;
 constexpr std::size_t tombstone_bytes_min = 4'096;
+
+// A change copies one block and the pointers to all others. This keeps both cheap.
+std::size_t block_bytes_for(std::size_t map_bytes) {
+    return std::max<std::size_t>(2'048, std::size_t{8} << std::bit_width(map_bytes) / 2);
+}
 
 }  // namespace
 
@@ -15,7 +20,7 @@ constexpr std::size_t tombstone_bytes_min = 4'096;
 class WriterMap::Builder {
 public:
     Builder(const WriterMap& like, std::uint64_t floor, std::uint64_t version)
-        : map_(like.writer_, like.run_, floor) {
+        : map_(like.writer_, like.run_, floor), block_bytes_(block_bytes_for(like.bytes())) {
         map_.version_ = version;
         map_.blocks_.reserve(like.blocks_.size() + 1);
     }
@@ -23,7 +28,7 @@ public:
     void add(const Record& record) { append_record(record, pending_); }
     void add(const SharedBlock& block) {
         // A block that has shrunk takes in its neighbor, or blocks would get ever smaller.
-        if (!pending_.empty() && pending_.size() + block->records.size() < 2 * block_bytes)
+        if (!pending_.empty() && pending_.size() + block->records.size() < 2 * block_bytes_)
             return append(pending_, block->records);
         flush();
         adopt(block);
@@ -38,14 +43,14 @@ private:
         for (BytesView rest = pending_; !rest.empty();) adopt(take_block(rest));
         pending_.clear();
     }
-    static SharedBlock take_block(BytesView& rest) {
+    SharedBlock take_block(BytesView& rest) const {
         const BytesView all = rest;
         auto block = std::make_shared<Block>();
         while (const auto record = take_record(rest)) {
             block->newest = std::max(block->newest, record->version);
             if (record->value) ++block->totals.entries;
             (record->value ? block->totals.entry_bytes : block->totals.tombstone_bytes) += record->bytes();
-            if (all.size() - rest.size() >= block_bytes && rest.size() >= block_bytes) break;
+            if (all.size() - rest.size() >= block_bytes_ && rest.size() >= block_bytes_) break;
         }
         block->records = to_bytes(all.first(all.size() - rest.size()));
         BytesView kept = block->records;
@@ -60,6 +65,7 @@ private:
     }
 
     WriterMap map_;
+    const std::size_t block_bytes_;
     Bytes pending_;
 };
 

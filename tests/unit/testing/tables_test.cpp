@@ -1,6 +1,8 @@
 // Tables, through the public API. tests/sim/tables_cluster.cpp adds random faults.
+#include "api/running_node.hpp"
 #include "memberlist/encoding.hpp"
 #include "support/catch.hpp"
+#include "testing/virtual_engine.hpp"
 #include "unit/testing/virtual_cluster.hpp"
 
 namespace memberlist::test::tables_test {
@@ -210,12 +212,25 @@ TEST_CASE("a replica that cannot hold a map says so, until the map has shrunk", 
 
 TEST_CASE("a sync whose holders are all silent times out, or can be canceled", "[tables]") {
     Holders all(2);
-    all.open_all();
+    all.fill(1, 1);
+    all.network.run_for(1s);
+    if (GENERATE(false, true)) all.open_all();
     all.network.partition({"n1"});
     CHECK(all.table(0).sync(2s).error().code == Errc::timed_out);
     std::error_code result;
     all.nodes[0].cancel(all.table(0).start_sync(no_timeout, [&](std::error_code error) { result = error; }));
     CHECK(result == Errc::operation_canceled);
+}
+
+TEST_CASE("a pull whose answer was lost is soon repeated", "[tables]") {
+    Holders all(2);
+    all.open_all();
+    auto& engine = dynamic_cast<testing::VirtualEngine&>(api::RunningNode::of(all.nodes[0]).engine());
+    engine.world().network().profile().dial_refused_ppm = 1'000'000;
+    all.fill(1, 1, 3'000);
+    CHECK_FALSE(all.all_get(1, 1s));
+    engine.world().network().profile() = {};
+    CHECK(all.all_get(1, 3s));
 }
 
 TEST_CASE("the example of docs/tables.md is applied, and each cut of it is counted", "[tables]") {

@@ -11,6 +11,7 @@ namespace {
 
 Result<Table> open_table(Controlled& node, const Json& arguments) {
     if (node.tables == nullptr) return Error{Errc::invalid_argument, "an agent with --serf has no tables"};
+    if (!arguments.contains("table")) return Error{Errc::invalid_argument, "argument 'table' is missing"};
     if (auto may = check_topics(node); !may) return may.error();
     return node.tables->open(node.list, text_in(arguments, "table"));
 }
@@ -86,6 +87,13 @@ Result<Json> read_entries(Controlled& node, const Json& arguments) {
     return answer;
 }
 
+std::vector<std::string> note_cut_values(const Json& answer) {
+    for (const std::string& line : answer_lines(answer)) {
+        if (line.ends_with(" bytes") || line.ends_with(" bytes\"")) return {"--json prints whole values"};
+    }
+    return {};
+}
+
 // It compares snapshots when its client is ready for more, so a slow client loses nothing.
 class TableFollower {
 public:
@@ -151,12 +159,14 @@ std::vector<Command> table_commands() {
          .help = "Print each member's entry for a key",
          .arguments = {table_name, entry_key, sync_first},
          .is_private = true,
-         .run = read_entries},
+         .run = read_entries,
+         .notes = note_cut_values},
         {.name = "table list",
          .help = "Print the entries of all members",
          .arguments = {table_name, {"prefix", Arg::optional, "Only keys that begin with this"}, sync_first},
          .is_private = true,
-         .run = read_entries},
+         .run = read_entries,
+         .notes = note_cut_values},
         {.name = "table watch",
          .help = "Print the entries, then each change, as JSON lines. The value of an entry that has gone is "
                  "null",
