@@ -385,6 +385,12 @@ struct MEMBERLIST_API Config {
     /// shutdown(). Go has no counterpart.
     std::function<bool()> relay_state{};
 
+    // --- quick detection of crashes; see docs/guide/sizing.md ---
+    /// Declares a member dead without a suspicion if its host refuses our packets and streams, and
+    /// our helpers cannot reach it either. A quick restart then counts as a failure. No effect with
+    /// `unreachable_first`, `disable_tcp_pings` or a `transport`, or on systems other than Linux.
+    bool detect_closed_ports = false;
+
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:
     // - `invalid_argument`: the detail names the field, its value and the allowed range.

@@ -67,6 +67,9 @@ inline constexpr Setting<Config> of_node[] = {
      "Give suspects up to twice as long while packets are lost"},
     {"Failure detection", "awareness_max_multiplier", &Config::awareness_max_multiplier, multiplier,
      "Highest factor by which an unhealthy node slows its probes"},
+    {"Failure detection", "detect_closed_ports", &Config::detect_closed_ports, {},
+     "Declare a member dead at once if its port refuses us and helpers cannot reach it. A quick restart then "
+     "counts as a failure"},
     {"Failure detection", "unreachable_first", &Config::unreachable_first, {},
      "Mark a member that stops answering as unreachable instead of dead. This lasts until another node "
      "declares it dead, or the command force-leave declares that it has left",

@@ -51,7 +51,7 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
             [&](const wire::Ping& ping) { pings_.on_ping(now, from, ping, out); },
             [&](const wire::IndirectPing& request) { pings_.on_indirect_ping(now, from, request, out); },
             [&](const wire::Ack& ack) { on_ack(now, from, ack, out); },
-            [&](const wire::Nack& nack) { prober_.on_nack(nack); },
+            [&](const wire::Nack& nack) { prober_.on_nack(now, nack, out); },
             [&](const wire::Suspect& suspect) { failure_rules_.on_suspect(now, suspect, out); },
             [&](const wire::Alive& alive) {
                 if (context_.addresses.admits_alive(alive))

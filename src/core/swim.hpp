@@ -53,6 +53,10 @@ public:
     // See Reconnector::on_joined_alone().
     void on_joined_alone() { reconnector_.on_joined_alone(); }
     void on_send_failed(const SocketAddress& to, Effects& out) { prober_.on_send_failed(to, out); }
+    void on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out) {
+        prober_.on_packet_refused(now, to, out);
+    }
+    void on_stream_refused(std::uint32_t seq_no) { prober_.on_stream_refused(seq_no); }
     // Fires timers that are due at `now`, in a fixed order, at most 64 per call. If more are due,
     // next_deadline() is not after `now`.
     void on_deadline(TimePoint now, Effects& out);

@@ -112,6 +112,11 @@ void Endpoint::on_send_failed(TimePoint now, const SocketAddress& to, Actions& o
     complete_step(now, out);
 }
 
+void Endpoint::on_packet_refused(TimePoint now, const SocketAddress& to, Actions& out) {
+    swim_.on_packet_refused(now, to, effects_);
+    complete_step(now, out);
+}
+
 void Endpoint::on_transport_drop(const SocketAddress& peer, const Error& why) {
     swim_.peer_log().count(why.code);
     swim_.peer_log().say(LogLevel::warn, "transport: {peer}: {error}", {{"peer", peer}, {"error", why}});

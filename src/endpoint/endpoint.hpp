@@ -55,6 +55,8 @@ public:
     void on_datagram(TimePoint now, const SocketAddress& from, BytesView datagram, Actions& out);
     // The system refused to send to `to` (no route, host down), so no answer will come.
     void on_send_failed(TimePoint now, const SocketAddress& to, Actions& out);
+    // The host at `to` has answered a datagram with "port unreachable".
+    void on_packet_refused(TimePoint now, const SocketAddress& to, Actions& out);
     // The application's transport dropped something that came from `peer`, or was meant for it.
     void on_transport_drop(const SocketAddress& peer, const Error& why);
     // A peer opened a stream. nullopt: close it, since too many are open or its source is not

@@ -113,7 +113,9 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
     fit_streams(config);
     const SocketAddress bound = sockets->address;
     const std::size_t waiting_max = waiting_streams_max(config.endpoint.streams, os::descriptors_max());
-    return BoundCarrier{std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, config.log), bound};
+    auto carrier = std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, config.log);
+    if (config.endpoint.swim.detect_closed_ports) carrier->report_refusals();
+    return BoundCarrier{std::move(carrier), bound};
 }
 
 }  // namespace

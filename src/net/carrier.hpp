@@ -24,6 +24,8 @@ public:
     struct Observer {
         virtual ~Observer() = default;
         virtual void on_datagrams(std::span<const InboundDatagram> datagrams) = 0;
+        // A datagram has met a closed port.
+        virtual void on_refused(const SocketAddress& to) = 0;
         // Returns the id of the new stream, or nullopt to refuse it. Calls `adopt` with the id
         // before anything is done with the stream.
         virtual std::optional<StreamId> on_accepted(const SocketAddress& from,

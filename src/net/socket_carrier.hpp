@@ -20,6 +20,7 @@ class SocketCarrier final : public Carrier,
 public:
     SocketCarrier(BoundSockets sockets, std::size_t waiting_max, const Logger& log);
 
+    void report_refusals() { udp_->report_refusals(); }
     void start() override;
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
               Counters& counters) override;
@@ -38,6 +39,7 @@ private:
     };
 
     void on_datagrams(std::span<const InboundDatagram> datagrams) override;
+    void on_refused(const SocketAddress& to) override { observer().on_refused(to); }
     void on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) override;
     void on_connected(StreamId id) override;
     bool may_read(StreamId id) override;

@@ -324,6 +324,10 @@ void StepLoop::on_closed(StreamId id, std::error_code error) {
     });
 }
 
+void StepLoop::on_refused(const SocketAddress& to) {
+    step([&](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.on_packet_refused(now, to, out); });
+}
+
 void StepLoop::on_dropped(const SocketAddress& peer, const Error& why) {
     step([&](Endpoint& endpoint, TimePoint, Actions&) { endpoint.on_transport_drop(peer, why); });
 }

@@ -94,6 +94,7 @@ private:
     void on_data(StreamId id, BytesView data) override;
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
+    void on_refused(const SocketAddress& to) override;
     void on_dropped(const SocketAddress& peer, const Error& why) override;
     endpoint::Admission admission(const IpAddress& from) override;
     bool may_read(StreamId id) override;

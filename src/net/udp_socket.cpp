@@ -52,6 +52,11 @@ void UdpSocket::grow_receive_buffer() {
     log_.warn("cannot enlarge the UDP receive buffer: {error}", {{"error", error}});
 }
 
+void UdpSocket::report_refusals() {
+    queues_errors_ = os::queue_datagram_errors(socket_.native_handle(), family_);
+    if (!queues_errors_) log_.warn("detect_closed_ports has no effect on this system");
+}
+
 void UdpSocket::start() { wait_for_datagrams(); }
 
 void UdpSocket::wait_for_datagrams() {
@@ -68,6 +73,9 @@ void UdpSocket::take_turn() {
     for (int i = 0; i < batches_per_turn && socket_.is_open(); ++i) {
         std::error_code error;
         const auto datagrams = batch_.receive(socket_.native_handle(), error);
+        if (queues_errors_ && (datagrams.empty() || i + 1 == batches_per_turn)) take_errors();
+        if (!socket_.is_open()) return;
+        if (error && queues_errors_) continue;
         if (error) log_.error("Error reading UDP packet: {error}", {{"error", error}});
         if (datagrams.empty()) return;
         observer_.on_datagrams(datagrams);
@@ -76,10 +84,29 @@ void UdpSocket::take_turn() {
     }
 }
 
+// A queued error ends each wait, so we need not look for one with every datagram.
+void UdpSocket::take_errors() {
+    constexpr int errors_per_turn = 64;
+    for (int i = 0; i < errors_per_turn && socket_.is_open(); ++i) {
+        sockaddr_storage peer{};
+        const os::DatagramError error = os::take_datagram_error(socket_.native_handle(), peer);
+        if (error == os::DatagramError::none) break;
+        if (error == os::DatagramError::port_closed) observer_.on_refused(from_raw(peer));
+    }
+}
+
+// The error of an earlier datagram fails one call, whatever that sends.
+SendResult UdpSocket::send_some(std::span<const OutboundDatagram> datagrams) {
+    for (int attempts_left = queues_errors_ ? 8 : 1;;) {
+        const SendResult result = send_batch(socket_.native_handle(), family_, datagrams);
+        if (!result.error || is_full(result.error) || --attempts_left == 0) return result;
+    }
+}
+
 void UdpSocket::send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
                      Counters& counters) {
     while (!datagrams.empty()) {
-        const SendResult result = send_batch(socket_.native_handle(), family_, datagrams);
+        const SendResult result = send_some(datagrams);
         counters.count<&Stats::datagrams_sent>(result.sent);
         datagrams = datagrams.subspan(result.sent);
         if (!result.error || result.error == std::errc::interrupted) continue;

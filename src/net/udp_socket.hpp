@@ -30,11 +30,15 @@ public:
         virtual ~Observer() = default;
         // The views are valid only during the call.
         virtual void on_datagrams(std::span<const InboundDatagram> datagrams) = 0;
+        // Only after report_refusals().
+        virtual void on_refused(const SocketAddress& /*to*/) {}
     };
 
     // `bound` must be bound. `observer` must stay valid until close().
     UdpSocket(asio::ip::udp::socket bound, Observer& observer, Logger log);
 
+    // From now on, reports the datagrams that meet a closed port, where the system can.
+    void report_refusals();
     void start();
     // Sends without waiting. A full send buffer drops the rest, as a network would. Destinations
     // that the system refuses are appended to `refused`.
@@ -46,12 +50,15 @@ private:
     void grow_receive_buffer();
     void wait_for_datagrams();
     void take_turn();
+    void take_errors();
+    SendResult send_some(std::span<const OutboundDatagram> datagrams);
     void warn_of_other_family(const SocketAddress& to, const std::error_code& error);
 
     asio::ip::udp::socket socket_;
     Observer& observer_;
     Logger log_;
     int family_;
+    bool queues_errors_ = false;
     bool has_met_other_family_ = false;  // and has said so
     StandingOperation waiting_;
     ReceiveBatch batch_;

@@ -99,6 +99,12 @@ struct Datagram {
 std::size_t receive_datagrams(Socket socket, std::span<Datagram> datagrams, std::size_t room,
                               std::error_code& error);
 std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::error_code& error);
+// Has the system queue the errors that other hosts report for our datagrams. False if it cannot.
+// Each of them also makes the socket readable, and fails one call to send or receive.
+bool queue_datagram_errors(Socket socket, int family);
+enum class DatagramError : std::uint8_t { none, port_closed, other };
+// Takes one from that queue, and sets `peer` to the destination of its datagram.
+DatagramError take_datagram_error(Socket socket, sockaddr_storage& peer);
 
 // --- the host ---
 struct InterfaceAddress {

@@ -118,6 +118,13 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
 
 // Go never repeats a ping.
 void Prober::schedule_repeat(TimePoint now) {
+    if (round_->packet_refused && round_->ping_count < PingRepeats::pings_max) {
+        const Duration pause = context_.config.probe_timeout / static_cast<int>(PingRepeats::pings_max);
+        context_.timers.cancel(round_->repeat_timer);
+        round_->repeat_timer =
+            context_.timers.schedule(now + pause, {TimerKind::probe_repeat, round_->seq_no});
+        return;
+    }
     const std::uint32_t usual_pings = context_.config.pings_per_probe;
     if (usual_pings == 1 || round_->ping_count >= repeats_.pings_allowed(usual_pings)) return;
     const Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
@@ -128,7 +135,12 @@ void Prober::schedule_repeat(TimePoint now) {
 }
 
 void Prober::on_ack_overdue(TimePoint now, Effects& out) {
-    if (round_) send_direct_ping(now, context_.next_seq_no(), out);
+    if (!round_) return;
+    send_direct_ping(now, context_.next_seq_no(), out);
+    if (!round_->stream_refused) return;
+    // No suspicion follows, so a few lost packets must not decide.
+    pick_helpers(context_.members[round_->target]);
+    ask_helpers(true, out);
 }
 
 void Prober::on_direct_timeout(Effects& out) {
@@ -164,23 +176,62 @@ void Prober::ask_others(Effects& out) {
     round_->phase = Phase::indirect;
     const Member& target = context_.members[round_->target];
     pick_helpers(target);
+    ask_helpers(false, out);
+    if (context_.takes_stream_pings(target)) {
+        out.push(StartStreamPing{target.address(), std::string(target.name()), round_->seq_no,
+                                 round_->deadline, round_->packet_refused});
+    }
+}
+
+void Prober::ask_helpers(bool is_repeat, Effects& out) {
+    const Member& target = context_.members[round_->target];
     for (const MemberId id : helpers_) {
         const Member& helper = context_.members[id];
-        const bool wants_nack = helper.versions().protocol_max >= protocol_with_nack;
+        const bool wants_nack = !is_repeat && helper.versions().protocol_max >= protocol_with_nack;
         if (wants_nack) ++round_->nacks_expected;
-        gossip_.send(helper.address(),
-                     wire::IndirectPing{.seq_no = round_->seq_no,
-                                        .target = target.address().ip.wire_bytes(),
-                                        .port = target.address().port,
-                                        .node = target.name(),
-                                        .wants_nack = wants_nack,
-                                        .source = source_of(context_)},
-                     out);
+        const wire::IndirectPing request{.seq_no = round_->seq_no,
+                                         .target = target.address().ip.wire_bytes(),
+                                         .port = target.address().port,
+                                         .node = target.name(),
+                                         .wants_nack = wants_nack,
+                                         .source = source_of(context_)};
+        if (is_repeat) {
+            gossip_.send_alone(helper.address(), request, out);
+        } else {
+            gossip_.send(helper.address(), request, out);
+        }
     }
-    if (context_.takes_stream_pings(target)) {
-        out.push(
-            StartStreamPing{target.address(), std::string(target.name()), round_->seq_no, round_->deadline});
+}
+
+// A member that has outlived a refusal is behind a firewall's rule.
+bool Prober::trusts_refusal_of(const Member& member) const {
+    return member.has_answered && !member.has_refused && !context_.is_self(member.name());
+}
+
+void Prober::on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out) {
+    if (!context_.config.detect_closed_ports || context_.config.unreachable_first) return;
+    if (!round_) {
+        const Member* const member = refusals_.take(now) ? context_.members.find_live(to) : nullptr;
+        if (member != nullptr && trusts_refusal_of(*member) && extra_rounds_.take(now))
+            start_round(now, context_.members.all()[member->position], out);
+        return;
     }
+    const Member& target = context_.members[round_->target];
+    if (round_->phase != Phase::direct || target.address() != to || !trusts_refusal_of(target)) return;
+    round_->packet_refused = true;
+    schedule_repeat(now);
+    on_send_failed(to, out);
+}
+
+void Prober::on_stream_refused(std::uint32_t seq_no) {
+    if (!round_ || round_->seq_no != seq_no || !round_->packet_refused) return;
+    round_->stream_refused = true;
+}
+
+// Under heavy loss, the helpers' failure proves nothing.
+bool Prober::has_found_port_closed() const {
+    constexpr double loss_max = 0.3;
+    return round_->stream_refused && round_->nacks_received > 0 && context_.answers.loss() < loss_max;
 }
 
 void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
@@ -191,6 +242,8 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
     // sidecar.
     const bool is_first = ack.seq_no == round_->seq_no;
     const bool is_direct = from == ping.peer || !is_first || round_->phase == Phase::direct;
+    Member& target = context_.members[round_->target];
+    target.has_refused = !is_direct && (target.has_refused || round_->packet_refused);
     if (is_direct) {
         context_.note_answer(round_->target, ping.peer);
         repeats_.on_round_trip(round_trip);
@@ -208,8 +261,11 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
     finish_round(now, round_->health_delta, out);
 }
 
-void Prober::on_nack(const wire::Nack& nack) {
-    if (round_ && nack.seq_no == round_->seq_no) ++round_->nacks_received;
+void Prober::on_nack(TimePoint now, const wire::Nack& nack, Effects& out) {
+    if (!round_ || nack.seq_no != round_->seq_no) return;
+    if (++round_->nacks_received < round_->nacks_expected || !has_found_port_closed()) return;
+    context_.timers.cancel(round_->verdict_timer);
+    on_verdict_due(now, out);
 }
 
 void Prober::on_stream_ack(const SocketAddress& dialed) {
@@ -232,6 +288,11 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
     }
     const int delta = health_lost(round);
     context_.counters.count<&Stats::probes_failed>();
+    if (round.packet_refused) context_.members[round.target].has_refused = true;
+    if (has_found_port_closed()) {
+        failure_rules_.on_port_closed(now, round.target, round.incarnation, out);
+        return finish_round(now, delta, out);
+    }
     context_.log.info("Suspect {node} has failed, no acks received", {{"node", name}});
     failure_rules_.on_suspect(
         now, {.incarnation = round.incarnation, .node = name, .from = context_.local.name}, out);

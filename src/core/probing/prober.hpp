@@ -6,6 +6,9 @@
 // The direct ping may be repeated until the verdict (Config::pings_per_probe). An ack ends the
 // round at any time. Rounds do not overlap: ticks that come due during a round start one more round
 // when it ends. Not thread-safe.
+//
+// With Config::detect_closed_ports, a refused packet skips the timeout. If the stream is refused,
+// too, the helpers' nacks bring the verdict, and that is death. Go ignores refusals.
 #pragma once
 
 #include <array>
@@ -36,9 +39,12 @@ public:
                 Effects& out);
     void on_stream_ack(const SocketAddress& dialed);
     // Ignored if the sequence number is not the current round's.
-    void on_nack(const wire::Nack& nack);
+    void on_nack(TimePoint now, const wire::Nack& nack, Effects& out);
     // A packet to `to` could not be sent, so do not wait for the direct answer.
     void on_send_failed(const SocketAddress& to, Effects& out);
+    // The host at `to` says that nothing listens there. Anybody can forge that.
+    void on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out);
+    void on_stream_refused(std::uint32_t seq_no);
 
 private:
     enum class Phase : std::uint8_t { direct, indirect };
@@ -57,6 +63,8 @@ private:
         std::uint32_t nacks_expected = 0;
         std::uint32_t nacks_received = 0;
         bool stream_answered = false;
+        bool packet_refused = false;
+        bool stream_refused = false;
         TimerId repeat_timer;
         TimerId direct_timer;
         TimerId verdict_timer;
@@ -70,6 +78,9 @@ private:
     void schedule_repeat(TimePoint now);
     void pick_helpers(const Member& target);
     void ask_others(Effects& out);
+    void ask_helpers(bool is_repeat, Effects& out);
+    bool trusts_refusal_of(const Member& member) const;
+    bool has_found_port_closed() const;
     int health_lost(const Round& round) const;
     void finish_round(TimePoint now, int health_delta, Effects& out);
 
@@ -82,6 +93,8 @@ private:
     TimerId forget_timer_;
     TimePoint next_forget_{};  // not before then, unless a probe round starts
     bool tick_is_pending_ = false;
+    RateLimit refusals_{16, context_.config.probe_interval};  // each costs a search
+    RateLimit extra_rounds_{1, context_.config.probe_interval};
     std::vector<MemberId> helpers_;  // reused
 };
 

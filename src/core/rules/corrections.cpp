@@ -19,12 +19,21 @@ void Corrections::correct_false_death(TimePoint now, const wire::Source& source,
 }
 
 void Corrections::correct_accuser(TimePoint now, Member& gone, std::string_view accuser, Effects& out) {
-    if (gone.state != NodeState::left) return;
+    if (gone.state != NodeState::left && !gone.has_refused) return;
     // A younger leave is still being gossiped; in a large cluster, many nodes would correct one.
     if (now - gone.state_changed < context_.config.probe_interval) return;
     const auto receiver = context_.members.find(accuser);
     if (!receiver || context_.is_self(accuser) || context_.members[*receiver].is_gone()) return;
     if (may_correct(now, gone)) tell(gone, context_.members[*receiver], out);
+}
+
+void Corrections::announce_verdict(const Member& dead, Effects& out) {
+    constexpr std::size_t receivers_max = 32;
+    std::vector<MemberId> receivers;
+    pick_random(
+        context_.members, context_.members.live(), receivers_max, context_.rng,
+        [&](const Member& member) { return context_.is_alive_peer(member); }, receivers);
+    for (const MemberId id : receivers) tell(dead, context_.members[id], out);
 }
 
 void Corrections::warn_suspect(TimePoint now, Member& suspect, Effects& out) {

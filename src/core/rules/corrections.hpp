@@ -28,8 +28,12 @@ public:
     // Tells `accuser` that `gone` has left, after `accuser` suspected it and knew nothing newer
     // about it than we do. Nobody else would confirm the suspicion, so the accuser would wait for
     // the longest timeout and then declare `gone` failed. Says nothing about a failed member, which
-    // may still refute the suspicion.
+    // may still refute the suspicion, unless we have found its port closed.
     void correct_accuser(TimePoint now, Member& gone, std::string_view accuser, Effects& out);
+
+    // Tells up to 32 members of a death that no suspicion has preceded. In a small cluster, Go's
+    // gossip may miss a member, and then nobody would confirm that member's own suspicion.
+    void announce_verdict(const Member& dead, Effects& out);
 
     // Tells `suspect` that we suspect it, after we took that from a push/pull and gossiped nothing.
     // Its accuser may have used up its gossip while it was cut off. No node passes on a suspicion

@@ -172,6 +172,16 @@ void FailureRules::on_suspicion_timeout(TimePoint now, MemberId id, Effects& out
     on_dead(now, {.incarnation = member.incarnation, .node = name, .from = context_.local.name}, out);
 }
 
+void FailureRules::on_port_closed(TimePoint now, MemberId id, std::uint32_t incarnation, Effects& out) {
+    const Member& member = context_.members[id];
+    if (member.is_gone() || member.incarnation != incarnation) return;
+    const std::string name(member.name());
+    context_.peer_log.announce(LogLevel::info, "Marking {node} as failed, its port is closed",
+                               {{"node", name}});
+    on_dead(now, {.incarnation = incarnation, .node = name, .from = context_.local.name}, out);
+    if (member.is_gone()) corrections_.announce_verdict(member, out);
+}
+
 void FailureRules::mark_unreachable(TimePoint now, Member& member, Effects& out) {
     context_.peer_log.announce(
         LogLevel::info,

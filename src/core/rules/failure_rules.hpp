@@ -40,6 +40,8 @@ public:
     void on_suspicion_timeout(TimePoint now, MemberId id, Effects& out);
     // The member's suspicion has lasted so long that we may have missed its refutation.
     void on_look_due(TimePoint now, MemberId id, Effects& out);
+    // Our probe has shown that the member's process, at this incarnation, has ended.
+    void on_port_closed(TimePoint now, MemberId id, std::uint32_t incarnation, Effects& out);
     // The application declares an unreachable member dead. Ignored for any other member.
     void confirm_dead(TimePoint now, std::string_view name, Effects& out);
     // The application declares that a failed or unreachable member has left for good. Returns false

@@ -23,6 +23,7 @@ Result<Next> StreamPing::on_message(StreamHandle& stream, const wire::StreamMess
 }
 
 void StreamPing::on_failure(StreamHandle& stream, const Error& error) {
+    if (error.code == std::errc::connection_refused) swim_.on_stream_refused(seq_no_);
     if (is_optional_) return;
     swim_.state().log.error("Failed fallback TCP ping: {error}", {{"error", error}, {"node", stream.name()}});
 }

@@ -1,6 +1,8 @@
 // Many datagrams in one call of the system.
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <cstring>
 
 #include "os/sockets.hpp"
 
@@ -55,6 +57,27 @@ std::size_t receive_datagrams(Socket socket, std::span<Datagram> datagrams, std:
 std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::error_code& error) {
     Headers headers(datagrams, 0);
     return count_or_error(::sendmmsg(socket, headers.data(), headers.count(), without_waiting), error);
+}
+
+// A socket of IPv6 may carry IPv4, too.
+bool queue_datagram_errors(Socket socket, int family) {
+    const bool has_v4 = !set_option(socket, IPPROTO_IP, IP_RECVERR, 1);
+    const bool has_v6 = family == AF_INET6 && !set_option(socket, IPPROTO_IPV6, IPV6_RECVERR, 1);
+    return has_v4 || has_v6;
+}
+
+// The only control message is a sock_extended_err, which begins with the error's number (ip(7)).
+DatagramError take_datagram_error(Socket socket, sockaddr_storage& peer) {
+    alignas(cmsghdr) std::array<std::uint8_t, 128> control{};
+    msghdr header{};
+    header.msg_name = &peer;
+    header.msg_namelen = sizeof peer;
+    header.msg_control = control.data();
+    header.msg_controllen = control.size();
+    if (::recvmsg(socket, &header, MSG_ERRQUEUE | without_waiting) < 0) return DatagramError::none;
+    std::uint32_t number = 0;
+    std::memcpy(&number, control.data() + CMSG_LEN(0), sizeof number);
+    return number == ECONNREFUSED ? DatagramError::port_closed : DatagramError::other;
 }
 
 }  // namespace memberlist::os

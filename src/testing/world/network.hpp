@@ -29,6 +29,7 @@ struct LinkProfile {
     Duration reorder_by = 20ms;
     std::uint64_t bytes_per_second = 0;  ///< 0 for no limit.
     Duration queue_max = 500ms;          ///< Packets that would wait longer for bandwidth are lost.
+    bool rejects_packets = false;        ///< As a closed port does.
     /// Larger packets are lost.
     std::size_t mtu = frame::PacketBudget::datagram_bytes_max;
 

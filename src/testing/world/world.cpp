@@ -270,6 +270,7 @@ void World::send(HostId id, const SocketAddress& to_address, BytesView data) {
         ++network_.counters().no_receiver;
         return;
     }
+    if (network_.profile(id, to).rejects_packets) return refuse(id, to);
     const auto arrivals = network_.send_packet(now_, id, to, data.size(), rng_);
     for (const auto& arrival : {arrivals.first, arrivals.second}) {
         if (arrival) launch(*arrival, to, host(id).address, to_address, data);
@@ -303,11 +304,29 @@ void World::launch(TimePoint at_time, HostId to, const SocketAddress& from, cons
     queue_.push(at_time, SimEventKind::datagram, to, name);
 }
 
+// ICMP's "port unreachable", for the processes that ask for it.
+void World::refuse(HostId sender, HostId receiver) {
+    const auto listens = [this, sender] {
+        return sender != no_host && host(sender).is_running() && !host(sender).is_paused &&
+               process(sender).state().config.detect_closed_ports;
+    };
+    const auto arrival =
+        listens() ? network_.send_packet(now_, receiver, sender, 0, rng_).first : std::nullopt;
+    if (!arrival) return;
+    call_at(*arrival, [this, sender, listens, address = host(receiver).address] {
+        if (!listens()) return;
+        step(sender, [&](Endpoint& process, TimePoint now, Actions& out) {
+            process.on_packet_refused(now, address, out);
+        });
+    });
+}
+
 void World::deliver(const SimEvent& event) {
     Packet& packet = *packets_.find(event.subject);
     Host& host = at(event.host);
     if (!host.is_running() || host.address != packet.to) {
         ++network_.counters().no_receiver;
+        if (host.address == packet.to && !host.is_powered_off) refuse(find(packet.from), event.host);
         return packets_.remove(event.subject);
     }
     ++network_.counters().delivered;

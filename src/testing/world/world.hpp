@@ -153,6 +153,7 @@ private:
     bool wait_for_turn(Host& host, const SimEvent& event);
     void wake(HostId id, TimePoint at);
     void deliver(const SimEvent& event);
+    void refuse(HostId sender, HostId receiver);
 
     Rng rng_;
     SimEntropy entropy_;

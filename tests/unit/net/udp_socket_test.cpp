@@ -46,3 +46,37 @@ TEST_CASE("a node that cannot reach IPv6 addresses warns once") {
     CHECK(log.count("[WARN] memberlist: cannot send packets to [::1]:7946: this node is bound to an IPv4 "
                     "address; bind it to :: to reach both IPv4 and IPv6") == 1);
 }
+
+TEST_CASE("a closed port is reported, and costs no datagram to an open one") {
+    struct Reports final : UdpSocket::Observer {
+        std::size_t received = 0;
+        std::vector<SocketAddress> closed;
+        void on_datagrams(std::span<const InboundDatagram> datagrams) override {
+            received += datagrams.size();
+        }
+        void on_refused(const SocketAddress& to) override { closed.push_back(to); }
+    } reports;
+    test::LogRecorder log;
+    asio::io_context context;
+    const asio::ip::udp::endpoint any_port(asio::ip::address_v4::loopback(), 0);
+    asio::ip::udp::socket bound(context, any_port);
+    asio::ip::udp::socket deaf(context, any_port);
+    deaf.connect(deaf.local_endpoint());  // keeps its port, but refuses all others
+    const SocketAddress own{*IpAddress::parse("127.0.0.1"), bound.local_endpoint().port()};
+    const SocketAddress closed{own.ip, deaf.local_endpoint().port()};
+    const auto socket = std::make_shared<UdpSocket>(std::move(bound), reports, log.logger());
+    socket->report_refusals();
+    const std::size_t expected =
+        log.count("[WARN] memberlist: detect_closed_ports has no effect on this system") ? 0 : 2;
+    socket->start();
+    const Bytes payload(10);
+    std::vector<SocketAddress> refused;
+    Counters counters;
+    for (const SocketAddress& to : {closed, own, closed, own})
+        socket->send(std::vector<OutboundDatagram>{{to, payload}}, refused, counters);
+    while (reports.received < 2 || reports.closed.size() < expected)
+        REQUIRE(context.run_one_for(std::chrono::minutes(1)) == 1);
+    socket->close();
+    CHECK(refused.empty());
+    CHECK(reports.closed == std::vector(expected, closed));
+}
