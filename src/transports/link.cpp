@@ -26,7 +26,10 @@ Link::Link(tcp::socket accepted) : socket_(std::move(accepted)), deadline_(socke
     os::keep_from_children(socket_.native_handle());
 }
 
-Link::~Link() = default;
+// OpenSSL forgets the session of a connection that ends without its notice.
+Link::~Link() {
+    if (secure_) SSL_set_shutdown(secure_->stream.native_handle(), SSL_SENT_SHUTDOWN);
+}
 
 std::error_code Link::open(const SocketAddress& to, const IpAddress& source) {
     std::error_code error;

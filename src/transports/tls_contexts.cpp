@@ -193,17 +193,18 @@ SSL* TlsContexts::new_connection(const IpAddress* dialed) const {
 // Both work on copies: OpenSSL spoils the session of a connection that ends without its notice.
 void TlsContexts::keep_session(const SSL& connection, const SocketAddress& server,
                                std::chrono::steady_clock::time_point now) const {
-    constexpr std::size_t sessions_max = 1'024;  // other servers get full handshakes
+    constexpr std::size_t sessions_max = TlsCredentials::sessions_max;
     const SSL_SESSION* const session = SSL_get_session(&connection);
-    if (SSL_session_reused(&connection) == 1 || session == nullptr || SSL_SESSION_is_resumable(session) != 1)
-        return;
+    if (SSL_session_reused(&connection) == 1) return;
     const std::lock_guard lock(mutex_);
     if (SSL_get_SSL_CTX(&connection) != credentials_.client.get()) return;
     sessions_.erase(server);
+    if (session == nullptr || SSL_SESSION_is_resumable(session) != 1) return;
     if (sessions_.size() == sessions_max)
         std::erase_if(sessions_, [&](const auto& any) { return any.second.until <= now; });
     if (sessions_.size() < sessions_max)
-        sessions_[server] = {{SSL_SESSION_dup(session), SSL_SESSION_free}, now + session_time};
+        sessions_[server] = {{SSL_SESSION_dup(session), SSL_SESSION_free},
+                             now + TlsCredentials::session_time};
 }
 
 // After a failure, the handshake is a full one.

@@ -37,8 +37,7 @@ public:
 
     // Where each packet takes a connection, most of the cost is that of verifying certificates. So
     // we keep the ticket that a server has sent on a connection, and resume that session, though
-    // only for `session_time` after its full handshake, and not after reload(). Go's nodes do not.
-    static constexpr std::chrono::minutes session_time{10};
+    // only for TlsCredentials::session_time, and not after reload(). Go's nodes do not.
     void keep_session(const SSL& connection, const SocketAddress& server,
                       std::chrono::steady_clock::time_point now) const;
     void offer_session(SSL& connection, const SocketAddress& server,

@@ -113,19 +113,39 @@ int is_issued_by(X509_STORE_CTX*, X509* certificate, X509* issuer) {
     return is_signed ? 1 : 0;
 }
 
-// Go's nodes resume no sessions, and an unread ticket would make their close a reset. As in Go, an
-// authority is trusted even if it is not a root.
+// Go's nodes resume no sessions, and an unread ticket would make their close a reset. A client that
+// brings a ticket gets no other, so that it cannot put off its verification for ever.
+int choose_tickets(SSL* connection, int* /*alert*/, void* /*argument*/) {
+    const auto has = [&](unsigned extension) {
+        const unsigned char* data = nullptr;
+        std::size_t size = 0;
+        return SSL_client_hello_get0_ext(connection, extension, &data, &size) == 1;
+    };
+    const std::size_t tickets = has(TLSEXT_TYPE_psk_kex_modes) && !has(TLSEXT_TYPE_psk) ? 1 : 0;
+    return SSL_set_num_tickets(connection, tickets) == 1 ? SSL_CLIENT_HELLO_SUCCESS : SSL_CLIENT_HELLO_ERROR;
+}
+
+// A ticket only names a session in this context's cache. So none outlives a reload of the files.
+bool cache_sessions(SSL_CTX* context) {
+    constexpr unsigned char purpose = 1;
+    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_SERVER);
+    SSL_CTX_sess_set_cache_size(context, TlsCredentials::sessions_max);
+    SSL_CTX_set_timeout(context, TlsCredentials::session_time / std::chrono::seconds(1));
+    SSL_CTX_set_client_hello_cb(context, choose_tickets, nullptr);
+    return SSL_CTX_set_session_id_context(context, &purpose, 1) == 1;
+}
+
+// As in Go, an authority is trusted even if it is not a root.
 Result<Context> new_context() {
     Context context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
     if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||
-        SSL_CTX_set_num_tickets(context.get(), 0) != 1 ||
+        !cache_sessions(context.get()) ||
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN) != 1) {
         const Error error{Errc::invalid_argument, "OpenSSL offers no TLS" + openssl_reason()};
         ERR_clear_error();
         return error;
     }
     SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
-    SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
     SSL_CTX_set_mode(context.get(), SSL_MODE_NO_AUTO_CHAIN);
     X509_STORE_set_check_issued(SSL_CTX_get_cert_store(context.get()), is_issued_by);
     return context;

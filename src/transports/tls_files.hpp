@@ -12,6 +12,10 @@
 namespace memberlist::transports {
 
 struct TlsCredentials {
+    // How long after its full handshake a session may be resumed, and how many each role keeps.
+    static constexpr std::chrono::minutes session_time{10};
+    static constexpr std::size_t sessions_max = 1'024;
+
     using Time = std::chrono::sys_seconds;
 
     std::shared_ptr<SSL_CTX> server;

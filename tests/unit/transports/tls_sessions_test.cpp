@@ -9,9 +9,9 @@ using Time = std::chrono::steady_clock::time_point;
 using Connection = std::unique_ptr<SSL, decltype(&SSL_free)>;
 
 // Shakes hands in memory. Returns whether the session was resumed.
-bool resumes(const TlsContexts& client, SSL_CTX* server, const SocketAddress& at, Time now) {
+bool resumes(const TlsContexts& client, SSL* server, const SocketAddress& at, Time now) {
     const Connection dialed(client.new_connection(&at.ip), SSL_free);
-    const Connection accepted(SSL_new(server), SSL_free);
+    const Connection accepted(server, SSL_free);
     BIO* near_end = nullptr;
     BIO* far_end = nullptr;
     REQUIRE(BIO_new_bio_pair(&near_end, 0, &far_end, 0) == 1);
@@ -24,7 +24,8 @@ bool resumes(const TlsContexts& client, SSL_CTX* server, const SocketAddress& at
     }
     REQUIRE(SSL_is_init_finished(dialed.get()) == 1);
     char ignored = 0;
-    CHECK(SSL_read(dialed.get(), &ignored, 1) < 0);  // takes the tickets
+    CHECK(SSL_read(dialed.get(), &ignored, 1) < 0);       // takes the tickets
+    SSL_set_shutdown(accepted.get(), SSL_SENT_SHUTDOWN);  // as Link does
     client.keep_session(*dialed, at, now);
     return SSL_session_reused(dialed.get()) == 1;
 }
@@ -37,7 +38,7 @@ TEST_CASE("a TLS session is resumed with the same server, for a while, and until
     REQUIRE(SSL_CTX_use_PrivateKey_file(server.get(), identity.key_file.c_str(), SSL_FILETYPE_PEM) == 1);
     const auto tls = Tls::create(ours.issue("client")).value();
     const auto dial = [&](const char* address, Duration time) {
-        return resumes(TlsContexts::of(*tls), server.get(), SocketAddress::parse(address).value(),
+        return resumes(TlsContexts::of(*tls), SSL_new(server.get()), SocketAddress::parse(address).value(),
                        Time(time));
     };
     using namespace std::chrono_literals;
@@ -49,6 +50,23 @@ TEST_CASE("a TLS session is resumed with the same server, for a while, and until
     CHECK(dial("127.0.0.1:1", 11min));
     REQUIRE(tls->reload());
     CHECK_FALSE(dial("127.0.0.1:1", 11min));
+}
+
+TEST_CASE("our server resumes a client's session, but not after it has reloaded its files") {
+    const Authority ours;
+    const auto server = Tls::create(ours.issue("server")).value();
+    const auto client = Tls::create(ours.issue("client")).value();
+    const auto dial = [&] {
+        return resumes(TlsContexts::of(*client), TlsContexts::of(*server).new_connection(nullptr),
+                       SocketAddress::parse("127.0.0.1:1").value(), Time());
+    };
+    CHECK_FALSE(dial());
+    CHECK(dial());
+    CHECK(dial());
+    REQUIRE(server->reload());
+    CHECK_FALSE(dial());
+    CHECK_FALSE(dial());  // this one gets a new ticket
+    CHECK(dial());
 }
 
 }  // namespace
