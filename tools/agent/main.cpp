@@ -18,10 +18,7 @@ namespace {
 
 // Runs the command, if there is one. Otherwise returns the options for an agent, and frees the
 // parser.
-std::variant<Options, ExitCode> follow_command_line(const std::vector<std::string>& words) {
-    std::vector<const char*> argv;
-    argv.reserve(words.size());
-    for (const std::string& word : words) argv.push_back(word.c_str());
+std::variant<Options, ExitCode> follow_command_line(const std::vector<std::string>& typed) {
     sigset_t usual_signals;
     ::pthread_sigmask(SIG_SETMASK, nullptr, &usual_signals);
     block_user_signals();  // a SIGHUP may come while the files are read
@@ -29,6 +26,10 @@ std::variant<Options, ExitCode> follow_command_line(const std::vector<std::strin
     const auto run_command = add_subcommands(app);
     tools::set_manual(app, agent_manual());
     const auto completed = add_agent_options(app);
+    const std::vector<std::string> words = translate_serf_arguments(app, typed);
+    std::vector<const char*> argv;
+    argv.reserve(words.size());
+    for (const std::string& word : words) argv.push_back(word.c_str());
     if (const auto code = parse_arguments(app, static_cast<int>(argv.size()), argv.data()))
         return *code == ExitCode::failure ? code_for_lost_output(app) : *code;
     if (!app.get_subcommands().empty()) {
@@ -50,7 +51,7 @@ int main(int argc, char** argv) {
     apply_process_settings();
     ExitCode code = ExitCode::failure;
     try {
-        auto parsed = follow_command_line(translate_serf_arguments({argv, argv + argc}));
+        auto parsed = follow_command_line({argv, argv + argc});
         auto* const options = std::get_if<Options>(&parsed);
         code = options != nullptr ? run_agent(std::move(*options)) : std::get<ExitCode>(parsed);
     } catch (const std::bad_alloc&) {  // the node and the other threads survive this by themselves

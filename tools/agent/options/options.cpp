@@ -68,6 +68,7 @@ void add_row(CLI::App& app, const OptionRow& row, const std::shared_ptr<ParsedOp
 // Call it once all options exist. CLI11 cannot need one of two options, so complete() checks for
 // --serf or --consul.
 void add_rules(CLI::App& app, const OptionRow& row) {
+    if (row.rules.excludes.empty() && (row.rules.needs.empty() || row.rules.needs == "--serf")) return;
     CLI::Option* const option = app.get_option(row.names.substr(0, row.names.find(',')));
     if (!row.rules.needs.empty() && row.rules.needs != "--serf") option->needs(row.rules.needs);
     for (const std::string& other : row.rules.excludes) {

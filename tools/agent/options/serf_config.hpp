@@ -37,6 +37,9 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
 // Turns `agent` and Serf's flags into our options. `arguments` begin with the program's name. Our
 // own options stay as they are, and so do any other command and its arguments.
 std::vector<std::string> translate_serf_arguments(const std::vector<std::string>& arguments);
+// The same with a parser that has our options already. Adding them takes most of the start.
+std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
+                                                  const std::vector<std::string>& arguments);
 
 // Gives the options Serf's defaults, and reads addresses as Serf does. Call it before their
 // callbacks run. Throws CLI::ValidationError if a host name cannot be resolved.

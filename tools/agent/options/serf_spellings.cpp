@@ -91,10 +91,15 @@ private:
 }  // namespace
 
 std::vector<std::string> translate_serf_arguments(const std::vector<std::string>& arguments) {
-    const bool is_agent = arguments.size() > 1 && arguments[1] == "agent";
-    if (!is_agent && (arguments.size() < 2 || !arguments[1].starts_with('-'))) return arguments;
     CLI::App ours;
     add_agent_options(ours);
+    return translate_serf_arguments(ours, arguments);
+}
+
+std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
+                                                  const std::vector<std::string>& arguments) {
+    const bool is_agent = arguments.size() > 1 && arguments[1] == "agent";
+    if (!is_agent && (arguments.size() < 2 || !arguments[1].starts_with('-'))) return arguments;
     TranslatedFlags translated;
     translated.arguments.push_back(arguments.front());
     if (is_agent) translated.arguments.emplace_back(serf_defaults_option);
