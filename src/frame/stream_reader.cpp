@@ -16,6 +16,11 @@ bool has_type(BytesView message, wire::MessageType type) {
     return message.front() == static_cast<std::uint8_t>(type);
 }
 
+bool is_of_small_type(BytesView message) {
+    return has_type(message, wire::MessageType::ping) || has_type(message, wire::MessageType::ack) ||
+           has_type(message, wire::MessageType::error);
+}
+
 std::size_t sealed_length(BytesView header) {
     std::size_t length = 0;
     for (const auto byte : header.subspan(1, sealed_header_bytes - 1)) length = length << 8 | byte;
@@ -149,6 +154,12 @@ Result<std::optional<wire::StreamMessage>> StreamReader::read_message(BytesView 
 Result<std::optional<wire::StreamMessage>> StreamReader::expand() {
     const auto is_expanded = expanding_->advance(config_.slice_bytes, expansion_);
     if (!is_expanded) return answered(is_expanded.error());
+    // Go expands a ping's name or an error's text to any size.
+    constexpr std::size_t small_message_bytes_max = std::size_t{1} << 20;
+    if (expansion_.size() > small_message_bytes_max && (*is_expanded || expanding_->writes_in_order()) &&
+        is_of_small_type(expansion_))
+        return answered(Error(Errc::limit_exceeded, "a compressed ping, ack or error is larger than limit (" +
+                                                        std::to_string(small_message_bytes_max) + ")"));
     if (!*is_expanded) return std::optional<wire::StreamMessage>();
     if (expansion_.empty()) {
         return answered(Error(Errc::malformed_compression, "decompressed message is empty"));

@@ -53,6 +53,7 @@ public:
 
     // Whether the message is wire::keep_request.
     bool is_keep_request() const { return is_keep_request_; }
+    std::size_t expanded_bytes() const { return expansion_.size(); }
 
     // The error to report if the peer closes its side before a message is complete.
     Error on_end() const;

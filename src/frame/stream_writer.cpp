@@ -17,15 +17,32 @@ constexpr std::size_t never_enlarged_bytes = 1024 * 1024;
 }  // namespace
 
 FramedMessage::FramedMessage(const FrameConfig& config, security::MessageCipher& cipher, Bytes message,
-                             StreamRole role)
+                             StreamRole role, wire::KnownParts parts)
     : config_(config), cipher_(cipher), role_(role), stage_(Stage::packed) {
     if (config_.compression == wire::Compression::none) {
         packed_ = std::move(message);
         return;
     }
     message_ = std::move(message);
-    compressor_.emplace().begin_wrap(config_.compression, message_);
+    compressor_.emplace().begin_wrap(config_.compression, message_, std::move(parts));
     stage_ = Stage::compressing;
+}
+
+void FramedMessage::skip_futile_compression() {
+    constexpr std::size_t sample_bytes = 2'048;
+    const std::size_t size = message_.size();
+    if (!compressor_ || config_.compression != wire::Compression::lzw || size < 4 * sample_bytes) return;
+    // One in the middle of each 128 KiB, or of each eighth.
+    const std::size_t samples = std::clamp<std::size_t>(size >> 17, 1, 8);
+    for (std::size_t i = 0; i < samples; ++i) {
+        const BytesView sample =
+            BytesView(message_).subspan(size / (2 * samples) * (2 * i + 1), sample_bytes);
+        if (Bytes smaller; compressor_->wrap_if_smaller(config_.compression, sample, smaller))
+            return compressor_->begin_wrap(config_.compression, message_);
+    }
+    compressor_.reset();
+    packed_.swap(message_);
+    stage_ = Stage::packed;
 }
 
 // Go: net.go rawSendMsgStream.

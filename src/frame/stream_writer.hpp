@@ -25,7 +25,11 @@ class FramedMessage {
 public:
     // `message` starts with its type byte. `config` and `cipher` must outlive this object. `cipher`
     // may handle other messages in between.
-    FramedMessage(const FrameConfig& config, security::MessageCipher& cipher, Bytes message, StreamRole role);
+    FramedMessage(const FrameConfig& config, security::MessageCipher& cipher, Bytes message, StreamRole role,
+                  wire::KnownParts parts = {});
+    // Sends a large message as it is if samples of it do not shrink. Go compresses all the same,
+    // which takes most of the time of both sides. Call it before advance().
+    void skip_futile_compression();
 
     // Does the next slice (FrameConfig::slice_bytes), about 1 ms of work. Only an LZ4 block is
     // compressed in one step; see wire/compress.hpp. Returns true once everything is done. Fails

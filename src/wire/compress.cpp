@@ -106,6 +106,20 @@ struct Compressor::State {
     Compression method = Compression::none;
     BytesView message;
     std::size_t data_start = 0;  // in the output; 0 before the wrapper has been written
+    KnownParts parts;
+    std::size_t next_part = 0;
+
+    // Returns true once all parts are in `out`.
+    bool append_parts(std::size_t bytes, Bytes& out) {
+        constexpr std::size_t reuse_speedup = 16;
+        for (std::size_t work = 0; next_part < parts.ends.size(); ++next_part) {
+            if (work >= bytes) return false;
+            const std::size_t start = next_part == 0 ? 0 : parts.ends[next_part - 1];
+            const BytesView part = message.subspan(start, parts.ends[next_part] - start);
+            work += part.size() / (parts.blocks->append_block(next_part, part, out) ? reuse_speedup : 1);
+        }
+        return true;
+    }
 
     // Writes the compressed form to `data`. Returns false if it would exceed `data_max` bytes.
     bool compress_within(Compression chosen, BytesView input, std::size_t data_max) {
@@ -127,11 +141,15 @@ void Compressor::wrap(Compression method, BytesView message, Bytes& out) {
     static_cast<void>(is_complete);
 }
 
-void Compressor::begin_wrap(Compression method, BytesView message) {
+void Compressor::begin_wrap(Compression method, BytesView message, KnownParts parts) {
     state_->method = method;
     state_->message = message;
     state_->data_start = 0;
-    if (method == Compression::lzw) state_->lzw.begin(message);
+    if (parts.blocks == nullptr) parts.ends.clear();
+    if (method == Compression::lzw)
+        state_->lzw.begin(message.subspan(parts.ends.empty() ? 0 : parts.ends.back()));
+    state_->parts = std::move(parts);
+    state_->next_part = 0;
 }
 
 // The data goes directly into the output, although the size of its length field is known only at
@@ -141,12 +159,13 @@ bool Compressor::advance_wrap(std::size_t bytes, Bytes& out) {
         encode(Compressed{algorithm_of(state_->method), {}}, out);
         out.resize(out.size() - empty_raw_bytes + raw_head_bytes_max);
         state_->data_start = out.size();
+        if (!state_->parts.ends.empty()) out.reserve(out.size() + state_->message.size());
     }
     if (state_->method == Compression::lz4) {
         const bool fits = lz4_compress_within(state_->message, raw_bytes_max, out);
         MEMBERLIST_ASSERT(fits);
         static_cast<void>(fits);
-    } else if (!state_->lzw.advance(bytes, out)) {
+    } else if (!state_->append_parts(bytes, out) || !state_->lzw.advance(bytes, out)) {
         return false;
     }
     const std::size_t data_bytes = out.size() - state_->data_start;

@@ -28,6 +28,12 @@ enum class Compression : std::uint8_t { none, lzw, lz4 };
 inline constexpr std::uint8_t algorithm_lzw = 0;
 inline constexpr std::uint8_t algorithm_lz4 = 0xC4;
 
+// The parts at the beginning of a message that LZW may have compressed before.
+struct KnownParts {
+    std::shared_ptr<LzwBlocks> blocks;  // null: none
+    std::vector<std::size_t> ends;      // ascending
+};
+
 // Compresses messages. Keeps its dictionary between calls, so that it allocates nothing in the
 // steady state. The method `none` is asserted against. Not thread-safe.
 class Compressor {
@@ -41,7 +47,7 @@ public:
     void wrap(Compression method, BytesView message, Bytes& out);
     // The same in slices. `message` must stay valid until advance_wrap() has returned true, and the
     // compressor must not be used for anything else in between.
-    void begin_wrap(Compression method, BytesView message);
+    void begin_wrap(Compression method, BytesView message, KnownParts parts = {});
     // Compresses up to `bytes` more, at least 1. Returns true once the COMPRESS message is
     // complete. Call it with the same `out` each time.
     bool advance_wrap(std::size_t bytes, Bytes& out);
@@ -74,6 +80,8 @@ public:
     // complete; it must not be used before. Call it with the same `out` each time. Errors: those of
     // decompress().
     Result<bool> advance(std::size_t bytes, Bytes& out);
+    // Whether the first byte of the output is right even before the output is complete.
+    bool writes_in_order() const { return lzw_.has_value(); }
 
 private:
     Result<bool> advance_lz4(std::size_t bytes, Bytes& out);

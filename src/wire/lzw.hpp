@@ -27,6 +27,10 @@ public:
     // returns false.
     bool encode_within(BytesView input, std::size_t output_max, Bytes& out);
 
+    // Appends a part of a stream that ends with clear codes at a byte's border. Further blocks or a
+    // whole stream may follow it. Go never writes such codes, but reads them.
+    void encode_block(BytesView input, Bytes& out);
+
     // The same as encode(), in slices. `input` must stay valid until advance() has returned true.
     void begin(BytesView input);
     // Compresses up to `bytes` more, at least 1. Returns true once the output is complete. Call it
@@ -36,6 +40,23 @@ public:
 private:
     class State;
     std::unique_ptr<State> state_;
+};
+
+// Remembers the blocks of a message that is sent again and again with few changes. Not thread-safe.
+class LzwBlocks {
+public:
+    // Appends the block for `input`, which is the message's part number `index`. Returns whether it
+    // was remembered.
+    bool append_block(std::size_t index, BytesView input, Bytes& out);
+
+private:
+    struct Block {
+        Bytes input;
+        Bytes codes;
+    };
+
+    LzwEncoder encoder_;
+    std::vector<Block> blocks_;
 };
 
 // A lower bound on the compressed size of any input of `input_bytes` bytes.

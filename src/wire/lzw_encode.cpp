@@ -56,6 +56,12 @@ public:
         return true;
     }
 
+    void clear_up_to_byte() {
+        put(clear_code);
+        width_ = width_min;
+        while (bit_count_ > 0) put(clear_code);
+    }
+
     // put() has already written the last byte.
     void pad_last_byte() {
         if (bit_count_ > 0) ++cursor_;
@@ -76,11 +82,11 @@ private:
     std::uint32_t overflow_ = 1u << width_min;
 };
 
-// Worst case: one full-width code per byte, plus the clear codes, the initial clear and the end
-// code.
+// Worst case: one full-width code per byte, plus the clear codes, the initial clear, and the end
+// code or the up to eight clears that end a block.
 std::size_t encoded_bytes_max(std::size_t input_bytes) {
     const std::size_t clears = input_bytes / (highest_code - end_code) + 1;
-    const std::size_t codes = input_bytes + clears + 2;
+    const std::size_t codes = input_bytes + clears + 9;
     return codes + codes / 2 + 1;
 }
 
@@ -137,7 +143,8 @@ private:
 
 class LzwEncoder::State {
 public:
-    void begin(BytesView input) {
+    void begin(BytesView input, bool is_block = false) {
+        is_block_ = is_block;
         rest_ = input;
         prefix_.reset();
         writer_ = CodeWriter();
@@ -216,6 +223,7 @@ private:
             // code or put a clear code before it.
             writer_.advance();
         }
+        if (is_block_) return writer_.clear_up_to_byte();
         writer_.put(end_code);
         writer_.pad_last_byte();
     }
@@ -225,6 +233,7 @@ private:
     BytesView rest_;                       // of the input
     std::optional<std::uint32_t> prefix_;  // the code of the longest match so far
     bool is_started_ = false;
+    bool is_block_ = false;
 };
 
 LzwEncoder::LzwEncoder() : state_(std::make_unique<State>()) {}
@@ -248,6 +257,23 @@ bool LzwEncoder::encode_within(BytesView input, std::size_t output_max, Bytes& o
     state_->begin(input);
     state_->advance(std::numeric_limits<std::size_t>::max(), output_max, out);
     return !state_->is_over();
+}
+
+void LzwEncoder::encode_block(BytesView input, Bytes& out) {
+    state_->begin(input, true);
+    advance(std::numeric_limits<std::size_t>::max(), out);
+}
+
+bool LzwBlocks::append_block(std::size_t index, BytesView input, Bytes& out) {
+    if (index >= blocks_.size()) blocks_.resize(index + 1);
+    if (as_text(blocks_[index].input) == as_text(input)) {
+        append(out, blocks_[index].codes);
+        return true;
+    }
+    const std::size_t start = out.size();
+    encoder_.encode_block(input, out);
+    blocks_[index] = {to_bytes(input), to_bytes(BytesView(out).subspan(start))};
+    return false;
 }
 
 // Best case: each code stands for one byte more than the previous one, and all codes have the

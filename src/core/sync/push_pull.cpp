@@ -11,6 +11,8 @@ namespace memberlist::core {
 namespace {
 
 constexpr std::size_t members_without_scaling = 32;
+// About as many as fill the dictionary of LZW.
+constexpr std::size_t ids_per_part = 128;
 
 // The shortest time between two exchanges that catch up.
 constexpr Duration catch_up_pause = std::chrono::seconds(1);
@@ -102,11 +104,14 @@ bool PushPull::encode(LocalState& state) {
         std::min(state.members.size(), state.next + context_.config.members_encoded_per_step);
     for (; state.next < end; ++state.next) {
         const MemberId id = state.members[state.next];
+        while (state.is_in_parts && state.part_ends.size() <= static_cast<std::size_t>(id) / ids_per_part)
+            state.part_ends.push_back(state.message.size());
         if (!context_.members.contains(id)) continue;
         encode_member(context_.members[id], state.message);
         ++state.encoded;
     }
     if (end < state.members.size()) return false;
+    if (state.is_in_parts) state.part_ends.push_back(state.message.size());
     if (state.encoded != state.members.size()) correct_header(state);
     append(state.message, state.user_state);
     measure_local_state(state.message.size());
@@ -121,6 +126,9 @@ void PushPull::begin(LocalState& state) {
     state.message.reserve(context_.members.bytes() + state.user_state.size());
     const auto all = context_.members.all();
     state.members.assign(all.begin(), all.end());
+    for (std::uint32_t id = 0, next = 0; state.is_in_parts && next < all.size(); ++id) {
+        if (context_.members.contains(MemberId{id})) state.members[next++] = MemberId{id};
+    }
     wire::encode_push_pull_header(state.join, state.members.size(), state.user_state.size(), state.message);
     state.header_bytes = state.message.size();
 }
@@ -134,6 +142,7 @@ void PushPull::correct_header(LocalState& state) {
     if (header.size() < state.header_bytes)
         state.message.erase(state.message.begin(), rest - static_cast<std::ptrdiff_t>(header.size()));
     std::copy(header.begin(), header.end(), state.message.begin());
+    for (std::size_t& end : state.part_ends) end -= state.header_bytes - header.size();
 }
 
 // Go: net.go sendLocalState. Difference: Go reports four bytes of a map header as size.local.

@@ -21,6 +21,9 @@ struct LocalState {
     std::shared_ptr<const Bytes> relayed;
     /// The message so far; complete once PushPull::encode() has returned true.
     Bytes message;
+    /// Lists the members by their ids, so that most parts of the message equal those of the last.
+    bool is_in_parts = false;
+    std::vector<std::size_t> part_ends;  ///< In `message`; the header is the first part.
 
     // Progress. Members that are removed meanwhile are left out; new ones are not added.
     bool has_begun = false;

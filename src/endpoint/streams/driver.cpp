@@ -175,15 +175,18 @@ void StreamDriver::on_deadline(TimePoint now, Actions& out) {
         }
         abort(*id, out);
     }
+    state_blocks_.expire(now);
     state_relay_.advance(now, *this, out);
     if (const auto id = work_.front()) run(now, *id, out);
 }
 
 std::optional<TimePoint> StreamDriver::next_deadline() const {
     if (work_.front()) return work_due_;
-    const auto of_streams = table_.next_deadline();
-    const auto of_relay = state_relay_.next_deadline();
-    return of_relay && (!of_streams || *of_relay < *of_streams) ? of_relay : of_streams;
+    std::optional<TimePoint> next = table_.next_deadline();
+    for (const auto& other : {state_relay_.next_deadline(), state_blocks_.next_deadline()}) {
+        if (other && (!next || *other < *next)) next = other;
+    }
+    return next;
 }
 
 // --- how a session goes on -----------------------------------------------------------------------
@@ -233,7 +236,11 @@ bool StreamDriver::read(TimePoint now, StreamId id, Session& session, BytesView 
     auto message = session.reader.feed(data);
     if (const auto bytes = session.reader.take_announced_bytes())
         swim_.state().metrics.sample("memberlist.size.remote", static_cast<double>(*bytes));
-    if (message && !admit_push_pull(now, id, session, out)) return true;
+    // A joiner holds next to nothing while it waits for our work, so we do not refuse it for that.
+    constexpr std::size_t small_request_bytes = 8'192;
+    session.awaits_place = message && *message && work_.front() &&
+                           session.received_bytes + session.reader.expanded_bytes() <= small_request_bytes;
+    if (message && !session.awaits_place && !admit_push_pull(now, id, session, out)) return true;
     if (!message) {
         if (session.reader.error_is_answered()) answer_error(now, id, session, message.error(), out);
         fail(now, id, message.error(), out);
@@ -279,8 +286,9 @@ void StreamDriver::proceed(TimePoint now, StreamId id, Session& session, const R
 // Does the next slice of what we send, and writes it once it is complete. Returns false if it is
 // not.
 bool StreamDriver::write(TimePoint now, StreamId id, Session& session, Actions& out) {
-    const auto is_complete = session.outgoing->advance(swim_);
+    const auto is_complete = session.outgoing->advance(now, swim_, state_blocks_);
     if (is_complete && !*is_complete) return false;
+    if (std::exchange(session.awaits_place, false) && !admit_push_pull(now, id, session, out)) return true;
     Bytes framed = is_complete ? session.outgoing->take() : Bytes();
     session.outgoing.reset();
     const auto held = is_complete ? hold(now, id, framed.size(), out) : is_complete.error();

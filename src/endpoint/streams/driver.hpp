@@ -155,6 +155,7 @@ private:
     core::Swim& swim_;
     security::MessageCipher& cipher_;
     core::Effects& effects_;
+    StateBlocks state_blocks_;
     StateRelay state_relay_{swim_, effects_};
     SessionTable table_;
     WorkQueue work_;

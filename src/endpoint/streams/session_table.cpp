@@ -97,19 +97,23 @@ std::vector<StreamId> SessionTable::ids() const {
 Outgoing::Outgoing(const frame::FrameConfig& config, security::MessageCipher& cipher, frame::StreamRole role,
                    Bytes message)
     : config_(config), cipher_(cipher), role_(role) {
-    framed_.emplace(config_, cipher_, std::move(message), role_);
+    framed_.emplace(config_, cipher_, std::move(message), role_).skip_futile_compression();
 }
 
 Outgoing::Outgoing(const frame::FrameConfig& config, security::MessageCipher& cipher, frame::StreamRole role,
                    core::LocalState state)
     : config_(config), cipher_(cipher), role_(role), state_(std::move(state)) {}
 
-Result<bool> Outgoing::advance(core::Swim& swim) {
+Result<bool> Outgoing::advance(TimePoint now, core::Swim& swim, StateBlocks& blocks) {
     if (state_) {
         const bool is_large = swim.expected_state_bytes() > config_.compressed_per_slice();
         if (is_large && !std::exchange(has_waited_, true)) return false;
+        if (!state_->has_begun && config_.compression == wire::Compression::lzw)
+            blocks_ = blocks.take(now, swim.state().members.size());
+        state_->is_in_parts = blocks_ != nullptr;
         if (!swim.encode(*state_)) return false;
-        framed_.emplace(config_, cipher_, std::move(state_->message), role_);
+        framed_.emplace(config_, cipher_, std::move(state_->message), role_,
+                        wire::KnownParts{std::move(blocks_), std::move(state_->part_ends)});
         state_.reset();
     }
     return framed_->advance();

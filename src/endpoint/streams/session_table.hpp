@@ -12,6 +12,7 @@
 #include "base/strong_id.hpp"
 #include "core/swim.hpp"
 #include "endpoint/streams/conversation.hpp"
+#include "endpoint/streams/state_blocks.hpp"
 #include "endpoint/streams/stream_places.hpp"
 #include "frame/stream_reader.hpp"
 #include "frame/stream_writer.hpp"
@@ -36,7 +37,7 @@ public:
 
     // Does the next slice. Returns true when take() has the bytes to write. Fails if the message
     // cannot be sealed.
-    Result<bool> advance(core::Swim& swim);
+    Result<bool> advance(TimePoint now, core::Swim& swim, StateBlocks& blocks);
     Bytes take() { return framed_->take(); }
 
 private:
@@ -45,6 +46,7 @@ private:
     const frame::StreamRole role_;
     std::optional<core::LocalState> state_;  // until it is encoded
     bool has_waited_ = false;                // for its turn
+    std::shared_ptr<wire::LzwBlocks> blocks_;
     std::optional<frame::FramedMessage> framed_;
 };
 
@@ -82,6 +84,7 @@ struct Session {
     std::size_t received_bytes = 0;  // of these, the received ones
     bool has_spoken = false;         // the peer has sent something
     bool is_push_pull = false;       // accepted, and its peer has begun a push/pull
+    bool awaits_place = false;       // as a push/pull, until its answer is ready
     bool is_paused = false;          // the shell leaves it unread
     bool has_failed = false;         // the conversation has been told
 

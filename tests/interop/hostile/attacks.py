@@ -351,7 +351,7 @@ GROUPS = {
         steady("accusers of 250 KB", text.long_accusers),
         steady("topic messages of 20 MB", text.long_payloads),
         steady("the same while nobody reads the output", text.unread_payloads),
-        steady("a seed with an error of 39 MB", seeds.join_fails(text.long_error, "x" * 50), text.prepare_error),
+        steady("a seed with an error of 39 MB", seeds.join_fails(text.long_error, "larger than limit"), text.prepare_error),
     ], own_clusters=True, arguments=merges.ARGUMENTS),
     "logs": Group([
         steady("a log on a full disk", text.long_names_in_packets, text.log_to_full_disk),

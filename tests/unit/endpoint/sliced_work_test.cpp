@@ -250,3 +250,27 @@ TEST_CASE("a peer cannot prolong its turn by replacing the stream that we work o
     REQUIRE(answers.size() == 3);
     CHECK(answers[1].id == reader);
 }
+
+TEST_CASE("200 peers that ask for a large table at once all get the whole of it", "[endpoint][slices]") {
+    EndpointBench bench({});
+    bench.receive(*bench.accept(peer), table_of(large));
+    for (int i = 0; i < 200; ++i) {
+        const StreamId id = *bench.accept("10.2.0." + std::to_string(i) + ":1000");
+        bench.endpoint.on_stream_data(bench.now, id, table_of(0), bench.out);
+    }
+    std::size_t answers = 0;
+    Bytes last;
+    while (bench.endpoint.next_deadline().value_or(TimePoint::max()) <= bench.now) {
+        bench.out.clear();
+        bench.endpoint.on_deadline(bench.now, bench.out);
+        for (const auto& answer : bench.asked<endpoint::WriteStream>()) {
+            ++answers;
+            last = answer.data;
+            bench.endpoint.on_stream_closed(bench.now, answer.id, {}, bench.out);
+        }
+    }
+    CHECK(answers == 200);
+    EndpointBench joiner({});
+    joiner.receive(*joiner.accept(peer), last);
+    CHECK(joiner.endpoint.members().size() == large + 1);
+}
