@@ -1,5 +1,6 @@
-// rpc-peer is one side of net/rpc over TLS, the baseline for requests in scripts/bench --live. It
-// has the arguments, input and output of tests/bench/live/requests.cpp.
+// rpc-peer is one side of net/rpc over TLS or of memberlist's SendReliable, the baselines for
+// requests and reliable messages in scripts/bench --live. It has the arguments, input and output of
+// tests/bench/live/requests.cpp.
 package main
 
 import (
@@ -90,20 +91,28 @@ func ask(client *rpc.Client, replyBytes int) {
 
 func main() {
 	args := os.Args
-	asks := len(args) == 7 && args[1] == "ask"
-	if !asks && (len(args) != 6 || args[1] != "answer") {
+	if len(args) < 6 {
 		log.Fatal("rpc-peer: unknown arguments")
 	}
 	config, replyBytes, address := tlsConfig(args[2]), must(strconv.Atoi(args[3])), net.JoinHostPort(args[4], args[5])
-	if asks {
+	onLine := func() {}
+	switch task := args[1]; {
+	case task == "ask" && len(args) == 7:
 		client := rpc.NewClient(must(tls.Dial("tcp", address, config)))
 		for range must(strconv.Atoi(args[6])) {
 			go ask(client, replyBytes)
 		}
-	} else {
+	case task == "answer":
 		answer(must(tls.Listen("tcp", address, config)), replyBytes)
+	case task == "send" && len(args) == 7:
+		onLine = sender(args[2], args[4], args[5], replyBytes, must(strconv.Atoi(args[6])))
+	case task == "receive":
+		createNode(serverName, args[2], args[4], args[5])
+	default:
+		log.Fatal("rpc-peer: unknown arguments")
 	}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		onLine()
 		fmt.Println(succeeded.Load(), failed.Load())
 	}
 }

@@ -34,11 +34,13 @@ endif()
 benchmark_program(live_packets live/packets.cpp)
 benchmark_program(live_requests live/requests.cpp)
 target_link_libraries(live_requests PRIVATE memberlist)
+benchmark_program(live_tables live/tables.cpp)
+target_link_libraries(live_tables PRIVATE memberlist)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
     add_test(NAME "bench: running nodes can be measured"
         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/live/measure.py --quick --bin ${CMAKE_BINARY_DIR}/bin)
     set_tests_properties("bench: running nodes can be measured" PROPERTIES
-        LABELS bench TIMEOUT 120 RUN_SERIAL TRUE SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "stopped at")
+        LABELS bench TIMEOUT 180 RUN_SERIAL TRUE SKIP_RETURN_CODE 77 FAIL_REGULAR_EXPRESSION "stopped at")
 endif()
 
 # The C++ side of scripts/bench.

@@ -11,9 +11,12 @@ import traceback
 
 import calls
 import clusters
+import detection
 import kernel
 import peers
 import single
+import streams
+import tables
 from nodes import PROGRAMS, Failed
 from plan import QUICK, Bench, Plan
 
@@ -29,6 +32,9 @@ ROWS = {
     "messages": single.measure_messages,
     "requests": calls.measure_requests,
     "start": single.measure_start,
+    "streams": streams.measure_streams,
+    "tables": tables.measure_tables,
+    "detection": detection.measure_detection,
     "steps": single.measure_steps,
     "changes-mixed": functools.partial(clusters.measure_changes, column="mixed", kinds=("C++", "Go")),
     "changes-cpp": functools.partial(clusters.measure_changes, column="C++", kinds=("C++",)),

@@ -10,7 +10,8 @@ import kernel
 
 PROGRAMS = {"C++": "memberlist-agent", "Go": "go-peer"}
 RUST_PROGRAMS = {"foca": "foca-peer", "al8n": "al8n-peer"}  # built only where there is Rust
-EXECUTABLES = PROGRAMS | RUST_PROGRAMS
+TABLE_PROGRAMS = {"tables": "live_tables", "chitchat": "chitchat-peer"}
+EXECUTABLES = PROGRAMS | RUST_PROGRAMS | TABLE_PROGRAMS
 PORT = 7946
 SEEDS = 8  # the first nodes; every other node joins one of them
 BATCH = 25  # nodes that start at the same time
@@ -42,17 +43,20 @@ class Node:
     """A memberlist-agent or go-peer that writes its events to a file. The kernel stops it when this
     program ends, for whatever reason."""
 
-    def __init__(self, bench, kind, name, host, seed=None, core=None, arguments=(), gate=None):
+    def __init__(self, bench, kind, name, host, seed=None, core=None, arguments=(), gate=None, agent_arguments=(),
+                 stdin=subprocess.DEVNULL):
         self.bench, self.kind, self.name, self.host = bench, kind, name, host
         self.events = bench.folder / f"{host}.json"
         self.ready_event = b'"event":"joined"' if seed else b'"event":"listening"'
         self.is_ready = False
         prefix = ["setpriv", "--pdeathsig", "KILL", *(["taskset", "-c", str(core)] if core is not None else [])]
+        if kind == "C++":
+            arguments = [*arguments, *agent_arguments]
         if gate is not None:
             prefix += ["nice", "-n", "19", "sh", "-c", 'read -r _; exec "$@"', "sh"]
         with self.events.open("wb") as events, bench.errors.open("ab") as errors:
             self.process = subprocess.Popen([*prefix, *command(bench, kind, name, host, seed), *arguments], env=ENVIRONMENT,
-                                            stdin=gate or subprocess.DEVNULL, stdout=events, stderr=errors)
+                                            stdin=gate or stdin, stdout=events, stderr=errors)
 
     def check_running(self):
         if self.process.poll() is not None:
@@ -116,12 +120,15 @@ class Cluster:
     def address(self, i):
         return f"127.{self.network}.{i // 250}.{i % 250 + 1}"
 
+    def next_seed(self) -> Node | None:
+        i = len(self.nodes)
+        return self.nodes[i % min(i, SEEDS)] if i else None
+
     def start(self, gate=None):
         """Starts one more node and returns it without waiting. `gate` is a pipe, whose end the
         node waits for."""
         i = len(self.nodes)
-        seed = self.nodes[i % min(i, SEEDS)] if i else None
-        self.nodes.append(Node(self.bench, next(self.kinds), f"n{i}", self.address(i), seed, gate=gate, **self.options))
+        self.nodes.append(Node(self.bench, next(self.kinds), f"n{i}", self.address(i), self.next_seed(), gate=gate, **self.options))
         return self.nodes[-1]
 
     def grow(self, size, limit=60):

@@ -8,7 +8,6 @@ import time
 
 import kernel
 from nodes import (
-    EXECUTABLES,
     PORT,
     PROGRAMS,
     RUST_PROGRAMS,
@@ -46,7 +45,7 @@ class Echo:
 
 
 def built_kinds(bench):
-    return [kind for kind, program in EXECUTABLES.items() if (bench.programs / program).exists()]
+    return [kind for kind, program in (PROGRAMS | RUST_PROGRAMS).items() if (bench.programs / program).exists()]
 
 
 def printed_packet(*command):

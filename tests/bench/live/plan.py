@@ -16,7 +16,7 @@ class Plan:
     crowd: int = 1_000  # members in the table of a node that is flooded
     requests_seconds: float = 15
     requests_long_seconds: float = 300
-    starts: int = 11
+    starts: int = 31
     # Of idle clusters, each with the seconds to watch it.
     sizes: tuple = ((10, 20), (30, 60), (100, 20), (300, 15), (1_000, 15))
     changing: int = 100  # nodes in the cluster that some join and others leave
@@ -27,12 +27,19 @@ class Plan:
     many_seconds: int = 180
     steps_runs: int = 3
     steps_members: int = 100_000
+    tables: tuple = (20, 10_000, 21, 5)  # nodes, entries, changes, newcomers
+    push_pull_seconds: float = 30
+    detection: tuple = (5, 100, 11)  # nodes of a small and a large cluster, kills per median
+    detection_idle_seconds: float = 6  # after clusters have started
+    seed: tuple = (5_000, 200, 3)  # members, simultaneous joins, rounds
+    reliable_batches: int = 12
 
 
 # Only shows that everything works. In so small a cluster, gossip reaches all nodes at once.
 QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=((3, 0.3),), changing=3, changes=1, pause=0.2,
              changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
-             table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5)
+             table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5, tables=(3, 100, 1, 1), push_pull_seconds=0.3,
+             detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1)
 
 
 @dataclasses.dataclass(frozen=True)

@@ -1,10 +1,12 @@
-// live_requests: one side of an encrypted exchange of requests. interop/rpc-peer is Go's.
+// live_requests: one side of encrypted requests or messages. interop/rpc-peer is Go's.
 //
 //   live_requests answer KEY BYTES HOST PORT      answers each request with BYTES random bytes
 //   live_requests ask KEY BYTES HOST PORT OPEN    keeps OPEN requests to that responder open
+//   live_requests receive KEY BYTES HOST PORT     counts user messages
+//   live_requests send KEY BYTES HOST PORT BATCH  sends BATCH reliable ones for each line of input
 //
-// For each line on its standard input, it prints how many of its requests have succeeded and how
-// many have failed. It reads the first line when it is ready, and ends with its input.
+// For each line on its standard input, it prints how many requests or messages have succeeded and
+// how many have failed. It reads the first line when it is ready, and ends with its input.
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
@@ -31,11 +33,15 @@ struct Counts {
     std::atomic<std::uint64_t> failed = 0;
 };
 
-void answer(Memberlist& node, std::size_t reply_bytes) {
-    Bytes replies(distinct_replies * reply_bytes);
+Bytes random_bytes(std::size_t size) {
+    Bytes bytes(size);
     std::mt19937 random(std::random_device{}());
-    std::generate(replies.begin(), replies.end(), [&] { return static_cast<std::uint8_t>(random()); });
-    node.on_request(topic, [replies = std::move(replies), reply_bytes,
+    std::generate(bytes.begin(), bytes.end(), [&] { return static_cast<std::uint8_t>(random()); });
+    return bytes;
+}
+
+void answer(Memberlist& node, std::size_t reply_bytes) {
+    node.on_request(topic, [replies = random_bytes(distinct_replies * reply_bytes), reply_bytes,
                             next = std::size_t{0}](const TopicRequest& request) mutable {
         next = (next + 1) % distinct_replies;
         // The caller counts a refused reply as a failure.
@@ -53,6 +59,12 @@ void ask(Memberlist& node, std::size_t reply_bytes, Counts& counts) {
                        });
 }
 
+void send_batch(Memberlist& node, BytesView payload, std::size_t batch, Counts& counts) {
+    const auto receiver = node.find_node(responder);
+    for (; batch > 0; --batch)
+        ++(receiver && node.send_reliable(*receiver, payload, timeout) ? counts.succeeded : counts.failed);
+}
+
 int fail(std::string_view why) {
     std::cerr << "live_requests: " << why << '\n';
     return 1;
@@ -62,8 +74,8 @@ int fail(std::string_view why) {
 
 int main(int argc, char** argv) {
     const std::string_view task = argc > 1 ? argv[1] : "";
-    const bool asks = task == "ask" && argc == 7;
-    if (!asks && (task != "answer" || argc != 6)) return fail("unknown arguments");
+    const bool asks = (task == "ask" || task == "send") && argc == 7;
+    if (!asks && ((task != "answer" && task != "receive") || argc != 6)) return fail("unknown arguments");
     const auto key = parse_key(argv[2]);
     if (!key) return fail(key.error().message());
     const std::size_t reply_bytes = std::strtoul(argv[3], nullptr, 10);
@@ -74,17 +86,26 @@ int main(int argc, char** argv) {
     config.bind_host = argv[4];
     config.bind_port = static_cast<std::uint16_t>(asks ? 0 : std::strtoul(argv[5], nullptr, 10));
     Counts counts;
+    if (task == "receive") {
+        config.on_event = [&counts](const EventRecord& record) {
+            if (std::holds_alternative<UserMessage>(record.event)) ++counts.succeeded;
+        };
+    }
     auto node = Memberlist::create(config);
     if (!node) return fail(node.error().message());
     if (asks) {
         const auto joined = node->join(config.bind_host + ':' + argv[5], timeout);
         if (!joined) return fail(joined.error().message());
-        for (auto open = std::strtoul(argv[6], nullptr, 10); open > 0; --open)
-            ask(*node, reply_bytes, counts);
     } else {
         answer(*node, reply_bytes);
     }
-    for (std::string line; std::getline(std::cin, line);)
+    const std::size_t count = asks ? std::strtoul(argv[6], nullptr, 10) : 0;
+    if (task == "ask")
+        for (std::size_t i = 0; i < count; ++i) ask(*node, reply_bytes, counts);
+    const Bytes payload = random_bytes(reply_bytes);
+    for (std::string line; std::getline(std::cin, line);) {
+        if (task == "send") send_batch(*node, payload, count, counts);
         std::cout << counts.succeeded << ' ' << counts.failed << '\n' << std::flush;
+    }
     node->shutdown();
 }

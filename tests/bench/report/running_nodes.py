@@ -2,7 +2,7 @@
 import files
 
 PROGRAMS = ("C++", "Go")
-COLUMNS = (*PROGRAMS, "mixed", "foca", "al8n", "echo")
+COLUMNS = (*PROGRAMS, "mixed", "foca", "al8n", "echo", "chitchat")
 # What a line of the table is about, and where its figures are. The numbers of nodes are those of
 # the full Plan (bench/live/plan.py).
 PEER_LINES = (
@@ -50,7 +50,7 @@ A mixed cluster is half Go:
 
 The times for 100 nodes are medians of four changes; those for a crash vary by seconds. C++ nodes send up to four bytes more per ping and
 ack, because their numbers are unguessable. Go's count from 1, and become as long after 18 hours. That makes about 8 B per second. The bytes
-in the table are from one run, and the cause of the remaining difference is unknown.
+in the table are from one run.
 """
 SIZES = """\
 
@@ -80,6 +80,60 @@ REQUEST_RATES = {"duration": "seconds", "requests per second": "rate", "in the s
                  "share of the rate with 64 B": "share", "failures": "failed"}
 REQUEST_MEMORY = {"caller, early": "caller/early", "caller, at the end": "caller/late",
                   "responder, early": "responder/early", "responder, at the end": "responder/late"}
+DETECTION = """\
+
+## Detection time
+
+`scripts/bench --live --only detection` kills processes with SIGKILL, and measures the time until the last surviving member reports the
+failure. All nodes have LAN settings, and the C++ agents have `--detect-closed-ports true`. A mixed cluster is half Go. Each figure comes from
+11 kills: one in each of 11 clusters of 5 nodes, or about one per second in a cluster that begins with 100. The large clusters with agents
+are about a minute old by then, and the others at least 6 s. Measured on: {machine}.
+
+{table}
+"""
+DETECTION_LINES = (
+    ("5 nodes: median", "detection/small"),
+    ("5 nodes: slowest", "detection/small, slowest"),
+    ("100 nodes: median", "detection/large"),
+    ("100 nodes: slowest", "detection/large, slowest"),
+)
+STREAMS = """\
+
+## Streams and start
+
+`scripts/bench --live --only streams` sends 200 joins at once, each from its own address, to a new seed on one core. The seed lists 5,000
+members with 64 bytes of metadata. A refused join is repeated after a second. While members change, one leaves or changes its metadata about
+every 2 ms, 200 times. Joins and messages use LZW and AES-256. These are medians of three rounds, or of 31 starts, on: {machine}.
+
+{table}
+"""
+STREAMS_LINES = (
+    ("seed: CPU time per join", "streams/join"),
+    ("seed: joins served at the first try", "streams/join, first try"),
+    ("seed while members change: CPU time per join", "streams/changing"),
+    ("seed while members change: joins served at the first try", "streams/changing, first try"),
+    ("`send_reliable` of 64 KiB of random bytes: CPU time of both ends", "streams/reliable"),
+    ("from the agent's start until it has joined: CPU time", "streams/start, cpu"),
+)
+TABLES = """\
+
+## Tables
+
+`scripts/bench --live --only tables` runs 20 nodes with a table, and then 20 of the Rust crate [chitchat](../interop/README.md#rust-peers).
+Both have a gossip interval of 200 ms and no encryption. Chitchat spreads changes only at that interval; tables also send them in between.
+Each node writes 500 entries, with keys of 13 bytes and values of 32 random hexadecimal digits. The times are medians of 21 changes and of
+five newcomers, which stay in the cluster. Bytes count all IP packets, including probes and push/pulls. Measured on: {machine}.
+
+{table}
+"""
+TABLES_LINES = (
+    ("until a change has reached all nodes", "tables/change"),
+    ("from a newcomer's start until it has 10,000 entries", "tables/newcomer"),
+    ("bytes per node and second at rest", "tables/bytes"),
+)
+# For each row: its text, its lines, and the column by which the others are divided.
+COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "streams": (STREAMS, STREAMS_LINES, "Go"),
+               "tables": (TABLES, TABLES_LINES, "chitchat")}
 
 
 def origins(results: dict) -> list[dict]:
@@ -95,12 +149,24 @@ def reference(results: dict) -> str:
     columns = by_column(results)
     text = f"## Running nodes\n\n{table(columns, OTHER_LINES)}\n"
     if measured_sizes(columns):
-        stops = "".join(f"{name} was not measured with {columns[name]['stop']}.\n\n" for name in PROGRAMS if "stop" in columns[name])
+        # The harness's error, in parentheses, stays in the file of figures.
+        stops = "".join(f"{name} was not measured with {columns[name]['stop'].partition(' (')[0]}.\n\n"
+                        for name in PROGRAMS if "stop" in columns[name])
         text += SIZES.format(table=sizes_table(columns), stops=stops)
     if "requests" in results:
         text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], machine=results["requests"]["machine"],
                                 rates=requests_table(columns, REQUEST_RATES), memory=requests_table(columns, REQUEST_MEMORY))
+    for row, (template, lines, baseline) in COMPARISONS.items():
+        if row in results:
+            text += template.format(machine=results[row]["machine"], table=table(columns | ratios(columns, row, baseline), lines))
     return text
+
+
+def ratios(columns: dict, row: str, baseline: str) -> dict[str, dict]:
+    """Returns further columns: the medians of a row divided by the baseline's, except for counts."""
+    divisors = {key: figure["median"] for key, figure in columns[baseline].get(row, {}).items() if figure["unit"] and figure["median"]}
+    return {f"{name} / {baseline}": {row: {key: {"unit": "", "median": column[row][key]["median"] / divisors[key]} for key in divisors}}
+            for name, column in columns.items() if name != baseline and row in column}
 
 
 def section(results):
@@ -128,7 +194,7 @@ def shown(figures, path):
 
 
 def table(columns, wanted):
-    names = [name for name in COLUMNS if any(shown(columns[name], path) for _, path in wanted)]
+    names = [name for name in columns if any(shown(columns[name], path) for _, path in wanted)]
     lines = [f"| | {' | '.join(names)} |", "|---|" + "---:|" * len(names)]
     for label, path in wanted:
         cells = [shown(columns[name], path) for name in names]
