@@ -72,6 +72,10 @@ Result<bool> PushPullDecoder::advance(std::size_t nodes_max) {
     for (; nodes_max > 0 && nodes_left_ > 0 && has_time(); --nodes_max, --nodes_left_) {
         msgpack::read_struct(reader_, message_.nodes.emplace_back());
         if (reader_.has_failed()) return reader_.failure();
+        // No node accepts a name of this length either, and hashing a longer one would stall it.
+        constexpr std::size_t name_bytes_kept = std::size_t{1} << 20;
+        std::string_view& name = message_.nodes.back().name;
+        name = name.substr(0, name_bytes_kept);
     }
     if (nodes_left_ > 0) return false;
     if (reader_.rest().size() < user_state_bytes_) return Errc::truncated;

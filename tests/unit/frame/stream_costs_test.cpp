@@ -71,5 +71,16 @@ TEST_CASE("a ping or an error of many megabytes is refused before it has been ex
     CHECK(read.error().code == Errc::limit_exceeded);
 }
 
+TEST_CASE("a member's name of many megabytes is cut before anything looks it up", "[frame]") {
+    const std::string name(std::size_t{8} << 20, 'x');
+    wire::PushNodeState node{};
+    node.name = name;
+    Bytes message;
+    wire::encode_push_pull_header(false, 1, 0, message);
+    wire::encode_push_node(node, message);
+    const auto decoded = wire::decode_stream_message(message, {}).value();
+    CHECK(std::get<wire::PushPull>(decoded).nodes.at(0).name.size() == name.size() / 8);
+}
+
 }  // namespace
 }  // namespace memberlist::test::stream_costs_test
