@@ -59,7 +59,7 @@ private:
     Partners partners_{context_};
     Pulls pulls_{context_, replicas_};
     News news_{context_, replicas_, partners_};
-    std::map<Ticket, std::uint64_t> compares_;  // open ones, with the run that we knew of the member
+    std::map<Ticket, std::uint64_t> compares_;  // open ones, with the member's run at the time
     std::map<OpId, Sync> syncs_;
 };
 

@@ -55,7 +55,8 @@ def measure(run: Run, load: list[str], seconds: int) -> list[tuple[float, float]
 
 def main(bin_folder: str, dskit_node: str, seconds: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    print("| Ring | CPU in ms/s: dskit | C++ | ratio | private MiB: dskit | C++ |\n|---|---|---|---|---|---|")
+    print("| Ring | dskit's CPU, ms/s | C++ CPU, ms/s | CPU ratio | dskit's private MiB | C++ private MiB |")
+    print("|---|---|---|---|---|---|")
     for name, (kind, load) in ROWS.items():
         with tempfile.TemporaryDirectory() as folder:
             run = prepare(kind, bin_folder, dskit_node, Path(folder) / kind)

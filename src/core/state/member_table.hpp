@@ -39,7 +39,7 @@ struct Member : CompactNode {
     // Declared first, so that they fill the padding of CompactNode.
     bool has_answered = false;            ///< See NodeContext::note_answer().
     bool is_alive_elsewhere : 1 = false;  ///< It is dead here, but a peer has called it alive.
-    bool has_refused : 1 = false;         ///< It has refused a probe, and not answered directly since.
+    bool has_refused : 1 = false;         ///< It has refused a probe, and not answered since.
 
     std::unique_ptr<Suspicion> suspicion;  ///< While the state is suspect; otherwise null.
     TimerId suspicion_timer;
