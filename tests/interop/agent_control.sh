@@ -97,17 +97,17 @@ await b '"event":"topic".*"node":"a".*"topic":"news","payload":"hello"'
 expect "a message to all" 0 "^queued: true$" "$program" broadcast news everybody --control "$socket"
 await b '"payload":"everybody".*"broadcast":true'
 
-table_of_b() { "$program" table "$@" --control "$sockets/agent-${address[b]##*:}.sock"; }
+table_of_b=("$program" --control "$sockets/agent-${address[b]##*:}.sock" table)
 expect "an entry is set" 0 "^set: true$" "$program" table set services web 10.0.0.7 --control "$socket"
-expect "the first read of a table waits for its entries" 0 "^a +web +10.0.0.7$" table_of_b get services web
-expect "the open tables are listed" 0 "^services +1 " table_of_b
+expect "the first read of a table waits for its entries" 0 "^a +web +10.0.0.7$" "${table_of_b[@]}" get services web
+expect "the open tables are listed" 0 "^services +1 " "${table_of_b[@]}"
 "$program" table watch services web --control "$socket" >"$dir/watch.out" & watcher=$!
 within 60 grep -qsF '{"member":"a","key":"web","value":"10.0.0.7"}' "$dir/watch.out" || give_up_on watch "its next line"
 expect "an entry is erased" 0 "^erased: true$" "$program" table erase services web --control "$socket"
-expect "--sync sees that at once" 0 '^\{"entries":\[\]\}$' table_of_b list services --sync --json
+expect "--sync sees that at once" 0 '^\{"entries":\[\]\}$' "${table_of_b[@]}" list services --sync --json
 within 60 grep -qF '"value":null' "$dir/watch.out" || give_up_on watch "its next line"
 kill "$watcher"
-expect "a value that is too long names the limit" 1 "value_bytes is 65536" table_of_b set services web "$(printf '%065537d' 0)"
+expect "a value that is too long names the limit" 1 "value_bytes is 65536" "${table_of_b[@]}" set services web "$(printf '%065537d' 0)"
 
 "$program" events --control "$socket" >"$dir/events.out" & events=$!
 reader_listens() {

@@ -30,6 +30,11 @@ ARGUMENTS = {
     "/v1/force-leave": {"name": "nobody"},
     "/v1/send": {"node": "a", "topic": "news", "text": "hello"},
     "/v1/broadcast": {"topic": "news", "text": "hello"},
+    "/v1/table/set": {"table": "t", "key": "web", "value": "here"},
+    "/v1/table/erase": {"table": "t", "key": "db"},
+    "/v1/table/get": {"table": "t", "key": "web"},
+    "/v1/table/list": {"table": "t"},
+    "/v1/table/watch": {"table": "t"},
     "/v1/keys/install": {"key": "AAAAAAAAAAAAAAAAAAAAAA=="},
     "/v1/keys/use": {"key": "0000000000000000"},
     "/v1/keys/remove": {"key": "0000000000000000"},
@@ -54,7 +59,8 @@ FAILURES = {
     "/v1/respond": 404,
 }
 # The same with --serf: the agent uses no topics, has no keys and no other live member.
-SERF_FAILURES = {"/v1/broadcast": 400, "/v1/send": 400, "/v1/keys": 500, "/v1/reachability": 400}
+SERF_FAILURES = {"/v1/broadcast": 400, "/v1/send": 400, "/v1/keys": 500, "/v1/reachability": 400,
+                 **{path: 400 for path in ARGUMENTS if path.startswith("/v1/table/")}}
 
 
 def send(url, path, method, arguments, timeout):
