@@ -55,3 +55,24 @@ ci --full papers
 holds "a part runs alone" test "$(grep -cE '^(test|lint|ctest) ' calls)" = 1
 ci nosuch
 holds "an unknown part is refused before anything runs" test "$code" = 1 -a ! -e calls
+
+git init -q .
+printf '%s\n' build calls output >.gitignore
+# repeats PROGRAMS: of these three parts, --full runs those that call these programs.
+repeats() {
+    ci --full checks demo packages
+    touch calls
+    [[ "$(grep -oE '^(lint|demo|package)' calls | xargs)" == "$1" ]]
+}
+stub scripts/package "test -e build/repaired"
+holds "--full runs all parts at first" repeats "lint demo package"
+touch build/repaired
+holds "it resumes with the part that failed" repeats package
+holds "then nothing is left" repeats ""
+holds "and it passes" test "$code" = 0
+echo text >README.md
+holds "prose repeats only the parts that read it" repeats "lint package"
+echo code >new.cpp
+holds "code repeats all" repeats "lint demo package"
+ci demo
+holds "without --full, a part always runs" grep -q '^demo' calls
