@@ -386,8 +386,8 @@ struct MEMBERLIST_API Config {
     std::function<bool()> relay_state{};
 
     // --- quick detection of crashes; see docs/guide/sizing.md ---
-    /// Declares a member dead without a suspicion if its host refuses our packets and streams, and
-    /// our helpers cannot reach it either. A quick restart then counts as a failure. No effect with
+    /// Declares a member dead without a suspicion if its host refuses us and a helper with this
+    /// setting, and no helper reaches it. A quick restart then counts as a failure. No effect with
     /// `unreachable_first`, `disable_tcp_pings` or a `transport`, or on systems other than Linux.
     bool detect_closed_ports = false;
 

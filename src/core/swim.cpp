@@ -45,7 +45,7 @@ void Swim::attach_layer(TimePoint now, const LayerConfig& config) {
 void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::PacketMessage& message,
                       Effects& out) {
     const PeerLog::Handling handling(context_.peer_log, from);
-    pings_.on_message(message);
+    pings_.on_message(from, message);
     std::visit(
         Overloaded{
             [&](const wire::Ping& ping) { pings_.on_ping(now, from, ping, out); },
@@ -74,6 +74,7 @@ void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack
     const PendingAck ping = *pending;
     if (ping.purpose == PingPurpose::probe) return prober_.on_ack(now, from, ack, ping, out);
     if (ping.purpose == PingPurpose::leave) return waits_.on_ack(ping.operation);
+    if (ping.purpose == PingPurpose::seed) prober_.on_seed_round_trip(now - ping.sent);
     pings_.on_ack(now, ack.seq_no, ping, out);
 }
 

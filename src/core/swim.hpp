@@ -54,6 +54,7 @@ public:
     void on_joined_alone() { reconnector_.on_joined_alone(); }
     void on_send_failed(const SocketAddress& to, Effects& out) { prober_.on_send_failed(to, out); }
     void on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out) {
+        pings_.on_packet_refused(to, out);
         prober_.on_packet_refused(now, to, out);
     }
     void on_stream_refused(std::uint32_t seq_no) { prober_.on_stream_refused(seq_no); }

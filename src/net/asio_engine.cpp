@@ -100,6 +100,11 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
                                   const std::shared_ptr<Mailbox>& mailbox, EngineConfig& config) {
     if (config.bind.ip.is_unspecified())
         config.bind = listen_address(config.bind, config.advertise, host_addresses());
+    const core::SwimConfig& swim = config.endpoint.swim;
+    if (swim.detect_closed_ports &&
+        (config.transport != nullptr || swim.disable_tcp_pings || swim.unreachable_first))
+        config.log.warn(
+            "detect_closed_ports has no effect with a transport, disable_tcp_pings or unreachable_first");
     if (config.transport != nullptr) {
         auto carrier = std::make_unique<TransportCarrier>(
             std::move(config.transport), config.endpoint.streams, config.transport_packet_bytes, mailbox,
@@ -114,7 +119,7 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
     const SocketAddress bound = sockets->address;
     const std::size_t waiting_max = waiting_streams_max(config.endpoint.streams, os::descriptors_max());
     auto carrier = std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, config.log);
-    if (config.endpoint.swim.detect_closed_ports) carrier->report_refusals();
+    if (swim.detect_closed_ports) carrier->report_refusals();
     return BoundCarrier{std::move(carrier), bound};
 }
 

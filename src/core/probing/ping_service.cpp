@@ -50,12 +50,28 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
     // request.
     const Duration timeout = context_.config.probe_timeout;
     const Duration patience = context_.config.health_as_published ? timeout * 4 / 5 : timeout;
-    const std::uint32_t seq_no = await_ack(now + patience, {.purpose = PingPurpose::relay,
-                                                            .peer = answer_address(request.source, from),
-                                                            .requested_seq_no = request.seq_no,
-                                                            .wants_nack = request.wants_nack});
+    const std::uint32_t seq_no =
+        await_ack(now + patience, {.purpose = PingPurpose::relay,
+                                   .peer = answer_address(request.source, from),
+                                   .requested_seq_no = request.seq_no,
+                                   .wants_nack = request.wants_nack,
+                                   .watched = may_testify_about(request.node) ? target : std::nullopt});
     gossip_.answer(*target, wire::Ping{.seq_no = seq_no, .node = request.node, .source = source_of(context_)},
                    out);
+}
+
+// A member that has outlived a refusal is behind a firewall's rule.
+bool PingService::may_testify_about(std::string_view name) const {
+    const auto id = context_.config.detect_closed_ports ? context_.members.find(name) : std::nullopt;
+    return id && !context_.members[*id].has_refused;
+}
+
+void PingService::on_packet_refused(const SocketAddress& to, Effects& out) {
+    context_.acks.for_each(PingPurpose::relay, [&](PendingAck& ping) {
+        if (ping.watched != to) return;
+        ping.watched.reset();
+        gossip_.send_alone(ping.peer, wire::Nack{.seq_no = refusal_seq_no(ping.requested_seq_no)}, out);
+    });
 }
 
 void PingService::start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path,
@@ -109,8 +125,8 @@ void PingService::verify_by_packet(TimePoint now, MemberId id, Effects& out) {
 bool PingService::ping_seed(TimePoint now, const SocketAddress& seed, Effects& out) {
     const Member* const member = context_.members.find_live(seed);
     if (member == nullptr || !member->has_answered) return false;
-    const std::uint32_t seq_no =
-        await_ack(now + context_.config.probe_timeout, {.purpose = PingPurpose::seed, .peer = seed});
+    const std::uint32_t seq_no = await_ack(now + context_.config.probe_timeout,
+                                           {.purpose = PingPurpose::seed, .sent = now, .peer = seed});
     out.begin_packet(seed, understands_crc(member->versions()));
     out.add_message(wire::Ping{.seq_no = seq_no, .node = member->name(), .source = source_of(context_)});
     return true;
@@ -118,13 +134,15 @@ bool PingService::ping_seed(TimePoint now, const SocketAddress& seed, Effects& o
 
 // The ack has used up a transmission of the seed's user messages, and our application may not pass
 // on what is older than its join. So we only borrow them: another member gets them from us.
-void PingService::read_echo(const wire::PacketMessage& message) {
-    if (const auto* const user = std::get_if<wire::UserData>(&message))
-        wire::encode(*user, borrowed_.emplace_back());
+void PingService::read_echo(const SocketAddress& from, const wire::PacketMessage& message) {
+    const auto* const user = std::get_if<wire::UserData>(&message);
+    if (user != nullptr && echo_) wire::encode(*user, borrowed_.emplace_back());
     const auto* const alive = std::get_if<wire::Alive>(&message);
-    if (alive != nullptr && context_.is_self(alive->node) &&
-        context_.address_in(alive->address.bytes, alive->port) == context_.self_member().address())
-        echo_->lists_us = true;
+    if (alive == nullptr || !context_.is_self(alive->node) ||
+        context_.address_in(alive->address.bytes, alive->port) != context_.self_member().address())
+        return;
+    if (echo_) echo_->lists_us = true;
+    context_.acks.for_each(PingPurpose::seed, [&](PendingAck& ping) { ping.lists_us |= ping.peer == from; });
 }
 
 // Returns the ping's number.
@@ -139,7 +157,7 @@ void PingService::on_ack(TimePoint now, std::uint32_t seq_no, const PendingAck& 
     end(seq_no, {}, now - ping.sent, out);
     if (ping.purpose == PingPurpose::relay)
         gossip_.answer(ping.peer, wire::Ack{.seq_no = ping.requested_seq_no, .payload = {}}, out);
-    if (ping.purpose == PingPurpose::seed) echo_ = JoinEcho{ping.peer};
+    if (ping.purpose == PingPurpose::seed) echo_ = JoinEcho{ping.peer, ping.lists_us};
     if (ping.purpose == PingPurpose::joiner && context_.members.contains(ping.joiner))
         context_.note_answer(ping.joiner, ping.peer);
 }

@@ -15,6 +15,8 @@ namespace memberlist::core {
 
 // A seed's ack to the ping that follows our join. A node gossips about each member that it accepts,
 // and adds gossip to its acks. So our own alive message there spares the seed a second push/pull.
+// A distant seed may have sent all that gossip before the ping arrives, so its packets count from
+// the ping on.
 struct JoinEcho {
     SocketAddress seed;
     bool lists_us = false;
@@ -34,6 +36,8 @@ public:
     void on_ping(TimePoint now, const SocketAddress& from, const wire::Ping& ping, Effects& out);
     void on_indirect_ping(TimePoint now, const SocketAddress& from, const wire::IndirectPing& request,
                           Effects& out);
+    // Tells the nodes on whose behalf we are pinging `to` (Config::detect_closed_ports).
+    void on_packet_refused(const SocketAddress& to, Effects& out);
     void start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
     // We reconnect only to members that have answered us, and a partition may begin before the
     // first probe. It always separates the two ends of some join, so a seed pings its joiner at
@@ -45,8 +49,8 @@ public:
     // Returns false if no member has answered at that address, as behind a load balancer.
     bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out);
     // Sees each message of a packet.
-    void on_message(const wire::PacketMessage& message) {
-        if (echo_) read_echo(message);
+    void on_message(const SocketAddress& from, const wire::PacketMessage& message) {
+        if (echo_ || context_.acks.count(PingPurpose::seed) > 0) read_echo(from, message);
     }
     // The packet ends. Returns the echo that it was, if any.
     std::optional<JoinEcho> end_packet(Effects& out) {
@@ -63,7 +67,8 @@ public:
 
 private:
     bool may_answer(const SocketAddress& from);
-    void read_echo(const wire::PacketMessage& message);
+    bool may_testify_about(std::string_view name) const;
+    void read_echo(const SocketAddress& from, const wire::PacketMessage& message);
     std::uint32_t await_ack(TimePoint deadline, PendingAck ping);
     void end(std::uint32_t seq_no, std::error_code error, Duration round_trip, Effects& out);
 

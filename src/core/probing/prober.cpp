@@ -137,7 +137,9 @@ void Prober::schedule_repeat(TimePoint now) {
 void Prober::on_ack_overdue(TimePoint now, Effects& out) {
     if (!round_) return;
     send_direct_ping(now, context_.next_seq_no(), out);
-    if (!round_->stream_refused) return;
+    // Only helpers with our setting report a refusal, and there may be none.
+    constexpr std::size_t searches_max = 3;
+    if (!round_->stream_refused || (!round_->helper_refused && round_->ping_count > searches_max)) return;
     // No suspicion follows, so a few lost packets must not decide.
     pick_helpers(context_.members[round_->target]);
     ask_helpers(true, out);
@@ -228,10 +230,12 @@ void Prober::on_stream_refused(std::uint32_t seq_no) {
     round_->stream_refused = true;
 }
 
-// Under heavy loss, the helpers' failure proves nothing.
+// Our own refusal may come from a new firewall rule, and the helpers' silence from a pause or from
+// heavy loss.
 bool Prober::has_found_port_closed() const {
     constexpr double loss_max = 0.3;
-    return round_->stream_refused && round_->nacks_received > 0 && context_.answers.loss() < loss_max;
+    return round_->stream_refused && round_->helper_refused && round_->nacks_received > 0 &&
+           context_.answers.loss() < loss_max;
 }
 
 void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
@@ -262,8 +266,10 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
 }
 
 void Prober::on_nack(TimePoint now, const wire::Nack& nack, Effects& out) {
-    if (!round_ || nack.seq_no != round_->seq_no) return;
-    if (++round_->nacks_received < round_->nacks_expected || !has_found_port_closed()) return;
+    if (!round_) return;
+    if (nack.seq_no == round_->seq_no) ++round_->nacks_received;
+    if (nack.seq_no == refusal_seq_no(round_->seq_no)) round_->helper_refused = true;
+    if (round_->nacks_received < round_->nacks_expected || !has_found_port_closed()) return;
     context_.timers.cancel(round_->verdict_timer);
     on_verdict_due(now, out);
 }

@@ -8,7 +8,8 @@
 // when it ends. Not thread-safe.
 //
 // With Config::detect_closed_ports, a refused packet skips the timeout. If the stream is refused,
-// too, the helpers' nacks bring the verdict, and that is death. Go ignores refusals.
+// too, and so is a helper, the helpers' nacks bring the verdict, and that is death. Go ignores
+// refusals.
 #pragma once
 
 #include <array>
@@ -37,6 +38,10 @@ public:
     // `ping` belongs to the current round.
     void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
                 Effects& out);
+    // Spares the first probe a repeat where round trips are long.
+    void on_seed_round_trip(Duration round_trip) {
+        if (!repeats_.timeout()) repeats_.on_round_trip(round_trip);
+    }
     void on_stream_ack(const SocketAddress& dialed);
     // Ignored if the sequence number is not the current round's.
     void on_nack(TimePoint now, const wire::Nack& nack, Effects& out);
@@ -65,6 +70,7 @@ private:
         bool stream_answered = false;
         bool packet_refused = false;
         bool stream_refused = false;
+        bool helper_refused = false;
         TimerId repeat_timer;
         TimerId direct_timer;
         TimerId verdict_timer;

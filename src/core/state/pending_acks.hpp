@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "base/deadline_index.hpp"
@@ -33,9 +34,15 @@ struct PendingAck {
     // Of a relay.
     std::uint32_t requested_seq_no = 0;
     bool wants_nack = false;
+    std::optional<SocketAddress> watched{};  ///< We tell `peer` if this address refuses a packet.
+    bool lists_us = false;                   ///< Of a seed: it has gossiped our alive message to us.
 
     TimerId timeout{};
 };
+
+// A nack with this number says that the target's host has refused the ping that a helper sent for
+// `requested`. Go ignores it, like every number that it does not await.
+constexpr std::uint32_t refusal_seq_no(std::uint32_t requested) { return ~requested; }
 
 class PendingAcks {
 public:
@@ -63,6 +70,14 @@ public:
     PendingAck* find(std::uint32_t seq_no) {
         const auto found = pings_.find(seq_no);
         return found == pings_.end() ? nullptr : &found->second;
+    }
+    // `visit` adds and removes nothing.
+    template <class Visit>
+    void for_each(PingPurpose purpose, Visit visit) {
+        if (count(purpose) == 0) return;
+        for (auto& [seq_no, ping] : pings_) {
+            if (ping.purpose == purpose) visit(ping);
+        }
     }
     const Table& all() const { return pings_; }
     std::size_t count(PingPurpose purpose) const { return counts_[static_cast<std::size_t>(purpose)]; }

@@ -71,11 +71,12 @@ TEST_CASE("a rule that rejects one member's traffic to another kills nobody", "[
     CHECK(all.deaths == 0);
 }
 
-TEST_CASE("a paused member survives if only its packets or only its streams are refused", "[closed ports]") {
+TEST_CASE("a member survives a pause that begins as one other member is first refused", "[closed ports]") {
     Five all(GENERATE(range(1U, 21U)), 5);
     const auto link = GENERATE(sim::LinkProfile{.rejects_packets = true},  // as forged ICMP says
                                sim::LinkProfile{.rejects_packets = true, .dial_hangs_ppm = 1'000'000},
-                               sim::LinkProfile{.dial_refused_ppm = 1'000'000});
+                               sim::LinkProfile{.dial_refused_ppm = 1'000'000},
+                               sim::LinkProfile{.rejects_packets = true, .dial_refused_ppm = 1'000'000});
     all.world().network().set_link(all.host(0), all.host(4), link);
     all.pause_the_last();
     CHECK(all.deaths == 0);
