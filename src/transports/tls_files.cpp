@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <vector>
 
@@ -113,15 +114,29 @@ int is_issued_by(X509_STORE_CTX*, X509* certificate, X509* issuer) {
     return is_signed ? 1 : 0;
 }
 
-// Go's nodes resume no sessions, and an unread ticket would make their close a reset. A client that
-// brings a ticket gets no other, so that it cannot put off its verification for ever.
+constexpr unsigned ticket_request = 58;  // the extension of RFC 9149
+
+// As a client, we ask for one ticket after a full handshake, and for none after a resumed one.
+int request_ticket(SSL* /*connection*/, unsigned /*extension*/, unsigned message, const unsigned char** data,
+                   std::size_t* size, X509* /*certificate*/, std::size_t /*link*/, int* /*alert*/,
+                   void* /*argument*/) {
+    static constexpr std::array<unsigned char, 2> counts{1, 0};
+    *data = counts.data();
+    *size = counts.size();
+    return message == SSL_EXT_CLIENT_HELLO ? 1 : 0;
+}
+
+// Only a client that asks gets a ticket: an unread one turns its close into a reset, which loses
+// what it has written. A client that brings a ticket gets no other, so that it cannot put off its
+// verification for ever.
 int choose_tickets(SSL* connection, int* /*alert*/, void* /*argument*/) {
-    const auto has = [&](unsigned extension) {
-        const unsigned char* data = nullptr;
-        std::size_t size = 0;
+    const unsigned char* data = nullptr;
+    std::size_t size = 0;
+    const auto read = [&](unsigned extension) {
         return SSL_client_hello_get0_ext(connection, extension, &data, &size) == 1;
     };
-    const std::size_t tickets = has(TLSEXT_TYPE_psk_kex_modes) && !has(TLSEXT_TYPE_psk) ? 1 : 0;
+    const std::size_t tickets =
+        !read(TLSEXT_TYPE_psk) && read(ticket_request) && size == 2 && *data > 0 ? 1 : 0;
     return SSL_set_num_tickets(connection, tickets) == 1 ? SSL_CLIENT_HELLO_SUCCESS : SSL_CLIENT_HELLO_ERROR;
 }
 
@@ -132,6 +147,10 @@ bool cache_sessions(SSL_CTX* context) {
     SSL_CTX_sess_set_cache_size(context, TlsCredentials::sessions_max);
     SSL_CTX_set_timeout(context, TlsCredentials::session_time / std::chrono::seconds(1));
     SSL_CTX_set_client_hello_cb(context, choose_tickets, nullptr);
+    // If OpenSSL refuses the extension, our nodes merely resume no sessions with each other.
+    SSL_CTX_add_custom_ext(context, ticket_request,
+                           SSL_EXT_CLIENT_HELLO | SSL_EXT_TLS1_3_ENCRYPTED_EXTENSIONS, request_ticket,
+                           nullptr, nullptr, nullptr, nullptr);
     return SSL_CTX_set_session_id_context(context, &purpose, 1) == 1;
 }
 

@@ -8,21 +8,24 @@ namespace {
 using Time = std::chrono::steady_clock::time_point;
 using Connection = std::unique_ptr<SSL, decltype(&SSL_free)>;
 
-// Shakes hands in memory. Returns whether the session was resumed.
-bool resumes(const TlsContexts& client, SSL* server, const SocketAddress& at, Time now) {
-    const Connection dialed(client.new_connection(&at.ip), SSL_free);
-    const Connection accepted(server, SSL_free);
+void shake_hands_in_memory(const Connection& dialed, const Connection& accepted) {
     BIO* near_end = nullptr;
     BIO* far_end = nullptr;
     REQUIRE(BIO_new_bio_pair(&near_end, 0, &far_end, 0) == 1);
     SSL_set_bio(dialed.get(), near_end, near_end);
     SSL_set_bio(accepted.get(), far_end, far_end);
-    client.offer_session(*dialed, at, now);
     for (int flight = 0; flight < 3; ++flight) {
         SSL_connect(dialed.get());
         SSL_accept(accepted.get());
     }
     REQUIRE(SSL_is_init_finished(dialed.get()) == 1);
+}
+
+bool resumes(const TlsContexts& client, SSL* server, const SocketAddress& at, Time now) {
+    const Connection dialed(client.new_connection(&at.ip), SSL_free);
+    const Connection accepted(server, SSL_free);
+    client.offer_session(*dialed, at, now);
+    shake_hands_in_memory(dialed, accepted);
     char ignored = 0;
     CHECK(SSL_read(dialed.get(), &ignored, 1) < 0);       // takes the tickets
     SSL_set_shutdown(accepted.get(), SSL_SENT_SHUTDOWN);  // as Link does
@@ -67,6 +70,20 @@ TEST_CASE("our server resumes a client's session, but not after it has reloaded 
     CHECK_FALSE(dial());
     CHECK_FALSE(dial());  // this one gets a new ticket
     CHECK(dial());
+}
+
+TEST_CASE("our server leaves nothing unread with a client that has not asked for a ticket") {
+    const Authority ours;
+    const auto server = Tls::create(ours.issue("server")).value();
+    const TlsOptions identity = ours.issue("client");
+    const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> client(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    REQUIRE(SSL_CTX_use_certificate_chain_file(client.get(), identity.certificate_file.c_str()) == 1);
+    REQUIRE(SSL_CTX_use_PrivateKey_file(client.get(), identity.key_file.c_str(), SSL_FILETYPE_PEM) == 1);
+    const Connection dialed(SSL_new(client.get()), SSL_free);
+    const Connection accepted(TlsContexts::of(*server).new_connection(nullptr), SSL_free);
+    shake_hands_in_memory(dialed, accepted);
+    REQUIRE(SSL_is_init_finished(accepted.get()) == 1);
+    CHECK(BIO_ctrl_pending(SSL_get_rbio(dialed.get())) == 0);
 }
 
 }  // namespace
