@@ -49,7 +49,7 @@ struct NodeLimits {
     /// Accepted streams with a push/pull in progress, until the answer is written; 1 to 65535.
     /// At the limit, a new push/pull replaces the oldest one if that has been open for a
     /// second. One source may have at most a quarter of this number. Go: 128, and further ones
-    /// are refused.
+    /// are refused. A small request takes its place only when its answer begins.
     std::size_t push_pulls = 128;
     /// Bytes that all streams together have received but not processed, or written but not
     /// sent; 1 MiB to 64 GiB. Above this limit, an accepted stream is closed. It is chosen in

@@ -126,13 +126,14 @@ void RunningTable::on_request(const TopicRequest& request) {
 
 void RunningTable::take_turn() try {
     has_turn_ = false;
-    tables::Outputs outputs;
     TimePoint due;
     apply([&](TimePoint now) {
-        outputs = core_.advance(now);
+        if (!unsent_) unsent_ = core_.advance(now);
         due = std::max(now, core_.next_deadline());
     });
-    for (const auto& message : outputs.sends) send(message);
+    for (; sent_ < unsent_->sends.size(); ++sent_) send(unsent_->sends[sent_]);
+    const tables::Outputs outputs = *std::exchange(unsent_, std::nullopt);
+    sent_ = 0;
     wake_at(due);
     call_watchers();  // first, so that they are up to date when a sync ends
     report(outputs);

@@ -51,6 +51,9 @@ private:
     const std::size_t packet_bytes_;
     const Result<void> status_;
     std::atomic<bool> has_turn_{false};
+    // Of a turn that has run out of memory. The core awaits a result for each request in them.
+    std::optional<tables::Outputs> unsent_;
+    std::size_t sent_ = 0;
     std::mutex mutex_;  // guards `core_`
     tables::Replicator core_;
     // --- the engine's thread only ---

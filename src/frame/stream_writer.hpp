@@ -1,6 +1,6 @@
 // StreamWriter: puts one encoded message into the bytes of a stream.
 //
-// The layers from the inside out: compression (whenever it is on, even if a small message grows),
+// The layers from the inside out: compression (even if a small message grows by it, as in Go),
 // encryption with its length header, and the label on streams that we dialed. Not thread-safe.
 #pragma once
 
