@@ -1,8 +1,23 @@
 get_directory_property(library_options COMPILE_OPTIONS)
 # Optimizing doubles the time that these files take to compile, and makes no check better.
 add_compile_options($<$<AND:$<CONFIG:Debug>,$<NOT:$<BOOL:${MSVC}>>>:-O0>)
-add_subdirectory(common)
-add_subdirectory(debug)
+# GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+
+# What all programs share. It is one library, so that the large headers are compiled once.
+file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} text/*.cpp files/*.cpp probe/*.cpp cli/*.cpp)
+if(WIN32)
+    list(REMOVE_ITEM sources files/write_back.cpp)
+    list(APPEND sources files/os/windows.cpp)
+else()
+    list(APPEND sources files/os/posix.cpp)
+endif()
+add_library(memberlist_tools_base STATIC ${sources})
+target_include_directories(memberlist_tools_base PUBLIC ${PROJECT_SOURCE_DIR}/tools ${PROJECT_SOURCE_DIR}/src)
+target_link_libraries(memberlist_tools_base
+    PUBLIC memberlist memberlist_transports memberlist_headers::CLI11 nlohmann_json::nlohmann_json OpenSSL::Crypto Asio::Asio
+    PRIVATE memberlist_warnings)
+
 set(programs)
 if(memberlist_builds_agent)
     add_subdirectory(doctor)
@@ -11,6 +26,7 @@ if(memberlist_builds_agent)
     install(FILES agent/memberlist-agent.service DESTINATION lib/systemd/system COMPONENT tools)
 endif()
 if(memberlist_builds_debug)
+    add_subdirectory(debug)
     list(APPEND programs memberlist-debug-codec memberlist-debug-recv memberlist-debug-ping memberlist-debug-members)
 endif()
 if(MEMBERLIST_DEVELOPER_MODE)

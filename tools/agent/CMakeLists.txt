@@ -4,8 +4,8 @@ list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
 add_library(memberlist_tools_agent STATIC ${sources})
 target_include_directories(memberlist_tools_agent PUBLIC ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_agent
-    PUBLIC memberlist_tools_text memberlist_consul nlohmann_json::nlohmann_json
-    PRIVATE memberlist_tools_doctor memberlist_tools_exchange memberlist_warnings memberlist_status
+    PUBLIC memberlist_tools_base memberlist_consul nlohmann_json::nlohmann_json
+    PRIVATE memberlist_tools_doctor memberlist_warnings memberlist_status
         Asio::Asio memberlist_headers::Beast memberlist_headers::Toml Re2::Re2)
 
 # The only file with Boost's Asio, which is slow to compile and is kept apart from standalone Asio.

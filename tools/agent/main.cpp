@@ -10,8 +10,8 @@
 #include "agent/system/error_output.hpp"
 #include "agent/system/process_settings.hpp"
 #include "agent/system/user_signals.hpp"
-#include "common/parser.hpp"
-#include "common/standard_streams.hpp"
+#include "cli/parser.hpp"
+#include "files/standard_streams.hpp"
 
 namespace memberlist::agent {
 namespace {

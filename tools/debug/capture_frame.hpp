@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "common/arrival.hpp"
+#include "dissect/arrival.hpp"
 
 namespace memberlist::tools {
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "common/os/os.hpp"
+#include "files/os/os.hpp"
 #include "memberlist/result.hpp"
 
 namespace memberlist::tools {

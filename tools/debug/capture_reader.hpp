@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "common/arrival.hpp"
 #include "debug/capture_input.hpp"
+#include "dissect/arrival.hpp"
 
 namespace memberlist::tools {
 

@@ -4,9 +4,9 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "common/os/os.hpp"
 #include "debug/capture_handle.hpp"
 #include "debug/ip_headers.hpp"
+#include "files/os/os.hpp"
 #include "os/sockets.hpp"
 #include "wire/big_endian.hpp"
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "common/arrival.hpp"
+#include "dissect/arrival.hpp"
 #include "memberlist/result.hpp"
 
 namespace memberlist::tools {

@@ -3,13 +3,13 @@
 #include <cerrno>
 #include <memory>
 
-#include "common/frame_tree.hpp"
-#include "common/os/os.hpp"
-#include "common/tree_json.hpp"
-#include "common/tree_text.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/hex_text.hpp"
+#include "dissect/frame_tree.hpp"
+#include "dissect/tree_json.hpp"
+#include "dissect/tree_text.hpp"
 #include "files/descriptor.hpp"
+#include "files/os/os.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/encoding.hpp"

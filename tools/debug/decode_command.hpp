@@ -1,7 +1,7 @@
 // memberlist-debug-codec decode: shows one packet or stream as a tree.
 #pragma once
 
-#include "common/command_line.hpp"
+#include "cli/command_line.hpp"
 
 namespace memberlist::tools {
 

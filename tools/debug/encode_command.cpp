@@ -2,12 +2,12 @@
 
 #include <memory>
 
-#include "common/message_kinds.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/encode_form.hpp"
 #include "debug/encode_manual.hpp"
 #include "debug/envelope.hpp"
 #include "debug/hex_text.hpp"
+#include "dissect/message_kinds.hpp"
 #include "memberlist/encoding.hpp"
 #include "wire/compound.hpp"
 #include "wire/encode.hpp"

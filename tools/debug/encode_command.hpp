@@ -2,7 +2,7 @@
 // hexadecimal.
 #pragma once
 
-#include "common/command_line.hpp"
+#include "cli/command_line.hpp"
 
 namespace memberlist::tools {
 

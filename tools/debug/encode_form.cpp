@@ -3,11 +3,11 @@
 #include <limits>
 #include <optional>
 
-#include "common/text_codec.hpp"
 #include "debug/hex_text.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/node.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::tools {
 

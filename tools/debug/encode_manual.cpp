@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "common/message_kinds.hpp"
 #include "debug/codec_name.hpp"
+#include "dissect/message_kinds.hpp"
 
 namespace memberlist::tools {
 

@@ -1,7 +1,7 @@
 // Help texts of memberlist-debug-codec encode: for the command, for each TYPE and for each field.
 #pragma once
 
-#include "common/manual.hpp"
+#include "cli/manual.hpp"
 #include "wire/message.hpp"
 
 namespace memberlist::tools {

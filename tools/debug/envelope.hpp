@@ -1,8 +1,8 @@
 // Envelope: the layers around an encoded message.
 #pragma once
 
-#include "common/nonces.hpp"
 #include "frame/stream_writer.hpp"
+#include "probe/nonces.hpp"
 
 namespace memberlist::tools {
 

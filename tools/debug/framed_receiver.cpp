@@ -3,8 +3,8 @@
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 
-#include "common/stream_extent.hpp"
 #include "debug/receiver.hpp"
+#include "dissect/stream_extent.hpp"
 #include "transports/framing.hpp"
 
 namespace memberlist::tools {

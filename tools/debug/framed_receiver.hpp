@@ -6,7 +6,7 @@
 
 #include <asio/io_context.hpp>
 
-#include "common/arrival.hpp"
+#include "dissect/arrival.hpp"
 #include "transports/inbound.hpp"
 
 namespace memberlist::tools {

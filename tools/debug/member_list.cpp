@@ -4,11 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "common/text_fields.hpp"
-#include "common/text_table.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/node.hpp"
 #include "memberlist/text.hpp"
+#include "text/text_fields.hpp"
+#include "text/text_table.hpp"
 
 namespace memberlist::tools {
 

@@ -4,14 +4,14 @@
 #include <cstdlib>
 #include <ctime>
 
-#include "common/command_line.hpp"
-#include "common/endpoints.hpp"
-#include "common/route_options.hpp"
-#include "common/text_codec.hpp"
+#include "cli/command_line.hpp"
+#include "cli/route_options.hpp"
 #include "debug/member_list.hpp"
-#include "debug/other_transport.hpp"
 #include "debug/ring_list.hpp"
-#include "debug/stream_exchange.hpp"
+#include "probe/endpoints.hpp"
+#include "probe/other_transport.hpp"
+#include "probe/stream_exchange.hpp"
+#include "text/text_codec.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

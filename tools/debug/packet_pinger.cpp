@@ -1,5 +1,5 @@
-#include "debug/packet_socket.hpp"
 #include "debug/pinger.hpp"
+#include "probe/packet_socket.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

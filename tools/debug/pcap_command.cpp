@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <set>
 
-#include "common/arrival_printer.hpp"
 #include "debug/capture_reader.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/stream_assembly.hpp"
+#include "dissect/arrival_printer.hpp"
 
 namespace memberlist::tools {
 

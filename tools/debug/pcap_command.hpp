@@ -1,7 +1,7 @@
 // memberlist-debug-codec pcap: decodes the packets and streams of a capture.
 #pragma once
 
-#include "common/command_line.hpp"
+#include "cli/command_line.hpp"
 
 namespace memberlist::tools {
 

@@ -3,14 +3,14 @@
 #include <csignal>
 #include <limits>
 
-#include "common/command_line.hpp"
-#include "common/endpoints.hpp"
-#include "common/route_options.hpp"
-#include "common/text_codec.hpp"
-#include "debug/other_transport.hpp"
-#include "debug/packet_socket.hpp"
+#include "cli/command_line.hpp"
+#include "cli/route_options.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
+#include "probe/endpoints.hpp"
+#include "probe/other_transport.hpp"
+#include "probe/packet_socket.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::tools {
 namespace {

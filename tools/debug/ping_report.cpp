@@ -2,9 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/coordinate.hpp"
-#include "common/standard_streams.hpp"
-#include "common/tree_text.hpp"
+#include "dissect/coordinate.hpp"
+#include "dissect/tree_text.hpp"
+#include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 
 namespace memberlist::tools {

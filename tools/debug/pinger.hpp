@@ -9,9 +9,9 @@
 #include <asio/steady_timer.hpp>
 #include <memory>
 
-#include "common/nonces.hpp"
 #include "debug/ping_report.hpp"
 #include "memberlist/time.hpp"
+#include "probe/nonces.hpp"
 #include "transports/route.hpp"
 
 namespace memberlist::tools {

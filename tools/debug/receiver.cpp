@@ -3,9 +3,9 @@
 #include <asio/buffer.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "common/endpoints.hpp"
-#include "common/stream_extent.hpp"
+#include "dissect/stream_extent.hpp"
 #include "os/sockets.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::tools {
 

@@ -11,7 +11,7 @@
 #include <functional>
 #include <memory>
 
-#include "common/arrival.hpp"
+#include "dissect/arrival.hpp"
 #include "memberlist/result.hpp"
 #include "wire/limits.hpp"
 

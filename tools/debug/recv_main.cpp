@@ -4,15 +4,15 @@
 #include <csignal>
 #include <limits>
 
-#include "common/arrival_printer.hpp"
-#include "common/command_line.hpp"
-#include "common/endpoints.hpp"
-#include "common/route_options.hpp"
-#include "common/text_codec.hpp"
-#include "common/tree_json.hpp"
+#include "cli/command_line.hpp"
+#include "cli/route_options.hpp"
 #include "debug/capture_writer.hpp"
 #include "debug/framed_receiver.hpp"
 #include "debug/receiver.hpp"
+#include "dissect/arrival_printer.hpp"
+#include "dissect/tree_json.hpp"
+#include "probe/endpoints.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::tools {
 namespace {

@@ -4,9 +4,9 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "common/text_fields.hpp"
-#include "common/text_table.hpp"
 #include "memberlist/text.hpp"
+#include "text/text_fields.hpp"
+#include "text/text_table.hpp"
 
 namespace memberlist::tools {
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <cstdio>
 
-#include "common/message_kinds.hpp"
-#include "common/tree_text.hpp"
+#include "dissect/message_kinds.hpp"
+#include "dissect/tree_text.hpp"
 #include "wire/compound.hpp"
 #include "wire/decode.hpp"
 #include "wire/encode.hpp"

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "common/command_line.hpp"
+#include "cli/command_line.hpp"
 #include "debug/envelope.hpp"
 
 namespace memberlist::tools {

@@ -1,5 +1,5 @@
 #include "debug/pinger.hpp"
-#include "debug/stream_exchange.hpp"
+#include "probe/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

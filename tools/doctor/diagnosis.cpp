@@ -5,11 +5,11 @@
 #include <set>
 #include <utility>
 
-#include "common/alertmanager.hpp"
 #include "doctor/finding_text.hpp"
 #include "doctor/reach_diagnosis.hpp"
 #include "doctor/ring_diagnosis.hpp"
 #include "doctor/view_diagnosis.hpp"
+#include "probe/alertmanager.hpp"
 
 namespace memberlist::tools {
 

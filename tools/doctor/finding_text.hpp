@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "common/text_table.hpp"
 #include "doctor/observations.hpp"
 #include "memberlist/text.hpp"
+#include "text/text_table.hpp"
 
 namespace memberlist::tools {
 

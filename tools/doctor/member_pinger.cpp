@@ -4,8 +4,8 @@
 #include <asio/use_awaitable.hpp>
 
 #include "base/overloaded.hpp"
-#include "common/endpoints.hpp"
 #include "msgpack/writer.hpp"
+#include "probe/endpoints.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::tools {

@@ -10,8 +10,8 @@
 #include <functional>
 #include <map>
 
-#include "debug/packet_socket.hpp"
 #include "doctor/observations.hpp"
+#include "probe/packet_socket.hpp"
 
 namespace memberlist::tools {
 

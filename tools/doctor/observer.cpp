@@ -6,9 +6,9 @@
 #include <ctime>
 #include <random>
 
-#include "common/udp_drops.hpp"
 #include "doctor/member_pinger.hpp"
 #include "doctor/target_survey.hpp"
+#include "probe/udp_drops.hpp"
 
 namespace memberlist::tools {
 

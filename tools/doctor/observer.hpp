@@ -4,7 +4,7 @@
 // or the application's state are large, only some members are asked for theirs.
 //
 // Without UDP, it asks only over streams, so it tries no paths and hears no gossip.
-// debug/packet_socket.hpp says what a packet would cost the members.
+// probe/packet_socket.hpp says what a packet would cost the members.
 #pragma once
 
 #include "doctor/observations.hpp"

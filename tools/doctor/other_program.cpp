@@ -9,7 +9,7 @@
 #include <asio/write.hpp>
 #include <memory>
 
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 #include "wire/message.hpp"
 
 namespace memberlist::tools {

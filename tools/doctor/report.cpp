@@ -5,7 +5,7 @@
 #include <span>
 #include <sstream>
 
-#include "common/text_fields.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::tools {
 

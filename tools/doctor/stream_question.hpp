@@ -3,8 +3,8 @@
 
 #include <asio/awaitable.hpp>
 
-#include "debug/stream_exchange.hpp"
 #include "doctor/observations.hpp"
+#include "probe/stream_exchange.hpp"
 
 namespace memberlist::tools {
 

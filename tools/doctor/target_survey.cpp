@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "common/endpoints.hpp"
-#include "common/route_options.hpp"
-#include "debug/other_transport.hpp"
+#include "cli/route_options.hpp"
 #include "doctor/other_program.hpp"
+#include "probe/endpoints.hpp"
+#include "probe/other_transport.hpp"
 
 namespace memberlist::tools {
 

@@ -6,8 +6,8 @@
 #include <numeric>
 #include <sstream>
 
-#include "common/command_line.hpp"
-#include "common/parser.hpp"
+#include "cli/command_line.hpp"
+#include "cli/parser.hpp"
 #include "sim/experiments/false_deaths.hpp"
 
 namespace {

@@ -15,10 +15,10 @@
 #include <thread>
 
 #include "band.hpp"
-#include "common/command_line.hpp"
-#include "common/parser.hpp"
-#include "common/write_back.hpp"
+#include "cli/command_line.hpp"
+#include "cli/parser.hpp"
 #include "files/small_file.hpp"
+#include "files/write_back.hpp"
 #include "measure.hpp"
 #include "progress.hpp"
 #include "sim/experiments/sizing.hpp"

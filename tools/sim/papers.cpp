@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/seconds.hpp"
-#include "common/command_line.hpp"
-#include "common/parser.hpp"
+#include "cli/command_line.hpp"
+#include "cli/parser.hpp"
 #include "sim/experiments/lifeguard.hpp"
 #include "sim/experiments/news_spread.hpp"
 #include "sim/experiments/swim_group.hpp"

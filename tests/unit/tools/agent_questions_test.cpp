@@ -5,7 +5,7 @@
 #include <asio/write.hpp>
 #include <thread>
 
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

@@ -3,8 +3,8 @@
 
 #include <stdexcept>
 
-#include "common/alertmanager.hpp"
 #include "observation_fixture.hpp"
+#include "probe/alertmanager.hpp"
 #include "serf/config.hpp"
 #include "support/catch.hpp"
 #include "unit/testing/virtual_cluster.hpp"

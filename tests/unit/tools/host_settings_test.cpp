@@ -2,10 +2,10 @@
 #include "agent/node/consul_hints.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/options/serf_config.hpp"
-#include "common/alertmanager.hpp"
-#include "common/text_table.hpp"
 #include "endpoint/seed.hpp"
+#include "probe/alertmanager.hpp"
 #include "serf/core/codec.hpp"
+#include "text/text_table.hpp"
 #include "unit/tools/observation_fixture.hpp"
 
 namespace memberlist::tools::host_settings_test {

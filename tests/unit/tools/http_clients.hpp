@@ -12,8 +12,8 @@
 #include "agent/commands/commands.hpp"
 #include "agent/events/event_feed.hpp"
 #include "agent/http/web_server.hpp"
-#include "common/endpoints.hpp"
 #include "memberlist/testing.hpp"
+#include "probe/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

@@ -1,4 +1,4 @@
-#include "common/line_clock.hpp"
+#include "files/line_clock.hpp"
 
 #include "support/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "common/line_queue.hpp"
+#include "files/line_queue.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

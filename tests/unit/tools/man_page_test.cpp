@@ -1,5 +1,5 @@
 // Help, manual pages and completions, which are all made from the same tables.
-#include "common/man_page.hpp"
+#include "cli/man_page.hpp"
 
 #include <sstream>
 

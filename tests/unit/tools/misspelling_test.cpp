@@ -1,7 +1,7 @@
 // "Did you mean", for the options and commands of all programs.
 #include <CLI/CLI.hpp>
 
-#include "common/arguments.hpp"
+#include "cli/arguments.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::tools::misspelling_test {

@@ -1,7 +1,7 @@
-#include "common/packet_tree.hpp"
+#include "dissect/packet_tree.hpp"
 
-#include "common/tree_json.hpp"
-#include "common/tree_text.hpp"
+#include "dissect/tree_json.hpp"
+#include "dissect/tree_text.hpp"
 #include "support/catch.hpp"
 #include "tree_fixture.hpp"
 

@@ -1,7 +1,7 @@
 // What the tools make of dskit's rings and of the frames of other transports.
-#include "common/frame_tree.hpp"
-#include "common/tree_text.hpp"
 #include "debug/ring_list.hpp"
+#include "dissect/frame_tree.hpp"
+#include "dissect/tree_text.hpp"
 #include "support/catch.hpp"
 #include "support/hex.hpp"
 #include "transports/framing.hpp"

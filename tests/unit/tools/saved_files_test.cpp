@@ -12,11 +12,11 @@
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
-#include "common/text_codec.hpp"
 #include "files/descriptor.hpp"
 #include "files/saved_text.hpp"
 #include "scratch_folder.hpp"
 #include "support/eventually.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent::saved_files {
 namespace {

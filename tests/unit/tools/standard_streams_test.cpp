@@ -1,4 +1,4 @@
-#include "common/standard_streams.hpp"
+#include "files/standard_streams.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

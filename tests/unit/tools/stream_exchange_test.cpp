@@ -1,7 +1,7 @@
 // How the debug tools find a node by its host name.
-#include "debug/stream_exchange.hpp"
+#include "probe/stream_exchange.hpp"
 
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 #include "support/catch.hpp"
 #include "support/eventually.hpp"
 

@@ -1,6 +1,6 @@
-#include "common/stream_extent.hpp"
-#include "common/tree_json.hpp"
-#include "common/tree_text.hpp"
+#include "dissect/stream_extent.hpp"
+#include "dissect/tree_json.hpp"
+#include "dissect/tree_text.hpp"
 #include "support/catch.hpp"
 #include "tree_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "common/text_codec.hpp"
+#include "text/text_codec.hpp"
 
 #include "support/catch.hpp"
 

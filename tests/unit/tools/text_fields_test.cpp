@@ -1,4 +1,4 @@
-#include "common/text_fields.hpp"
+#include "text/text_fields.hpp"
 
 #include <nlohmann/json.hpp>
 #include <set>

@@ -3,9 +3,9 @@
 
 #include <numeric>
 
-#include "common/message_kinds.hpp"
-#include "common/packet_tree.hpp"
 #include "debug/envelope.hpp"
+#include "dissect/message_kinds.hpp"
+#include "dissect/packet_tree.hpp"
 #include "support/hex.hpp"
 #include "wire/compress.hpp"
 

@@ -4,8 +4,8 @@
 #include <fstream>
 
 #include "base/rng.hpp"
-#include "common/tree_json.hpp"
-#include "common/tree_text.hpp"
+#include "dissect/tree_json.hpp"
+#include "dissect/tree_text.hpp"
 #include "frame/packet_reader.hpp"
 #include "frame/stream_reader.hpp"
 #include "support/catch.hpp"

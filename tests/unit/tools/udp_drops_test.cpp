@@ -1,5 +1,5 @@
 // How packets that the kernel dropped are read from /proc/net/udp.
-#include "common/udp_drops.hpp"
+#include "probe/udp_drops.hpp"
 
 #include <sstream>
 

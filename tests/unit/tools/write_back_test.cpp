@@ -1,5 +1,5 @@
 // Files that the agent writes back, as people link, mount and protect them.
-#include "common/write_back.hpp"
+#include "files/write_back.hpp"
 
 #include <fcntl.h>
 #include <sched.h>

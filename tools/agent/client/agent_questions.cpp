@@ -9,7 +9,7 @@
 #include <asio/write.hpp>
 #include <nlohmann/json.hpp>
 
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

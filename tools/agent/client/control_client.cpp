@@ -9,9 +9,9 @@
 #include "agent/http/http_message.hpp"
 #include "agent/options/http_options.hpp"
 #include "agent/system/control_socket.hpp"
-#include "common/endpoints.hpp"
-#include "common/standard_streams.hpp"
+#include "files/standard_streams.hpp"
 #include "os/sockets.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

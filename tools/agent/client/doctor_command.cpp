@@ -7,13 +7,13 @@
 #include "agent/commands/cluster_access.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/system/control_socket.hpp"
-#include "common/command_line.hpp"
-#include "common/endpoints.hpp"
-#include "common/text_codec.hpp"
-#include "debug/packet_socket.hpp"
+#include "cli/command_line.hpp"
 #include "doctor/observer.hpp"
 #include "doctor/report.hpp"
 #include "memberlist/address.hpp"
+#include "probe/endpoints.hpp"
+#include "probe/packet_socket.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -1,7 +1,7 @@
 // The texts around the options in the agent's help.
 #pragma once
 
-#include "common/manual.hpp"
+#include "cli/manual.hpp"
 
 namespace memberlist::agent {
 

@@ -9,7 +9,7 @@
 #include "agent/client/serf_client.hpp"
 #include "agent/system/error_output.hpp"
 #include "base/function_ref.hpp"
-#include "common/standard_streams.hpp"
+#include "files/standard_streams.hpp"
 #include "memberlist/version.hpp"
 
 namespace memberlist::agent {

@@ -7,9 +7,9 @@
 #include <limits>
 #include <tuple>
 
-#include "common/standard_streams.hpp"
-#include "common/text_table.hpp"
+#include "files/standard_streams.hpp"
 #include "memberlist/text.hpp"
+#include "text/text_table.hpp"
 
 namespace memberlist::agent {
 

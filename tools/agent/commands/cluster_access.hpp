@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "common/route_options.hpp"
+#include "cli/route_options.hpp"
 #include "frame/frame_config.hpp"
 #include "memberlist/memberlist.hpp"
 

@@ -9,7 +9,7 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/system/unix_flavors.hpp"
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

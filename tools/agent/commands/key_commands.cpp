@@ -7,11 +7,11 @@
 #include "agent/options/consul_options.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/wiped.hpp"
-#include "common/standard_streams.hpp"
-#include "common/text_codec.hpp"
-#include "common/text_fields.hpp"
+#include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "status/name_text.hpp"
+#include "text/text_codec.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

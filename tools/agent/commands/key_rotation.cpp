@@ -6,10 +6,10 @@
 
 #include "agent/commands/key_commands.hpp"
 #include "agent/options/consul_options.hpp"
-#include "common/standard_streams.hpp"
-#include "common/text_codec.hpp"
+#include "files/standard_streams.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/keyring.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -6,11 +6,11 @@
 #include "agent/node/member_filter.hpp"
 #include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
-#include "common/iso_time.hpp"
-#include "common/text_fields.hpp"
 #include "memberlist/version.hpp"
 #include "status/json.hpp"
 #include "status/name_text.hpp"
+#include "text/iso_time.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

@@ -6,8 +6,8 @@
 
 #include "agent/commands/command_table.hpp"
 #include "agent/node/peer_observations.hpp"
-#include "common/iso_time.hpp"
 #include "memberlist/encoding.hpp"
+#include "text/iso_time.hpp"
 
 namespace memberlist::agent {
 

@@ -2,8 +2,8 @@
 #include "agent/commands/member_selection.hpp"
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_fields.hpp"
-#include "common/standard_streams.hpp"
-#include "common/text_codec.hpp"
+#include "files/standard_streams.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -2,9 +2,9 @@
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_fields.hpp"
 #include "agent/options/flag_values.hpp"
-#include "common/text_codec.hpp"
-#include "common/text_fields.hpp"
 #include "status/name_text.hpp"
+#include "text/text_codec.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

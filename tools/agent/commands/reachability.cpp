@@ -6,10 +6,10 @@
 
 #include "agent/node/member_filter.hpp"
 #include "agent/node/reachability_answers.hpp"
-#include "common/text_table.hpp"
 #include "memberlist/text.hpp"
 #include "serf/rpc/codec.hpp"
 #include "status/name_text.hpp"
+#include "text/text_table.hpp"
 
 namespace memberlist::agent {
 

@@ -2,8 +2,8 @@
 
 #include <charconv>
 
-#include "common/text_fields.hpp"
 #include "serf/consul.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

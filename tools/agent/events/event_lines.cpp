@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "common/iso_time.hpp"
-#include "common/text_fields.hpp"
+#include "text/iso_time.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

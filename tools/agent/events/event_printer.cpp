@@ -4,7 +4,7 @@
 
 #include "agent/events/event_fields.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/text_fields.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

@@ -4,7 +4,7 @@
 #include "agent/events/log_history.hpp"
 #include "agent/http/request_guard.hpp"
 #include "agent/system/tcp_listener.hpp"
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agent/options/consul_options.hpp"
-#include "common/text_fields.hpp"
+#include "text/text_fields.hpp"
 
 namespace memberlist::agent {
 

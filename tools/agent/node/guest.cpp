@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "common/alertmanager.hpp"
+#include "probe/alertmanager.hpp"
 
 namespace memberlist::agent {
 

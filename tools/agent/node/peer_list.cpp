@@ -3,8 +3,8 @@
 #include <asio/io_context.hpp>
 #include <optional>
 
-#include "debug/stream_exchange.hpp"
 #include "memberlist/node.hpp"
+#include "probe/stream_exchange.hpp"
 #include "wire/encode.hpp"
 
 namespace memberlist::agent {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "common/arguments.hpp"
-#include "common/text_codec.hpp"
+#include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -4,10 +4,10 @@
 #include <random>
 
 #include "agent/options/option_row.hpp"
-#include "common/write_back.hpp"
 #include "consul/catalog.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
+#include "files/write_back.hpp"
 
 namespace memberlist::agent {
 

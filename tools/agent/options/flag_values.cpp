@@ -5,12 +5,12 @@
 #include "agent/system/wiped.hpp"
 #include "api/settings.hpp"
 #include "base/go_duration.hpp"
-#include "common/endpoints.hpp"
-#include "common/text_codec.hpp"
 #include "endpoint/seed.hpp"
 #include "memberlist/host_address.hpp"
 #include "memberlist/keyring.hpp"
 #include "memberlist/text.hpp"
+#include "probe/endpoints.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -3,11 +3,11 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "common/json_input.hpp"
-#include "common/write_back.hpp"
 #include "files/small_file.hpp"
+#include "files/write_back.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
+#include "text/json_input.hpp"
 
 namespace memberlist::agent {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "common/key_files.hpp"
+#include "files/key_files.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "serf/member.hpp"

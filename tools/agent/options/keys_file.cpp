@@ -2,7 +2,7 @@
 
 #include <sys/stat.h>
 
-#include "common/key_files.hpp"
+#include "files/key_files.hpp"
 #include "memberlist/keyring.hpp"
 
 namespace memberlist::agent {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "common/text_codec.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

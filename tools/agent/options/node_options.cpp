@@ -2,7 +2,7 @@
 #include "agent/options/keys_file.hpp"
 #include "agent/options/meta_file.hpp"
 #include "agent/options/option_row.hpp"
-#include "common/text_codec.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -8,7 +8,7 @@
 
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/arguments.hpp"
+#include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/host_address.hpp"

@@ -7,9 +7,9 @@
 #include "agent/options/option_row.hpp"
 #include "agent/options/option_sources.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/arguments.hpp"
-#include "common/parser.hpp"
-#include "common/standard_streams.hpp"
+#include "cli/arguments.hpp"
+#include "cli/parser.hpp"
+#include "files/standard_streams.hpp"
 #include "os/process.hpp"
 
 namespace memberlist::agent {

@@ -13,8 +13,8 @@
 #include "agent/options/http_options.hpp"
 #include "agent/options/serf_options.hpp"
 #include "agent/system/stop_request.hpp"
-#include "common/manual.hpp"
-#include "common/route_options.hpp"
+#include "cli/manual.hpp"
+#include "cli/route_options.hpp"
 #include "memberlist/table.hpp"
 #include "memberlist/text.hpp"
 

@@ -4,8 +4,8 @@
 
 #include "agent/options/flag_values.hpp"
 #include "base/go_duration.hpp"
-#include "common/endpoints.hpp"
-#include "common/text_codec.hpp"
+#include "probe/endpoints.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -7,11 +7,11 @@
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
 #include "base/go_duration.hpp"
-#include "common/arguments.hpp"
-#include "common/json_input.hpp"
-#include "common/text_codec.hpp"
+#include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
 #include "serf/settings.hpp"
+#include "text/json_input.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -5,10 +5,10 @@
 #include "agent/options/json_files.hpp"
 #include "agent/options/option_row.hpp"
 #include "agent/system/error_output.hpp"
-#include "common/text_codec.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/text.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

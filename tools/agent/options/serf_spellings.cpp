@@ -5,7 +5,7 @@
 
 #include "agent/options/options.hpp"
 #include "agent/options/serf_config.hpp"
-#include "common/text_codec.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

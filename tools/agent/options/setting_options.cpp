@@ -3,8 +3,8 @@
 
 #include "agent/options/option_row.hpp"
 #include "api/settings.hpp"
-#include "common/text_codec.hpp"
 #include "serf/settings.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

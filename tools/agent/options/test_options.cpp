@@ -1,7 +1,7 @@
 // The options that only tests use.
 #include "agent/options/option_row.hpp"
-#include "common/text_codec.hpp"
 #include "files/small_file.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

@@ -1,7 +1,7 @@
 // --transport and the options for TLS.
 #include "agent/options/option_row.hpp"
 #include "api/settings.hpp"
-#include "common/text_codec.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 

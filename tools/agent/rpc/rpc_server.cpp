@@ -9,7 +9,7 @@
 #include "agent/system/tcp_listener.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

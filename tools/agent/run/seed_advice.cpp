@@ -1,7 +1,7 @@
 #include "agent/run/seed_advice.hpp"
 
 #include "base/logger.hpp"
-#include "debug/other_transport.hpp"
+#include "probe/other_transport.hpp"
 
 namespace memberlist::agent {
 

@@ -5,7 +5,7 @@
 #include "agent/system/error_output.hpp"
 #include "agent/system/tcp_listener.hpp"
 #include "base/logger.hpp"
-#include "common/endpoints.hpp"
+#include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
 

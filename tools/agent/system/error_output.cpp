@@ -5,10 +5,10 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 
-#include "common/iso_time.hpp"
-#include "common/line_queue.hpp"
-#include "common/standard_streams.hpp"
+#include "files/line_queue.hpp"
+#include "files/standard_streams.hpp"
 #include "status/name_text.hpp"
+#include "text/iso_time.hpp"
 
 namespace memberlist::agent {
 

@@ -1,0 +1,75 @@
+#include "probe/endpoints.hpp"
+
+#include <algorithm>
+
+#include "files/saved_text.hpp"
+#include "net/resolver.hpp"
+#include "transports/link.hpp"
+
+namespace memberlist::tools {
+
+asio::ip::udp::endpoint udp_endpoint(const SocketAddress& address) {
+    return {tcp_endpoint(address).address(), address.port};
+}
+
+asio::ip::tcp::endpoint tcp_endpoint(const SocketAddress& address) {
+    return transports::endpoint_of(address);
+}
+
+SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port) {
+    return transports::address_of({ip, port});
+}
+
+Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
+                                           std::uint16_t default_port) {
+    const auto parts = HostPort::parse(text);
+    if (!parts) return parts.error();
+    asio::ip::udp::resolver resolver(io);
+    std::error_code error;
+    const auto found = resolver.resolve(parts->host, "", error);
+    if (error || found.empty()) {
+        return Error{Errc::resolve_failed, "cannot resolve '" + parts->host +
+                                               "': " + (error ? error.message() : "the host has no address")};
+    }
+    std::vector<SocketAddress> addresses;
+    for (const auto& entry : found)
+        addresses.push_back(socket_address(entry.endpoint().address(), parts->port.value_or(default_port)));
+    std::stable_partition(addresses.begin(), addresses.end(),
+                          [](const SocketAddress& any) { return any.ip.is_v4(); });
+    return addresses;
+}
+
+std::vector<std::string> split_seeds(std::string_view text) {
+    std::vector<std::string> seeds;
+    for (std::string_view rest = text; !rest.empty();) {
+        const std::size_t slash = rest.find('/');
+        const std::size_t comma = rest.find(',', slash == rest.npos ? 0 : slash);
+        if (comma == rest.npos && rest == text) break;
+        if (const auto seed = trimmed(rest.substr(0, comma)); !seed.empty()) seeds.emplace_back(seed);
+        rest.remove_prefix(comma == rest.npos ? rest.size() : comma + 1);
+    }
+    if (seeds.empty()) seeds.emplace_back(text);
+    return seeds;
+}
+
+Result<std::vector<SocketAddress>> resolve_nodes(const std::string& text, std::uint16_t default_port) {
+    std::vector<SocketAddress> all;
+    Error failure = Errc::resolve_failed;
+    for (const std::string& one : split_seeds(text)) {
+        const auto seed = endpoint::Seed::parse(one, default_port);
+        if (!seed) return seed.error();
+        const auto found = net::look_up(*seed);
+        if (!found) {
+            const std::string why = found.error().message();
+            failure.detail = "cannot resolve '" + seed->host + "': " + why.substr(0, why.find(';'));
+        }
+        for (const SocketAddress& address : found.value_or(std::vector<SocketAddress>())) {
+            if (std::ranges::count(all, address) == 0) all.push_back(address);
+        }
+    }
+    if (all.empty()) return failure;
+    std::stable_partition(all.begin(), all.end(), [](const SocketAddress& any) { return any.ip.is_v4(); });
+    return all;
+}
+
+}  // namespace memberlist::tools

@@ -1,0 +1,38 @@
+#include "text/json_input.hpp"
+
+#include "files/saved_text.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// The library's message ends with what it has read last, which may be a key.
+std::string syntax_error(std::string_view text, const nlohmann::json::parse_error& error) {
+    const std::size_t at = std::min(error.byte, text.size()) - 1;
+    std::string_view why = error.what();
+    why = why.substr(0, why.find("; last read"));
+    if (const auto dash = why.find(" - "); dash != why.npos) why.remove_prefix(dash + 3);
+    std::string message = line_at(text, at) + ": invalid JSON: ";
+    // They are not skipped, because writing the file back would erase them.
+    if (text[at] == '#' || text[at] == '/') return message + "it cannot have comments";
+    const bool is_closing = text[at] == '}' || text[at] == ']';
+    message += why;
+    if (is_closing && trimmed(text.substr(0, at)).ends_with(',')) message += "; remove the comma before it";
+    return message;
+}
+
+}  // namespace
+
+Result<nlohmann::json> parse_json_text(const std::string& text) {
+    if (trimmed(text).empty())
+        return Error{Errc::invalid_argument, "the file is empty, but must contain JSON"};
+    try {
+        return nlohmann::json::parse(text);
+    } catch (const nlohmann::json::parse_error& error) {
+        return Error{Errc::invalid_argument, syntax_error(text, error)};
+    } catch (const nlohmann::json::out_of_range&) {
+        return Error{Errc::invalid_argument, "contains a number; put the value in quotes"};
+    }
+}
+
+}  // namespace memberlist::tools

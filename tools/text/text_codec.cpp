@@ -1,0 +1,49 @@
+#include "text/text_codec.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+
+#include "base/go_duration.hpp"
+#include "memberlist/keyring.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::tools {
+
+std::optional<std::uint64_t> parse_c_number(const std::string& text) {
+    char* end = nullptr;
+    errno = 0;
+    const std::uint64_t number = std::strtoull(text.c_str(), &end, 0);
+    const bool is_whole = !text.empty() && end == text.c_str() + text.size() && errno == 0;
+    if (is_whole && (number == 0 || text.find('-') == text.npos)) return number;
+    return parse_number<std::uint64_t>(text);  // "08"
+}
+
+Result<Duration> parse_duration(std::string_view text) {
+    // fits a Duration, also counted from now
+    constexpr Duration longest = std::chrono::hours(1'000'000);
+    const auto time = parse_go_duration(text);
+    if (time && *time >= std::chrono::milliseconds(1) && *time <= longest) return *time;
+    return Error{Errc::invalid_argument,
+                 "must be a duration from 1ms to 1000000h, such as 500ms, 1.5s or 1m30s" + but_not(text)};
+}
+
+std::string in_lower_case(std::string_view text) {
+    std::string lower(text);
+    std::transform(lower.begin(), lower.end(), lower.begin(),
+                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+    return lower;
+}
+
+// An absolute path of 32 letters and slashes is base64 of 24 bytes, too.
+bool has_form_of_key(std::string_view text) {
+    return parse_key(text) && (!text.starts_with('/') || text.ends_with('='));
+}
+
+std::string but_not(std::string_view text) {
+    if (has_form_of_key(text)) return ", not <a key>";
+    constexpr std::size_t bytes_shown = 254 + 6;  // the longest DNS name, and a port
+    return text.size() <= bytes_shown ? ", not " + render_text(text, bytes_shown, TextForm::quoted) : "";
+}
+
+}  // namespace memberlist::tools
