@@ -1,4 +1,4 @@
-// The common parts of the debug tools' command lines. Every error is one line on standard error.
+// The common parts of the programs' command lines. Every error is one line on standard error.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -8,8 +8,8 @@
 #include <string>
 
 #include "cli/manual.hpp"
-#include "dissect/packet_tree.hpp"
 #include "files/standard_streams.hpp"
+#include "memberlist/result.hpp"
 
 namespace memberlist::tools {
 
@@ -86,18 +86,5 @@ CLI::Option* add_number(CLI::App& app, const std::string& name, const std::strin
         app, name, value_name, [range](const std::string& text) { return range.parse(text); }, store,
         help + "; " + range.to_string());
 }
-
-// The purpose of the keys.
-enum class KeyUse { decrypt, encrypt, both };
-
-inline constexpr const char* key_variable = "MEMBERLIST_ENCRYPT";
-
-// Adds --label and the agent's options for keys: --encrypt, --keys-file and --keyring-file.
-// --encrypt is repeatable if keys decrypt, and its default is `key_variable` of the environment.
-// `label_help` describes the use and the default of the label.
-void add_security_options(CLI::App& app, TreeOptions& options, KeyUse use, const std::string& label_help);
-
-// The label and keys as a node's configuration, without compression. The first key encrypts.
-frame::FrameConfig frame_config(const TreeOptions& options);
 
 }  // namespace memberlist::tools

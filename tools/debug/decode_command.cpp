@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <memory>
 
+#include "cli/security_options.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/hex_text.hpp"
 #include "dissect/frame_tree.hpp"

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "cli/security_options.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/encode_form.hpp"
 #include "debug/encode_manual.hpp"
@@ -25,7 +26,7 @@ enum class Carriers { packet, stream, both };
 
 // The options that every TYPE has, besides its fields.
 struct Wrapping {
-    TreeOptions security;
+    Security security;
     Envelope envelope;
 };
 

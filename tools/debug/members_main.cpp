@@ -6,6 +6,7 @@
 
 #include "cli/command_line.hpp"
 #include "cli/route_options.hpp"
+#include "cli/security_options.hpp"
 #include "debug/member_list.hpp"
 #include "debug/ring_list.hpp"
 #include "probe/endpoints.hpp"
@@ -20,7 +21,7 @@ namespace {
 constexpr const char* program = "memberlist-debug-members";
 
 struct MembersOptions {
-    TreeOptions security;
+    Security security;
     RouteOptions route;
     std::string target;
     bool json = false;

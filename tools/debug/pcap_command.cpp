@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/security_options.hpp"
 #include "debug/capture_reader.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/stream_assembly.hpp"

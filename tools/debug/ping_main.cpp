@@ -5,6 +5,7 @@
 
 #include "cli/command_line.hpp"
 #include "cli/route_options.hpp"
+#include "cli/security_options.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
 #include "probe/endpoints.hpp"
@@ -20,7 +21,7 @@ using namespace std::chrono_literals;
 constexpr const char* program = "memberlist-debug-ping";
 
 struct PingOptions {
-    TreeOptions security;
+    Security security;
     RouteOptions route;
     std::string target;
     std::string via;

@@ -6,6 +6,7 @@
 
 #include "cli/command_line.hpp"
 #include "cli/route_options.hpp"
+#include "cli/security_options.hpp"
 #include "debug/capture_writer.hpp"
 #include "debug/framed_receiver.hpp"
 #include "debug/receiver.hpp"

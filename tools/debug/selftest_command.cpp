@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "dissect/message_kinds.hpp"
+#include "dissect/packet_tree.hpp"
 #include "dissect/tree_text.hpp"
 #include "wire/compound.hpp"
 #include "wire/decode.hpp"

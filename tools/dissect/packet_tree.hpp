@@ -13,14 +13,13 @@
 #include "dissect/layer.hpp"
 #include "dissect/slice.hpp"
 #include "probe/nonces.hpp"
+#include "probe/security.hpp"
 
 namespace memberlist::tools {
 
 class MessageTree;
 
-struct TreeOptions {
-    std::vector<Bytes> keys;           ///< Tried in this order.
-    std::optional<std::string> label;  ///< Absent: any label is accepted.
+struct TreeOptions : Security {
     wire::Limits limits;
 };
 

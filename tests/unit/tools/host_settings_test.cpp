@@ -1,6 +1,8 @@
 // The tools read and show things as the members of other programs spell them.
+#include <CLI/CLI.hpp>
 #include "agent/node/consul_hints.hpp"
 #include "agent/options/flag_values.hpp"
+#include "agent/options/options.hpp"
 #include "agent/options/serf_config.hpp"
 #include "endpoint/seed.hpp"
 #include "probe/alertmanager.hpp"
@@ -26,9 +28,11 @@ TEST_CASE("seeds may have dskit's prefixes, and commas outside of a node's name"
 
 TEST_CASE("Serf's flags mean the same with two dashes", "[tools]") {
     const auto translated = [](const std::string& dashes) {
+        CLI::App ours;
+        agent::add_agent_options(ours);
         return agent::translate_serf_arguments(
-            {"program", "agent", dashes + "advertise=", dashes + "log-level=info", dashes + "log-level",
-             "debug", dashes + "snapshot=", dashes + "rejoin"});
+            ours, {"program", "agent", dashes + "advertise=", dashes + "log-level=info", dashes + "log-level",
+                   "debug", dashes + "snapshot=", dashes + "rejoin"});
     };
     CHECK(translated("--") == translated("-"));
 }

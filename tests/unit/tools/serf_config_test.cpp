@@ -5,7 +5,9 @@
 
 #include <filesystem>
 
+#include <CLI/CLI.hpp>
 #include "agent/options/option_sources.hpp"
+#include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
 #include "scratch_folder.hpp"
@@ -22,7 +24,9 @@ constexpr const char* gossip_key = "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0";
 
 Words translated(Words words) {
     words.insert(words.begin(), "memberlist-agent");
-    words = translate_serf_arguments(words);
+    CLI::App ours;
+    add_agent_options(ours);
+    words = translate_serf_arguments(ours, words);
     words.erase(words.begin());
     return words;
 }

@@ -8,6 +8,7 @@
 #include "agent/options/flag_values.hpp"
 #include "agent/system/control_socket.hpp"
 #include "cli/command_line.hpp"
+#include "cli/security_options.hpp"
 #include "doctor/observer.hpp"
 #include "doctor/report.hpp"
 #include "memberlist/address.hpp"
@@ -23,7 +24,7 @@ constexpr const char* program = "memberlist-agent doctor";
 
 struct DoctorOptions {
     tools::ObserveOptions observe;
-    tools::TreeOptions security;
+    tools::Security security;
     tools::RouteOptions route;
     std::optional<std::size_t> packet_bytes;
     std::string control;          // empty: not given

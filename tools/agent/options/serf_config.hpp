@@ -36,8 +36,7 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
 
 // Turns `agent` and Serf's flags into our options. `arguments` begin with the program's name. Our
 // own options stay as they are, and so do any other command and its arguments.
-std::vector<std::string> translate_serf_arguments(const std::vector<std::string>& arguments);
-// The same with a parser that has our options already. Adding them takes most of the start.
+// `ours` is a parser with our options.
 std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
                                                   const std::vector<std::string>& arguments);
 

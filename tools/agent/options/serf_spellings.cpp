@@ -90,12 +90,6 @@ private:
 
 }  // namespace
 
-std::vector<std::string> translate_serf_arguments(const std::vector<std::string>& arguments) {
-    CLI::App ours;
-    add_agent_options(ours);
-    return translate_serf_arguments(ours, arguments);
-}
-
 std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
                                                   const std::vector<std::string>& arguments) {
     const bool is_agent = arguments.size() > 1 && arguments[1] == "agent";
