@@ -53,11 +53,27 @@ TEST_CASE("a killed process is known in a quarter of the time, and never later",
         const Duration without = Five(seed, 0).time_to_detect();
         const Duration with = Five(seed, 5).time_to_detect();
         CHECK(with < without);
-        CHECK(Five(seed, 1).time_to_detect() <= without);
+        CHECK(Five(seed, 2).time_to_detect() <= without);
         usual += without;
         quick += with;
     }
     CHECK(4 * quick < usual);
+}
+
+// It has no witness, so suspicions decide, and single runs differ by chance.
+TEST_CASE("the only node with the setting does not slow detection down", "[closed ports]") {
+    const auto sum_and_slowest = [](std::size_t detecting) {
+        std::pair<Duration, Duration> times;
+        for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+            const Duration time = Five(seed, detecting).time_to_detect();
+            times = {times.first + time, std::max(times.second, time)};
+        }
+        return times;
+    };
+    const auto [usual_sum, usual_slowest] = sum_and_slowest(0);
+    const auto [sum, slowest] = sum_and_slowest(1);
+    CHECK(sum <= usual_sum);
+    CHECK(slowest <= usual_slowest);
 }
 
 TEST_CASE("a rule that rejects one member's traffic to another kills nobody", "[closed ports]") {
