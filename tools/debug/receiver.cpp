@@ -117,7 +117,7 @@ void Receiver::start(std::function<void(const Arrival&)> on_arrival) {
     on_arrival_ = std::move(on_arrival);
     datagram_.resize(limits_.datagram_bytes);
     receive();
-    accept();
+    accepts_.emplace(acceptor_, [this] { return accept(); }).resume();
 }
 
 void Receiver::receive() {
@@ -137,14 +137,12 @@ void Receiver::receive() {
 }
 
 // Connections above the limit are closed at once.
-void Receiver::accept() {
-    acceptor_.async_accept([this](std::error_code error, asio::ip::tcp::socket socket) {
-        if (error == asio::error::operation_aborted) return;
-        if (!error && usage_->connections < connections_max) {
-            std::make_shared<Connection>(*this, std::move(socket))->read();
-        }
-        accept();
-    });
+bool Receiver::accept() {
+    std::error_code error;
+    asio::ip::tcp::socket socket = acceptor_.accept(error);
+    if (!error && usage_->connections < connections_max)
+        std::make_shared<Connection>(*this, std::move(socket))->read();
+    return !error;
 }
 
 }  // namespace memberlist::tools

@@ -11,8 +11,11 @@
 #include <functional>
 #include <memory>
 
+#include <asio/steady_timer.hpp>
+#include <optional>
 #include "dissect/arrival.hpp"
 #include "memberlist/result.hpp"
+#include "probe/accept_loop.hpp"
 #include "wire/limits.hpp"
 
 namespace memberlist::tools {
@@ -43,11 +46,12 @@ private:
 
     std::error_code bind(const SocketAddress& address);
     void receive();
-    void accept();
+    bool accept();
 
     asio::io_context& io_;
     asio::ip::udp::socket udp_;
     asio::ip::tcp::acceptor acceptor_;
+    std::optional<AcceptLoop<asio::ip::tcp::acceptor, asio::steady_timer>> accepts_;
     std::function<void(const Arrival&)> on_arrival_;
     wire::Limits limits_;
     Bytes datagram_;

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <thread>
 
+#include <filesystem>
 #include "agent/rpc/rpc_server.hpp"
 #include "memberlist/encoding.hpp"
 #include "serf/rpc/records.hpp"
@@ -214,6 +215,20 @@ TEST_CASE("replies from nobody, which Go's agent may send at the end of a query,
                         [&](const serf::QueryReply& reply) { replies.push_back(reply.kind); }));
     CHECK(replies == std::vector{Kind::ack, Kind::end});
 }
+
+#ifdef __linux__
+TEST_CASE("idle clients of the RPC take no threads", "[tools][loopback]") {
+    const auto threads = [] {
+        return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
+    };
+    const Agent agent;
+    const auto before = threads();
+    std::vector<serf::RpcClient> idle;
+    for (int i = 0; i < 50; ++i) idle.push_back(agent.client());
+    CHECK(eventually([&] { return threads() <= before; }));
+    for (serf::RpcClient& client : idle) CHECK(client.members());
+}
+#endif
 
 TEST_CASE("idle clients of the RPC make room for new ones", "[tools][loopback]") {
     const Agent agent;

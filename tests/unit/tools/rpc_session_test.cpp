@@ -41,7 +41,9 @@ struct Client {
     std::pair<rpc::Value, rpc::Value> next() {
         std::pair<rpc::Value, rpc::Value> message;
         rpc::Reader reader(1'000'000);
-        reader.add(output->take().value());
+        std::optional<Bytes> waiting;
+        REQUIRE(memberlist::test::eventually([&] { return waiting || (waiting = output->take_waiting()); }));
+        reader.add(*waiting);
         CHECK(reader.next(message.first) == Errc::ok);
         if (reader.next(message.second) != Errc::ok) message.second = nullptr;
         return message;
@@ -142,7 +144,7 @@ TEST_CASE("a stream reports the events that its client wants, until it is stoppe
     CHECK(client.error().empty());
     client.session.on_event(deploy);
     client.output->close();
-    CHECK_FALSE(client.output->take());
+    CHECK_FALSE(client.output->take_waiting());
 }
 
 TEST_CASE("a client that does not read loses records, but never the end of a query", "[tools]") {
@@ -151,16 +153,16 @@ TEST_CASE("a client that does not read loses records, but never the end of a que
     output.record({2}, true);
     CHECK(output.dropped() == 88);
     output.answer({3});
-    CHECK(output.take() == Bytes{3});
-    for (int i = 0; i < 512; ++i) CHECK(output.take() == Bytes{1});
-    CHECK(output.take() == Bytes{2});
+    CHECK(output.take_waiting() == Bytes{3});
+    for (int i = 0; i < 512; ++i) CHECK(output.take_waiting() == Bytes{1});
+    CHECK(output.take_waiting() == Bytes{2});
 }
 
 TEST_CASE("answers that wait take a limited number of bytes, and then the client is given up", "[tools]") {
     constexpr std::size_t mebibyte = 1024 * 1024;
     ClientOutput output(std::chrono::milliseconds(0));
     output.answer(Bytes(2 * mebibyte));  // a single one may be larger
-    CHECK(output.take()->size() == 2 * mebibyte);
+    CHECK(output.take_waiting()->size() == 2 * mebibyte);
     output.answer(Bytes(mebibyte - 1));
     output.answer({1});
     CHECK_FALSE(output.is_closed());

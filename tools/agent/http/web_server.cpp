@@ -15,9 +15,11 @@
 #include <list>
 #include <utility>
 
+#include <boost/asio/basic_waitable_timer.hpp>
 #include "agent/http/http_reader.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
+#include "probe/accept_loop.hpp"
 
 namespace memberlist::agent {
 
@@ -253,21 +255,16 @@ void Session::linger(error_code error, std::size_t) {
 class WebServer::Loop {
 public:
     Loop(serf::rpc::Socket socket, Options options)
-        : socket_(std::move(socket)), shared_{std::move(options), [this] { interrupt(); }} {
-        error_code ignored;
-        listener_.non_blocking(true, ignored);
-    }
+        : socket_(std::move(socket)), shared_{std::move(options), [this] { interrupt(); }} {}
     ~Loop() {
         listener_.release();
         for (auto next = shared_.sessions.begin(); next != shared_.sessions.end();) (*next++)->give_up();
     }
 
     void run() {
-        constexpr Clock::duration retry_pause = 50ms;
         for (step(); has_clients_ || !shared_.is_stopping; step()) {
-            const Clock::duration left = due_ - shared_.options.now();
-            if (has_clients_ || queue_ == Queue::waiting) {
-                io_.run_one_for(queue_ == Queue::waiting ? std::min(left, retry_pause) : left);
+            if (has_clients_) {
+                io_.run_one_for(due_ - shared_.options.now());
             } else {
                 io_.run_one();
             }
@@ -286,7 +283,8 @@ public:
     }
 
 private:
-    enum class Queue { unknown, watched, waiting };  // of the clients that are not accepted yet
+    using Listener = io::posix::basic_stream_descriptor<Executor>;
+    using Timer = io::basic_waitable_timer<Clock, io::wait_traits<Clock>, Executor>;
 
     // Makes the next step check all sessions.
     void interrupt() {
@@ -308,26 +306,20 @@ private:
                 due = std::min(due, (*next++)->check(now));
             due_ = std::max(due, shared_.options.now() + 10ms);  // leaves time for the sockets
         }
-        if (queue_ == Queue::waiting && !shared_.is_stopping) admit(now);
-        if (queue_ == Queue::unknown) {
-            listener_.async_wait(listener_.wait_read, [this](error_code) { queue_ = Queue::waiting; });
-            queue_ = Queue::watched;
-        }
+        accepts_.resume();
         has_clients_ = !shared_.sessions.empty();
     }
 
-    void admit(Time now) {
+    bool admit(Time now) {
         if (std::cmp_greater_equal(shared_.sessions.size(), shared_.options.clients_max)) {
             const auto slow = std::find_if(shared_.sessions.begin(), shared_.sessions.end(),
                                            [now](const Session* session) { return session->is_slow(now); });
             if (slow != shared_.sessions.end()) (*slow)->give_up();
-            return;
+            return false;
         }
         // Asio's accept would let event handlers inherit the connection.
         const int client = accept_client(socket_.descriptor());
-        if (client < 0 && errno != EAGAIN) return;  // for example, if too many files are open
-        queue_ = Queue::unknown;
-        if (client < 0) return;
+        if (client < 0) return errno == EAGAIN;
         watch_client(client);
         static_cast<void>(os::limit_unacknowledged(client, 1min));  // fails for Unix sockets
         ClientSocket socket(io_.get_executor());
@@ -335,20 +327,22 @@ private:
             socket.assign({AF_UNSPEC, 0}, client);
         } catch (const std::exception&) {
             ::close(client);
-            return;
+            return true;
         }
         std::make_shared<Session>(shared_, std::move(socket))->start();
+        return true;
     }
 
     const serf::rpc::Socket socket_;
     Shared shared_;
-    Queue queue_ = Queue::unknown;
     Time due_ = Time::min();  // for the next check of the sessions
     std::atomic<bool> has_clients_ = false;
     std::atomic<bool> is_interrupted_ = false;
     io::io_context io_{1};
     const io::executor_work_guard<Executor> work_{io_.get_executor()};
-    io::posix::basic_stream_descriptor<Executor> listener_{io_, socket_.descriptor()};
+    Listener listener_{io_, socket_.descriptor()};
+    tools::AcceptLoop<Listener, Timer> accepts_{
+        listener_, [this] { return !shared_.is_stopping && admit(shared_.options.now()); }};
 };
 
 WebServer::WebServer(serf::rpc::Socket socket, Options options)

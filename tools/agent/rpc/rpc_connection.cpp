@@ -1,15 +1,17 @@
 #include "agent/rpc/rpc_connection.hpp"
 
+#include <poll.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 
 #include <array>
+#include <asio/post.hpp>
 #include <cerrno>
 #include <new>
 #include <utility>
 
 #include "agent/system/error_output.hpp"
 #include "agent/system/unix_flavors.hpp"
+#include "os/sockets.hpp"
 
 namespace memberlist::agent {
 
@@ -19,101 +21,145 @@ namespace {
 constexpr std::chrono::seconds handshake_limit{5};
 // Time to send the last answers before the connection closes.
 constexpr std::chrono::seconds farewell_limit{2};
-constexpr std::size_t bytes_at_once = 16 * 1024;
 
 }  // namespace
 
-RpcConnection::RpcConnection(rpc::Socket socket, RpcAgent& agent)
-    : socket_(std::move(socket)), session_(agent, output_) {
-    set_options();
-    writer_ = std::jthread([this] { write(); });
-    try {
-        reader_ = std::jthread([this] { read(); });
-    } catch (...) {
-        disconnect();  // or else the writer would never end
-        throw;
-    }
+RpcConnection::RpcConnection(asio::io_context& io, asio::ip::tcp::socket socket, RpcAgent& agent,
+                             OnOver on_over)
+    : io_(io), socket_(std::move(socket)), on_over_(std::move(on_over)), session_(agent, output_) {
+    watch_client(descriptor_);
 }
 
 RpcConnection::~RpcConnection() {
     disconnect();
-    reader_.join();
-    writer_.join();
+    if (reader_.joinable()) reader_.join();
     if (const std::size_t dropped = output_->dropped(); dropped > 0)
         complain("a client of --rpc did not read " + std::to_string(dropped) + " records; they were dropped");
+}
+
+// A handler that takes `step` and advances, unless this object is gone.
+template <class Step>
+auto RpcConnection::then(Step step) {
+    return [step, weak = weak_from_this()](auto... results) {
+        const auto self = weak.lock();
+        if (!self) return;
+        step(results...);
+        self->advance();
+    };
+}
+
+// Any thread.
+void RpcConnection::wake() noexcept {
+    try {
+        if (!is_woken_.exchange(true)) asio::post(io_, then([this] { is_woken_ = false; }));
+    } catch (const std::bad_alloc&) {
+        is_woken_ = false;
+        io_.stop();  // needs no memory
+    }
+}
+
+void RpcConnection::advance() {
+    write();
+    if (is_reading_) return;
+    if (reader_.joinable()) reader_.join();
+    if (has_session_ended_) return has_sent_all_ ? on_over_(*this) : watch_time(Limit::farewell);
+    watch_time(Limit::handshake);
+    if (awaits_request_) return;
+    socket_.async_wait(asio::socket_base::wait_read, then([this](std::error_code) { start_reader(); }));
+    awaits_request_ = true;
 }
 
 void RpcConnection::disconnect() {
     is_disconnected_ = true;
     output_->close();
-    const std::lock_guard lock(mutex_);
-    if (!is_over()) socket_.wake();
+    os::interrupt(descriptor_);
 }
 
-void RpcConnection::read() {
+void RpcConnection::watch_time(Limit limit) {
+    if (limit_ == limit) return;
+    timer_.expires_after(limit == Limit::handshake ? handshake_limit : farewell_limit);
+    timer_.async_wait(then([this, limit](std::error_code canceled) {
+        if (canceled || (limit == Limit::handshake && session_.is_accepted())) return;
+        disconnect();
+        if (limit == Limit::handshake)
+            complain("a client of --rpc was disconnected: it has " + std::to_string(handshake_limit.count()) +
+                     " s for the handshake and the key");
+    }));
+    limit_ = limit;
+}
+
+void RpcConnection::start_reader() {
+    awaits_request_ = false;
+    is_reading_ = true;
     try {
-        std::array<std::uint8_t, 4'096> buffer{};
-        const auto deadline = std::chrono::steady_clock::now() + handshake_limit;
-        for (;;) {
-            if (!session_.is_accepted() && std::chrono::steady_clock::now() >= deadline) {
-                complain("a client of --rpc was disconnected: it has " +
-                         std::to_string(handshake_limit.count()) + " s for the handshake and the key");
-                break;
-            }
-            const ssize_t bytes = ::recv(socket_.descriptor(), buffer.data(), buffer.size(), 0);
-            if (bytes < 0 && (errno == EINTR || errno == EAGAIN)) continue;
-            if (bytes <= 0 || !session_.receive(BytesView(buffer).first(static_cast<std::size_t>(bytes))))
-                break;
-        }
-    } catch (const std::bad_alloc&) {
-        complain("out of memory; a client of --rpc was disconnected");
+        reader_ = std::jthread([this] {
+            if (!read_until_quiet()) end_session();
+            is_reading_ = false;
+            wake();
+        });
+    } catch (const std::exception& error) {
+        is_reading_ = false;
+        end_session();
+        complain("cannot start a thread for a client of --rpc: " + std::string(error.what()));
     }
+}
+
+// Returns false if the connection is to be closed.
+bool RpcConnection::read_until_quiet() try {
+    constexpr int quiet_milliseconds = 10;  // so that a busy client keeps its thread
+    std::array<std::uint8_t, 4'096> buffer{};
+    for (pollfd input{.fd = descriptor_, .events = POLLIN, .revents = 0};
+         ::poll(&input, 1, quiet_milliseconds) > 0;) {
+        const ssize_t bytes = ::recv(descriptor_, buffer.data(), buffer.size(), MSG_DONTWAIT);
+        if (bytes <= 0) return bytes < 0 && (errno == EINTR || errno == EAGAIN);
+        if (!session_.receive(BytesView(buffer).first(static_cast<std::size_t>(bytes)))) return false;
+    }
+    return true;
+} catch (const std::bad_alloc&) {
+    complain("out of memory; a client of --rpc was disconnected");
+    return false;
+}
+
+void RpcConnection::end_session() {
     output_->close();
     session_.end();
-    output_->finish(std::chrono::steady_clock::now() + farewell_limit);
-    socket_.wake();  // or else the writer would wait for ever for a client that does not read
-    end_thread();
+    has_session_ended_ = true;
 }
 
 void RpcConnection::write() {
-    try {
-        send_all();
-    } catch (const std::bad_alloc&) {
-        complain("out of memory; a client of --rpc was disconnected");
-        output_->close();
+    if (is_writing_ || has_sent_all_) return;
+    const bool is_closed = output_->is_closed();  // first, or a last message could be missed
+    if (unsent_.empty()) collect_messages();
+    if (unsent_.empty()) {
+        has_sent_all_ = is_closed;
+        if (is_closed) disconnect();
+        return;
     }
-    socket_.wake();
-    end_thread();
+    socket_.async_write_some(asio::buffer(unsent_.data(), unsent_.size()),
+                             then([this](std::error_code error, std::size_t bytes) {
+                                 is_writing_ = false;
+                                 unsent_ = unsent_.subspan(bytes);
+                                 has_sent_all_ = static_cast<bool>(error);
+                                 if (error) disconnect();
+                             }));
+    is_writing_ = true;
 }
 
-void RpcConnection::send_all() {
-    bool is_reading = true;
-    bool has_complained = false;
-    while (auto messages = output_->take()) {
-        // Sent together, because a system call costs as much as an event.
-        while (messages->size() < bytes_at_once) {
-            const auto more = output_->take_waiting();
-            if (!more) break;
-            append(*messages, *more);
-        }
-        is_reading = is_reading && socket_.send(*messages);
-        if (!is_reading) output_->close();
-        if (output_->dropped() > 0 && !std::exchange(has_complained, true))
-            complain("a client of --rpc reads too slowly; records beyond a queue of 1 MiB are dropped");
+// They are sent together, because a system call costs as much as an event.
+void RpcConnection::collect_messages() try {
+    constexpr std::size_t bytes_at_once = 16 * 1024;
+    messages_ = output_->take_waiting().value_or(Bytes());
+    while (!messages_.empty() && messages_.size() < bytes_at_once) {
+        const auto more = output_->take_waiting();
+        if (!more) break;
+        append(messages_, *more);
     }
-}
-
-// The last one closes the socket. Otherwise the system would go on receiving until the next client
-// comes.
-void RpcConnection::end_thread() {
-    const std::lock_guard lock(mutex_);
-    if (--running_threads_ == 0) socket_.close();
-}
-
-void RpcConnection::set_options() const {
-    const timeval limit{.tv_sec = handshake_limit.count(), .tv_usec = 0};
-    ::setsockopt(socket_.descriptor(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    watch_client(socket_.descriptor());
+    unsent_ = messages_;
+    if (output_->dropped() > 0 && !std::exchange(has_complained_, true))
+        complain("a client of --rpc reads too slowly; records beyond a queue of 1 MiB are dropped");
+} catch (const std::bad_alloc&) {
+    disconnect();
+    complain("out of memory; a client of --rpc was disconnected");
 }
 
 }  // namespace memberlist::agent

@@ -1,54 +1,79 @@
-// RpcConnection: one client of the RPC: its socket, and the threads that read and write.
+// RpcConnection: the socket of one client of the RPC, on the server's event loop.
+//
+// Commands block, so a client has a thread while it sends requests. A client that is idle, or only
+// follows streams, has none. All calls come from the loop, except those of session().
 #pragma once
 
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+#include <asio/steady_timer.hpp>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <thread>
 
 #include "agent/rpc/rpc_session.hpp"
-#include "serf/rpc/socket.hpp"
 
 namespace memberlist::agent {
 
-class RpcConnection {
+class RpcConnection : public std::enable_shared_from_this<RpcConnection> {
 public:
-    // `agent` outlives this object.
-    RpcConnection(rpc::Socket socket, RpcAgent& agent);
+    using OnOver = std::function<void(const RpcConnection&)>;
+
+    // `io` and `agent` outlive this object. `on_over` is called when the client has gone and its
+    // command has ended.
+    RpcConnection(asio::io_context& io, asio::ip::tcp::socket socket, RpcAgent& agent, OnOver on_over);
     // Disconnects the client, and waits for its command.
     ~RpcConnection();
     RpcConnection(const RpcConnection&) = delete;
     RpcConnection& operator=(const RpcConnection&) = delete;
 
-    // Accepts no more requests.
+    // Starts whatever is due. Call it at first, and whenever `io` has stopped or thrown.
+    void advance();
+    // Accepts no more requests, and sends what is queued.
     void close() { output_->close(); }
-    // Call after close(). Waits until all queued messages are sent, or until `deadline`.
-    void finish(std::chrono::steady_clock::time_point deadline) { output_->finish(deadline); }
+    bool has_sent_all() const { return has_sent_all_; }
     // Disconnects the client. Does not wait for its command.
     void disconnect();
     bool is_disconnected() const { return is_disconnected_; }
-    // Whether the client has gone. Then the destructor does not wait.
-    bool is_over() const { return running_threads_ == 0; }
     RpcSession& session() { return session_; }
 
 private:
-    void read();
+    enum class Limit : std::uint8_t { none, handshake, farewell };
+
+    template <class Step>
+    auto then(Step step);
+    void wake() noexcept;
+    void watch_time(Limit limit);
+    void start_reader();
+    bool read_until_quiet();
+    void end_session();
     void write();
-    void end_thread();
-    void set_options() const;
-    void send_all();
+    void collect_messages();
 
     // All streams and queries of a client share one queue, so mostly its bytes limit it.
     static constexpr std::size_t queued_records_max = 16'384;
 
-    rpc::Socket socket_;
+    asio::io_context& io_;
+    asio::ip::tcp::socket socket_;
+    const int descriptor_ = socket_.native_handle();  // for the reader
+    asio::steady_timer timer_{io_};
+    const OnOver on_over_;
     const std::shared_ptr<ClientOutput> output_ =
-        std::make_shared<ClientOutput>(ClientOutput::usual_patience, queued_records_max);
+        std::make_shared<ClientOutput>(ClientOutput::usual_patience, queued_records_max, [this] { wake(); });
     RpcSession session_;
-    std::mutex mutex_;  // held to end a thread, and to close the socket or wake it then
-    std::atomic<int> running_threads_{2};
-    std::atomic<bool> is_disconnected_{false};
+    Bytes messages_;
+    BytesView unsent_;           // of `messages_`
+    Limit limit_ = Limit::none;  // for which `timer_` was last set
+    bool awaits_request_ = false;
+    bool is_writing_ = false;
+    bool has_sent_all_ = false;
+    bool has_complained_ = false;
+    bool is_disconnected_ = false;
+    std::atomic<bool> is_woken_{false};
+    std::atomic<bool> is_reading_{false};
+    std::atomic<bool> has_session_ended_{false};
     std::jthread reader_;
-    std::jthread writer_;
 };
 
 }  // namespace memberlist::agent

@@ -6,9 +6,11 @@
 #include <system_error>
 #include <utility>
 
+#include <asio/posix/stream_descriptor.hpp>
 #include "agent/system/tcp_listener.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "agent/system/worker.hpp"
+#include "probe/accept_loop.hpp"
 #include "probe/endpoints.hpp"
 
 namespace memberlist::agent {
@@ -18,6 +20,22 @@ namespace {
 constexpr std::uint16_t usual_port = 7373;  // as in Go
 
 }  // namespace
+
+struct RpcServer::Listener {
+    Listener(RpcServer& server, rpc::Socket bound)
+        : socket(std::move(bound)),
+          watched(server.io_, socket.descriptor()),
+          accepts(watched, [this, &server] { return server.accept(socket); }) {}
+    ~Listener() { watched.release(); }
+
+    const rpc::Socket socket;
+    asio::posix::stream_descriptor watched;
+    tools::AcceptLoop<asio::posix::stream_descriptor, asio::steady_timer> accepts;
+};
+
+RpcServer::RpcServer(rpc::Socket listener, std::size_t clients_max) : clients_max_(clients_max) {
+    listeners_.push_back(std::make_unique<Listener>(*this, std::move(listener)));
+}
 
 Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, bool has_key,
                                                    std::size_t clients_max) {
@@ -30,10 +48,14 @@ Result<std::unique_ptr<RpcServer>> RpcServer::open(const std::string& address, b
                      "Serf's configuration), or use 127.0.0.1"};
     auto listener = listen_on(resolved->front());
     if (!listener) return listener.error();
-    return std::unique_ptr<RpcServer>(new RpcServer(std::move(*listener), clients_max));
+    try {
+        return std::unique_ptr<RpcServer>(new RpcServer(std::move(*listener), clients_max));
+    } catch (const std::system_error& error) {
+        return Error{Errc::bind_failed, error.code().message()};
+    }
 }
 
-std::uint16_t RpcServer::port() const { return bound_address(listener_).port; }
+std::uint16_t RpcServer::port() const { return bound_address(listeners_.front()->socket).port; }
 
 void RpcServer::serve(RpcAgent agent) {
     agent_.emplace(std::move(agent));
@@ -41,28 +63,44 @@ void RpcServer::serve(RpcAgent agent) {
         const std::lock_guard lock(mutex_);
         for (const auto& client : clients_) client->session().on_log_line();
     });
-    threads_.push_back(start_worker([this](const std::stop_token& stop) { accept(listener_, stop); }));
     const IpAddress advertised = agent_->node.list.local_node().address.ip;
-    auto ipv6 = listen_on_ipv6_if_needed(bound_address(listener_), advertised, Families::ipv6_only, "--rpc");
-    if (!ipv6) return;
-    ipv6_listener_.emplace(std::move(*ipv6));
-    threads_.push_back(start_worker([this](const std::stop_token& stop) { accept(*ipv6_listener_, stop); }));
+    const SocketAddress bound = bound_address(listeners_.front()->socket);
+    if (auto ipv6 = listen_on_ipv6_if_needed(bound, advertised, Families::ipv6_only, "--rpc"))
+        listeners_.push_back(std::make_unique<Listener>(*this, std::move(*ipv6)));
+    thread_ = start_worker([this](const std::stop_token& stop) { run(stop); });
+}
+
+// The loop stops or throws if memory runs out, and may have lost a handler then.
+void RpcServer::run(const std::stop_token& stop) {
+    for (io_.restart(); !stop.stop_requested(); io_.restart()) {
+        for (const auto& listener : listeners_) listener->accepts.resume();
+        for (const auto& client : Clients(clients_)) client->advance();
+        io_.run();
+    }
 }
 
 RpcServer::~RpcServer() {
     if (agent_) agent_->node.log->watch(nullptr);
-    for (std::jthread& thread : threads_) thread.request_stop();
-    listener_.wake();
-    if (ipv6_listener_) ipv6_listener_->wake();
-    threads_.clear();
-    std::vector<std::unique_ptr<RpcConnection>> clients;
+    thread_.request_stop();
+    io_.stop();
+    thread_ = {};
+    listeners_.clear();
+    Clients clients;
     {
         const std::lock_guard lock(mutex_);
         clients.swap(clients_);
     }
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
+    io_.restart();
     for (const auto& client : clients) client->close();
-    for (const auto& client : clients) client->finish(deadline);
+    try {
+        for (const auto& client : clients) {
+            while (!client->has_sent_all() && io_.run_one_until(deadline) > 0) {
+            }
+        }
+    } catch (const std::bad_alloc&) {
+        complain("out of memory; clients of --rpc miss their last answers");
+    }
 }
 
 void RpcServer::on_event(const serf::Event& event) {
@@ -70,21 +108,23 @@ void RpcServer::on_event(const serf::Event& event) {
     for (const auto& client : clients_) client->session().on_event(event);
 }
 
-void RpcServer::accept(const rpc::Socket& listener, const std::stop_token& stop) {
-    constexpr std::chrono::milliseconds pause{100};
-    while (!stop.stop_requested()) {
-        rpc::Socket client(accept_client(listener.descriptor()));
-        if (client.is_open()) {
-            add(std::move(client));
-        } else {
-            pause_for(stop, pause);  // for example, if too many files are open
-        }
+// Asio's accept would let event handlers inherit the connection.
+bool RpcServer::accept(const rpc::Socket& listener) {
+    asio::ip::tcp::socket socket(io_);
+    const int client = accept_client(listener.descriptor());
+    if (client < 0) return errno == EAGAIN;
+    try {
+        socket.assign(asio::ip::tcp::v4(), client);  // nothing that we call depends on the family
+    } catch (const std::exception&) {
+        os::close_socket(client);
+        return false;
     }
+    add(std::move(socket));
+    return true;
 }
 
 // Disconnects the oldest client that has not identified itself, whatever it is doing, or else the
 // oldest idle one, or else the oldest that does not read its events. Returns false if all are busy.
-// With the lock.
 bool RpcServer::make_room() {
     const auto disconnect_first = [this](const auto& may_go) {
         const auto found = std::find_if(clients_.begin(), clients_.end(), [&](const auto& client) {
@@ -98,9 +138,7 @@ bool RpcServer::make_room() {
            disconnect_first([](const RpcSession& session) { return session.has_stalled(); });
 }
 
-void RpcServer::add(rpc::Socket client) {
-    const std::lock_guard lock(mutex_);
-    std::erase_if(clients_, [](const auto& connection) { return connection->is_over(); });
+void RpcServer::add(asio::ip::tcp::socket socket) {
     const auto disconnected = static_cast<std::size_t>(std::count_if(
         clients_.begin(), clients_.end(), [](const auto& other) { return other->is_disconnected(); }));
     const bool is_full = clients_.size() - disconnected >= clients_max_;
@@ -111,11 +149,14 @@ void RpcServer::add(rpc::Socket client) {
         complain("--rpc has reached its limit of " + std::to_string(clients_max_) +
                  " clients; it disconnects idle ones, or else new ones");
     if (disconnected >= clients_max_ || (is_full && !make_room())) return;
-    try {
-        clients_.push_back(std::make_unique<RpcConnection>(std::move(client), *agent_));
-    } catch (const std::system_error& error) {
-        complain("cannot start a thread for a client of --rpc: " + std::string(error.what()));
-    }
+    const auto remove = [this](const RpcConnection& over) {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(clients_, [&](const auto& other) { return other.get() == &over; });
+    };
+    const auto client = std::make_shared<RpcConnection>(io_, std::move(socket), *agent_, remove);
+    client->advance();
+    const std::lock_guard lock(mutex_);
+    clients_.push_back(client);
 }
 
 }  // namespace memberlist::agent

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "agent/rpc/rpc_connection.hpp"
+#include "serf/rpc/socket.hpp"
 
 namespace memberlist::agent {
 
@@ -36,21 +37,24 @@ public:
     void on_event(const serf::Event& event);
 
 private:
-    RpcServer(rpc::Socket listener, std::size_t clients_max)
-        : listener_(std::move(listener)), clients_max_(clients_max) {}
-    void accept(const rpc::Socket& listener, const std::stop_token& stop);
-    void add(rpc::Socket client);
+    struct Listener;
+    using Clients = std::vector<std::shared_ptr<RpcConnection>>;
+
+    RpcServer(rpc::Socket listener, std::size_t clients_max);
+    void run(const std::stop_token& stop);
+    bool accept(const rpc::Socket& listener);
+    void add(asio::ip::tcp::socket socket);
     bool make_room();
 
-    const rpc::Socket listener_;
-    // A second socket, because `listener_` is bound before the node has chosen its address.
-    std::optional<rpc::Socket> ipv6_listener_;
     const std::size_t clients_max_;
     std::optional<RpcAgent> agent_;
-    std::mutex mutex_;  // guards the two members below
-    std::vector<std::unique_ptr<RpcConnection>> clients_;
-    bool is_crowded_ = false;            // when the latest client came
-    std::vector<std::jthread> threads_;  // one for each listener
+    asio::io_context io_{1};
+    // IPv6 may need a second one, because the first is bound before the node chooses its address.
+    std::vector<std::unique_ptr<Listener>> listeners_;
+    std::mutex mutex_;  // held by the loop to change `clients_`, and by other threads to read it
+    Clients clients_;
+    bool is_crowded_ = false;  // when the latest client came
+    std::jthread thread_;
 };
 
 }  // namespace memberlist::agent

@@ -22,7 +22,7 @@ bool ClientOutput::answer(Bytes message) {
     } else {
         is_closed_ = true;
     }
-    changed_.notify_all();
+    report_change();
     return is_reading;
 }
 
@@ -37,7 +37,7 @@ void ClientOutput::record(Bytes message, bool is_last) {
     if (is_closed_ || (!is_last && !admit_record())) return;
     record_bytes_ += message.size();
     records_.push_back(std::move(message));
-    changed_.notify_all();
+    report_change();
 }
 
 bool ClientOutput::has_room_for_record() {
@@ -66,16 +66,7 @@ bool ClientOutput::has_stalled() const {
 void ClientOutput::set_paused(bool is_paused) {
     const std::lock_guard lock(mutex_);
     is_paused_ = is_paused;
-    changed_.notify_all();
-}
-
-std::optional<Bytes> ClientOutput::take() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !answers_.empty() || may_take_record() || is_closed_; });
-    std::optional<Bytes> next = take_next();
-    has_ended_ = !next;
-    changed_.notify_all();
-    return next;
+    if (!is_closed_) report_change();
 }
 
 std::optional<Bytes> ClientOutput::take_waiting() {
@@ -102,18 +93,13 @@ std::optional<Bytes> ClientOutput::take_next() {
 
 void ClientOutput::close() {
     const std::lock_guard lock(mutex_);
-    is_closed_ = true;
+    if (!std::exchange(is_closed_, true)) report_change();
     changed_.notify_all();
 }
 
 bool ClientOutput::is_closed() const {
     const std::lock_guard lock(mutex_);
     return is_closed_;
-}
-
-void ClientOutput::finish(std::chrono::steady_clock::time_point deadline) {
-    std::unique_lock lock(mutex_);
-    changed_.wait_until(lock, deadline, [this] { return has_ended_; });
 }
 
 }  // namespace memberlist::agent

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <optional>
 
+#include <functional>
 #include "memberlist/bytes.hpp"
 
 namespace memberlist::agent {
@@ -18,9 +19,11 @@ public:
     static constexpr std::size_t usual_records_max = 512;  // as in Go, for each stream
 
     ClientOutput() = default;
-    // `patience`: how long answer() waits for a client that does not read.
-    explicit ClientOutput(std::chrono::milliseconds patience, std::size_t records_max = usual_records_max)
-        : patience_(patience), records_max_(records_max) {}
+    // `patience`: how long answer() waits for a client that does not read. `on_change` is called,
+    // with our lock, if there may be a new message, and a last time when this object is closed.
+    explicit ClientOutput(std::chrono::milliseconds patience, std::size_t records_max = usual_records_max,
+                          std::function<void()> on_change = {})
+        : patience_(patience), records_max_(records_max), on_change_(std::move(on_change)) {}
 
     // Adds an answer to a request. If too many wait, blocks until the client has read some of them,
     // or closes this object if it does not. Returns false if this call has closed it.
@@ -48,25 +51,25 @@ public:
         ClientOutput& output_;
     };
 
-    // Waits for the next message to send. nullopt: there will be none.
-    std::optional<Bytes> take();
     // Does not wait. nullopt: there is no message.
     std::optional<Bytes> take_waiting();
-    // Accepts no more messages. take() still returns those that wait.
+    // Accepts no more messages. take_waiting() still returns those that wait.
     void close();
     bool is_closed() const;
-    // Waits after close() until all messages have been taken and sent, but not beyond `deadline`.
-    void finish(std::chrono::steady_clock::time_point deadline);
 
 private:
     void set_paused(bool is_paused);
     std::optional<Bytes> take_next();
     bool has_room_for(const Bytes& answer) const;
     bool admit_record();
+    void report_change() const {
+        if (on_change_) on_change_();
+    }
     bool may_take_record() const { return !records_.empty() && !is_paused_; }
 
     const std::chrono::milliseconds patience_ = usual_patience;
     const std::size_t records_max_ = usual_records_max;
+    const std::function<void()> on_change_;
     mutable std::mutex mutex_;  // guards the members below
     std::condition_variable changed_;
     std::deque<Bytes> answers_;
@@ -77,7 +80,6 @@ private:
     bool has_stalled_ = false;
     bool is_paused_ = false;
     bool is_closed_ = false;
-    bool has_ended_ = false;  // take() has returned nullopt
 };
 
 }  // namespace memberlist::agent
