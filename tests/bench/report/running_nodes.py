@@ -38,9 +38,9 @@ OTHER_LINES = (
 SUMMARY = """\
 `scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's, and memory is
 the PSS unless it says private. foca and al8n's memberlist are Rust crates, in [minimal programs](../interop/README.md#rust-peers); the echo
-only answers packets. The idle clusters run at the same time, and the programs answer pings in turns. The last row is a single run, with 64
-bytes of metadata and no compression. foca's program reads one packet per system call, and ours reads batches. The time per ping varies by up
-to a factor of two between turns.
+only answers packets. The idle clusters run at the same time, for five windows of 20 s, and the programs answer pings in turns. The last row
+is a single run, with 64 bytes of metadata and no compression. foca's program reads one packet per system call, and ours reads batches. The
+time per ping varies by up to a factor of two between turns.
 
 {peers}
 
@@ -54,8 +54,10 @@ in the table are from one run.
 """
 SIZES = """\
 
-In the idle clusters below, bytes count whole IP packets. From 300 nodes on, push/pulls are so rare that the 15 s of the measurement miss
-most of them; [the computed figures](performance.md#scale) include them.
+[Performance](performance.md) has the CPU time of an idle node. `scripts/bench --live --only sizes` shows how it changes with the size of
+the cluster, in a separate run; the table gives it relative to each program's smallest cluster. Bytes count whole IP packets. From 300
+nodes on, push/pulls are so rare that the 15 s of the measurement miss most of them;
+[the computed figures](performance.md#scale) include them.
 
 {table}
 
@@ -207,10 +209,16 @@ def measured_sizes(columns):
     return sorted({int(size) for name in PROGRAMS for size in columns[name]["sizes"]})
 
 
+def relative_cpu(sizes: dict, size: str) -> str:
+    smallest = size in sizes and sizes[min(sizes, key=int)]["cpu"]["median"]
+    return f"{sizes[size]['cpu']['median'] / smallest:.2f}" if smallest else ""
+
+
 def sizes_table(columns):
-    lines = ["| nodes | CPU time per node and second, C++ | Go | bytes per node and second, C++ | Go |", "|---:|---:|---:|---:|---:|"]
+    lines = ["| nodes | relative CPU time per node, C++ | Go | bytes per node and second, C++ | Go |", "|---:|---:|---:|---:|---:|"]
     for size in measured_sizes(columns):
-        cells = [shown(columns[name], f"sizes/{size}/{quantity}") for quantity in ("cpu", "bytes") for name in PROGRAMS]
+        cells = [relative_cpu(columns[name]["sizes"], str(size)) for name in PROGRAMS]
+        cells += [shown(columns[name], f"sizes/{size}/bytes") for name in PROGRAMS]
         lines.append(f"| {size:,} | {' | '.join(cells)} |")
     return "\n".join(lines)
 
