@@ -1,12 +1,14 @@
 """A cluster of real nodes on loopback, one of which serves the status page."""
 import json
-import os
 import pathlib
 import re
 import signal
 import subprocess
+import sys
 import tempfile
-import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from processes import ENVIRONMENT, poll, start
 
 GOSSIP_PORT = 7946
 LIMIT = 120  # seconds; other work may slow the nodes down
@@ -18,10 +20,9 @@ class Node:
     def __init__(self, program, name, ip, *options):
         self.name, self.address = name, f"{ip}:{GOSSIP_PORT}"
         self.log = tempfile.TemporaryFile()
-        self.process = subprocess.Popen(
+        self.process = start(
             [program, "--name", name, "--bind", self.address, "--events", "json", *options],
-            env=os.environ | {"MEMBERLIST_SOCKET_DIR": ""},
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log)
+            dies_with_parent=True, env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log)
         first = self.process.stdout.readline()
         if not first:
             raise AssertionError(f"{name} did not start: {self.log_text()}")
@@ -36,10 +37,8 @@ class Node:
 
     def url(self):
         """Where it serves its page."""
-        deadline = time.monotonic() + LIMIT
-        while not (found := re.search(r"serving HTTP on (\S+)", self.log_text())):
-            assert time.monotonic() < deadline, f"{self.name} does not serve HTTP: {self.log_text()}"
-            time.sleep(0.05)
+        found = poll(lambda: re.search(r"serving HTTP on (\S+)", self.log_text()), LIMIT, 0.05)
+        assert found, f"{self.name} does not serve HTTP: {self.log_text()}"
         return f"http://{found[1]}/"
 
     def stop(self, how=signal.SIGKILL):

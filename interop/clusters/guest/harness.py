@@ -1,11 +1,12 @@
 """What the parts of guest.sh share: processes, waiting, counted bytes and figures."""
 
+import contextlib
 import json
 import re
 import socket
 import subprocess
+import sys
 import threading
-import time
 import urllib.request
 from collections import Counter
 from collections.abc import Callable
@@ -13,6 +14,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
+
+sys.path.append(str(Path(__file__).resolve().parents[3] / "tests/support"))
+from processes import kill, poll, start
 
 ADDED = 6
 MESSAGES = 30  # silences or user events
@@ -51,9 +55,9 @@ class Run:
     def start(self, name: str, command: list[str]) -> Path:
         """Starts a program and returns the file with its output."""
         path = self.folder / f"{name}.log"
-        with self.lock, path.open("wb") as log:
+        with self.lock:
             self.pause(0)
-            self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log)
+            self.processes[name] = start(command, path, mode="wb")
         return path
 
     def start_agent(self, name: str, port: int, seeds: list[int], flags: list[str]) -> None:
@@ -69,16 +73,15 @@ class Run:
 
     def wait_until(self, what: str, is_done: Callable[[], bool], seconds: float = 90) -> None:
         """A connection that fails counts as "not yet"."""
-        end = time.monotonic() + seconds
-        while True:
-            try:
-                if is_done():
-                    return
-            except OSError:
-                pass
-            if time.monotonic() >= end:
-                raise TimeoutError(f"timed out waiting until {what}")
-            self.pause(0.2)
+
+        def holds() -> bool:
+            self.pause(0)
+            with contextlib.suppress(OSError):
+                return is_done()
+            return False
+
+        if not poll(holds, seconds, 0.2):
+            raise TimeoutError(f"timed out waiting until {what}")
 
     def count_late(self, gap: float, send: Callable[[int], T], has_arrived: Callable[[T], bool]) -> int:
         """Sends numbered messages `gap` seconds apart, and counts the late or lost ones."""
@@ -95,9 +98,7 @@ class Run:
     def stop(self) -> None:
         with self.lock:
             self.stopped.set()
-        for process in self.processes.values():
-            process.kill()
-            process.wait()
+        kill(*self.processes.values())
 
 
 class SentBytes:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 import kernel
 from nodes import NETWORKS, PORT, Failed
 from plan import Bench, figure
+from processes import start
 from single import KEY, NODE_CORE, SENDER_CORE
 
 PROGRAMS = {"C++": "live_requests", "Go": "rpc-peer"}
@@ -42,8 +43,7 @@ def rate(before: Sample, after: Sample) -> float:
 def running(bench: Bench, kind: str, core: int, *arguments: object) -> Iterator[subprocess.Popen[bytes]]:
     """Yields a process once it is ready."""
     command = ["taskset", "-c", str(core), bench.programs / PROGRAMS[kind], *map(str, arguments)]
-    with (bench.errors.open("ab") as errors,
-          subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors) as process):
+    with start(command, bench.errors, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         try:
             sample(process)
             yield process

@@ -2,11 +2,15 @@
 import itertools
 import json
 import os
+import pathlib
 import re
 import subprocess
+import sys
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import kernel
+from processes import ENVIRONMENT, Failed, kill, start, wait_until
 
 PROGRAMS = {"C++": "memberlist-agent", "Go": "go-peer"}
 RUST_PROGRAMS = {"foca": "foca-peer", "al8n": "al8n-peer"}  # built only where there is Rust
@@ -17,21 +21,6 @@ SEEDS = 8  # the first nodes; every other node joins one of them
 BATCH = 25  # nodes that start at the same time
 # So that no cluster gets packets meant for the one before it.
 NETWORKS = itertools.cycle(range(1, 255))
-# With these, an agent would listen for commands.
-SOCKET_FOLDERS = ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")
-ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in SOCKET_FOLDERS} | {"MEMBERLIST_SOCKET_DIR": ""}
-
-
-class Failed(Exception):
-    """Something could not be measured."""
-
-
-def wait_until(what, condition, limit):
-    end = time.monotonic() + limit
-    while not condition():
-        if time.monotonic() > end:
-            raise Failed(f"not within {limit} s: {what}")
-        time.sleep(0.1)
 
 
 def command(bench, kind, name, host, seed=None):
@@ -49,14 +38,14 @@ class Node:
         self.events = bench.folder / f"{host}.json"
         self.ready_event = b'"event":"joined"' if seed else b'"event":"listening"'
         self.is_ready = False
-        prefix = ["setpriv", "--pdeathsig", "KILL", *(["taskset", "-c", str(core)] if core is not None else [])]
+        prefix = ["taskset", "-c", str(core)] if core is not None else []
         if kind == "C++":
             arguments = [*arguments, *agent_arguments]
         if gate is not None:
             prefix += ["nice", "-n", "19", "sh", "-c", 'read -r _; exec "$@"', "sh"]
-        with self.events.open("wb") as events, bench.errors.open("ab") as errors:
-            self.process = subprocess.Popen([*prefix, *command(bench, kind, name, host, seed), *arguments], env=ENVIRONMENT,
-                                            stdin=gate or stdin, stdout=events, stderr=errors)
+        self.events.write_bytes(b"")
+        self.process = start([*prefix, *command(bench, kind, name, host, seed), *arguments], bench.errors, self.events,
+                             dies_with_parent=True, env=ENVIRONMENT, stdin=gate or stdin)
 
     def check_running(self):
         if self.process.poll() is not None:
@@ -111,10 +100,8 @@ class Cluster:
         return self
 
     def __exit__(self, *_):
+        kill(*(node.process for node in self.nodes))
         for node in self.nodes:
-            node.process.kill()
-        for node in self.nodes:
-            node.process.wait()
             node.events.unlink()
 
     def address(self, i):

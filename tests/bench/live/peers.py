@@ -7,15 +7,9 @@ import subprocess
 import time
 
 import kernel
-from nodes import (
-    PORT,
-    PROGRAMS,
-    RUST_PROGRAMS,
-    Cluster,
-    Failed,
-    wait_until,
-)
+from nodes import PORT, PROGRAMS, RUST_PROGRAMS, Cluster
 from plan import figure
+from processes import Failed, kill, start, wait_until
 from single import KEY, NODE_CORE, PACKETS, PAYLOAD, SENDER, Crowd, send, wire
 
 # Each with the number of pings on their way, and whether they are encrypted.
@@ -30,15 +24,14 @@ class Echo:
         answer = wire.message(wire.ACK, SeqNo=1, Payload=None)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as bound:
             bound.bind((self.host, PORT))
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "taskset", "-c", str(NODE_CORE),
-                                             bench.programs / PACKETS, "echo", str(len(answer))], stdin=bound)
+            self.process = start(["taskset", "-c", str(NODE_CORE), bench.programs / PACKETS, "echo", str(len(answer))],
+                                 dies_with_parent=True, stdin=bound)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
+        kill(self.process)
 
     def cpu_seconds(self):
         return kernel.cpu_seconds(self.process.pid)

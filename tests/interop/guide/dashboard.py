@@ -12,11 +12,12 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.parse
 import urllib.request
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import network
+import processes
 
 HERE = pathlib.Path(__file__).resolve().parent
 DOCS = HERE.parents[2] / "docs"
@@ -49,10 +50,7 @@ def get(address):
 
 
 def wait_until(holds, seconds=90):
-    deadline = time.monotonic() + seconds
-    while not holds() and time.monotonic() < deadline:
-        time.sleep(0.2)
-    return holds()
+    return processes.poll(holds, seconds, 0.2) and holds()
 
 
 def ask(path, **parameters):
@@ -92,9 +90,8 @@ def check_with_prometheus(folder, victim):
     (folder / "alerts.yml").write_text(re.sub(r"\bfor: \d+m", "for: 1s", (DOCS / "alerts.yml").read_text()))
     (folder / "dashboard.yml").write_text(json.dumps(dashboard_rules()))
     (folder / "prometheus.yml").write_text(CONFIGURATION)
-    with open(folder / "prometheus.log", "w") as log:
-        prometheus = subprocess.Popen(["prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data"],
-                                      stdout=log, stderr=log)
+    prometheus = processes.start(["prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data"],
+                                 folder / "prometheus.log")
     scraped = wait_until(lambda: len(ask("query", query='memberlist_node_instances{node_state="alive"} == 3').get("result", [])) == 3)
     report("Prometheus reads three members, which list each other", "" if scraped else (folder / "prometheus.log").read_text()[-1000:])
     wait_until(lambda: rules() and all(rule["health"] != "unknown" for rule in rules()))
@@ -103,8 +100,7 @@ def check_with_prometheus(folder, victim):
     report(f"no alert fires in {EVALUATIONS} evaluations in a row", wait_for_silence())
     victim.kill()
     report("an alert fires when a member is killed", "" if wait_until(lambda: "MemberlistMemberFailed" in alerts()) else "it does not")
-    prometheus.kill()
-    prometheus.wait()
+    processes.kill(prometheus)
 
 
 def rules():
@@ -146,10 +142,9 @@ def main():
     network.enter()
     with tempfile.TemporaryDirectory(prefix="dashboard.") as name:
         folder = pathlib.Path(name)
-        with open(folder / "agents.log", "w") as log:
-            agents = [subprocess.Popen([options.bin / "memberlist-agent", "--name", str(host), "--bind", f"127.0.0.{host}", "--join",
-                                        "127.0.0.1", "--http", f"127.0.0.{host}:8080", *(["--serf"] if options.serf else [])],
-                                       stdout=log, stderr=log) for host in (1, 2, 3)]
+        agents = [processes.start([options.bin / "memberlist-agent", "--name", str(host), "--bind", f"127.0.0.{host}", "--join",
+                                   "127.0.0.1", "--http", f"127.0.0.{host}:8080", *(["--serf"] if options.serf else [])],
+                                  folder / "agents.log") for host in (1, 2, 3)]
         wait_until(lambda: 'node_state="alive"} 3' in get("127.0.0.1:8080/metrics"))
         metrics = get("127.0.0.1:8080/metrics")
         if options.part == "metrics":

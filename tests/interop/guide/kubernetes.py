@@ -11,22 +11,20 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.error
 import urllib.request
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import network
+import processes
 
 MANIFEST = pathlib.Path(__file__).resolve().parents[3] / "docs/guide/kubernetes.yaml"
 
 
 def wait_until(what, holds, seconds=40):
     """Waits until it holds, and says so; ends the test if it does not."""
-    deadline = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > deadline:
-            sys.exit(f"FAILED  {what}")
-        time.sleep(0.2)
+    if not processes.poll(holds, seconds, 0.2):
+        sys.exit(f"FAILED  {what}")
     print(f"ok      {what}", flush=True)
 
 
@@ -90,10 +88,9 @@ class Pod:
             source = secret.folder if "secret" in volumes[mount["name"]] else empty_folder(folder, user["fsGroup"])
             script += f" && mkdir {mount['mountPath']} && mount --bind {source} {mount['mountPath']}"
         self.log = folder / f"{name}.log"
-        with open(self.log, "a") as log:
-            self.process = subprocess.Popen(
-                ["ip", "netns", "exec", self.space, "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c",
-                 script + ' && exec "$@"', "sh", *self.as_user, *self.container["command"], *arguments], stdout=log, stderr=log)
+        self.process = processes.start(
+            ["ip", "netns", "exec", self.space, "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c",
+             script + ' && exec "$@"', "sh", *self.as_user, *self.container["command"], *arguments], self.log)
 
     def crash(self):
         """Ends all processes of the pod at once. Its address is gone, too."""

@@ -38,7 +38,9 @@ import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import network
+import processes
 
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
 GUIDE = PROJECT / "docs/guide"
@@ -66,9 +68,7 @@ class Shell:
         self.folder = tempfile.mkdtemp(prefix="transcript.")
         for program in programs.glob("example_*"):
             os.symlink(program, f"{self.folder}/{program.name.removeprefix('example_')}")
-        environment = {name: value for name, value in os.environ.items() if name not in ("RUNTIME_DIRECTORY", "XDG_RUNTIME_DIR")}
-        environment["MEMBERLIST_SOCKET_DIR"] = ""
-        environment["PATH"] = f"{programs}:{PROJECT}/build:{environment['PATH']}"
+        environment = processes.ENVIRONMENT | {"PATH": f"{programs}:{PROJECT}/build:{os.environ['PATH']}"}
         self.process = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
                                         cwd=self.folder, env=environment, start_new_session=True)
 
@@ -88,11 +88,8 @@ class Shell:
 
     def wait_until(self, condition: str) -> None:
         """Waits until this shell command succeeds."""
-        deadline = time.monotonic() + SECONDS
-        while not self.run(f"if {{ {condition}; }} >/dev/null 2>&1; then echo yes; fi").endswith("yes\n"):
-            if time.monotonic() > deadline:
-                raise RuntimeError(f"not within {SECONDS} s: {condition}")
-            time.sleep(0.05)
+        command = f"if {{ {condition}; }} >/dev/null 2>&1; then echo yes; fi"
+        processes.wait_until(condition, lambda: self.run(command).endswith("yes\n"), SECONDS, pause=0.05)
 
     def run_and_wait(self, command: str) -> str:
         """Also waits for what has happened by the time that a reader types the next command."""

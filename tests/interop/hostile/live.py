@@ -8,10 +8,14 @@ import random
 import signal
 import socket
 import subprocess
+import sys
 import threading
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+import processes
 import wire
+from processes import Failed
 
 PAGE = os.sysconf("SC_PAGE_SIZE")
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -23,10 +27,6 @@ HANG = 180  # seconds after which a wait ends with --counts
 PORTS = range(20000, 32000)
 
 counts_only = False  # --counts
-
-
-class Failed(Exception):
-    """A promise was broken."""
 
 
 class PortTaken(Failed):
@@ -44,18 +44,11 @@ def volume(full: int, divisor: int = 100) -> int:
 
 
 def becomes_true(condition, limit=PATIENCE):
-    end = time.monotonic() + limit
-    while not condition():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.02)
-    return True
+    return bool(processes.poll(condition, limit, 0.02))
 
 
 def wait_until(what, condition, limit=PATIENCE):
-    limit = patience(limit)
-    if not becomes_true(condition, limit):
-        raise Failed(f"{what}: not within {limit} s")
+    processes.wait_until(what, condition, patience(limit), pause=0.02)
 
 
 def at_least_one(count):
@@ -99,12 +92,11 @@ class Agent:
         self.may_read.set()
         self.port = None
         self.log = pathlib.Path(folder, (log or name) + ".log")
-        with self.log.open("wb") as written:
-            self.process = subprocess.Popen(
-                [*(["prlimit", *limits] if limits else []), program, "--name", name, "--bind", f"{host}:{port}",
-                 *([] if "--profile" in arguments else ["--profile", "local"]), "--events", "json", "--log-level", "warn",
-                 "--stats-every", f"{int(STATS_EVERY * 1000)}ms", *arguments],
-                stdout=subprocess.PIPE, stderr=stderr or written)
+        self.process = processes.start(
+            [*(["prlimit", *limits] if limits else []), program, "--name", name, "--bind", f"{host}:{port}",
+             *([] if "--profile" in arguments else ["--profile", "local"]), "--events", "json", "--log-level", "warn",
+             "--stats-every", f"{int(STATS_EVERY * 1000)}ms", *arguments],
+            self.log, mode="wb", dies_with_parent=True, stdout=subprocess.PIPE, **({"stderr": stderr} if stderr else {}))
         self.reader = threading.Thread(target=self.read_events, daemon=True)
         self.reader.start()
         wait_until(f"{name} listens", lambda: self.port is not None or self.process.poll() is not None)
@@ -213,9 +205,7 @@ class Agent:
         self.stop()
 
     def stop(self):
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
+        processes.kill(self.process)
         self.reader.join(5)
         self.process.stdout.close()
 

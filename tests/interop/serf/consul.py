@@ -129,8 +129,7 @@ def main():
         return 1
     finally:
         for node in nodes:
-            if node.process and node.process.poll() is None:
-                node.kill()
+            node.kill()
     if not options.keep:
         shutil.rmtree(folder)
     print("PASS")

@@ -90,8 +90,7 @@ def main(bin_folder, program):
             return 1
         finally:
             for node in (client, server):
-                if node.process:
-                    node.kill()
+                node.kill()
     print("services: ok")
     return 0
 

@@ -85,8 +85,7 @@ def main() -> int:
             print(f"FAIL: {failure}")
             return 1
         finally:
-            if node.process:
-                node.kill()
+            node.kill()
     if code == 0:
         print("PASS")
     return code

@@ -6,15 +6,16 @@ import pathlib
 import signal
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from typing import TypeVar
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+import processes
+from processes import Failed
+
 T = TypeVar("T")
-
-
-class Failed(Exception):
-    """Something that must hold does not."""
 
 
 def checks_bounds() -> bool:
@@ -49,15 +50,7 @@ free_port.claims = []
 
 
 def wait_until(what, is_true, seconds=20):
-    """Waits until `is_true()` returns something true, and returns that."""
-    seconds, pause = patience(seconds), 0.1
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        if result := is_true():
-            return result
-        time.sleep(pause)
-        pause = min(1.5 * pause, 0.5)  # most conditions start a process
-    raise Failed(f"not within {seconds} s: {what}")
+    return processes.wait_until(what, is_true, patience(seconds), longest_pause=0.5)  # most conditions start a process
 
 
 def attempt(check: Callable[[], T]) -> T:
@@ -90,8 +83,7 @@ class Node:
         self.process = None
 
     def launch(self, command, **options):
-        with open(f"{self.files}.out", "ab") as output, open(f"{self.files}.log", "ab") as log:
-            self.process = subprocess.Popen(command, stdout=output, stderr=log, **options)
+        self.process = processes.start(command, f"{self.files}.log", f"{self.files}.out", **options)
 
     def await_answer(self, command):
         """A node that is going to end by itself may do so before it has answered."""
@@ -100,8 +92,8 @@ class Node:
 
     def kill(self):
         """Ends the process at once, as a crash would."""
-        self.process.kill()
-        self.process.wait()
+        if self.process:
+            processes.kill(self.process)
 
     def log(self):
         return "".join(pathlib.Path(f"{self.files}.{part}").read_text(errors="replace") for part in ("out", "log"))

@@ -120,8 +120,7 @@ def main():
         return 1
     finally:
         for node in nodes:
-            if node.process:
-                node.kill()
+            node.kill()
     shutil.rmtree(folder)
     print("PASS")
     return 0

@@ -69,8 +69,7 @@ class Cluster:
 
     def stop(self):
         for node in self.nodes:
-            if node.process and node.process.poll() is None:
-                node.kill()
+            node.kill()
 
 
 def run(name, options):
