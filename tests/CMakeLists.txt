@@ -10,8 +10,8 @@ include(Tests)
 # Optimizing the tests' own code takes longer than running it.
 add_compile_options($<$<CONFIG:Debug>:-O0>)
 
-# In larger batches, the names of the tests' helpers clash.
-set(MEMBERLIST_JOINED_FILES 12)
+# Tests are longer than the product's files.
+set(MEMBERLIST_JOINED_FILES 25)
 
 # ThreadSanitizer is slow and finds nothing in a single thread. Its preset therefore leaves out the
 # tests of the sans-IO protocol, and the differential test, whose second thread only feeds Go's
@@ -36,4 +36,9 @@ add_subdirectory(page)
 add_subdirectory(interop)
 if(tests_one_thread)  # It looks for tests of all kinds.
     add_subdirectory(conformance)
+endif()
+
+if(tests_one_thread)
+    # In larger batches, the names of their helpers clash.
+    set_target_properties(unit_core sim_tests PROPERTIES MEMBERLIST_JOINED_FILES 12)
 endif()

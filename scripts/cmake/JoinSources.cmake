@@ -1,5 +1,5 @@
 # Each batch instantiates the templates of nlohmann-json, CLI11 and Asio again.
-set(MEMBERLIST_JOINED_FILES 40 CACHE STRING "Source files to compile at a time, at most")
+set(MEMBERLIST_JOINED_FILES 50 CACHE STRING "Source files to compile at a time, at most")
 
 # memberlist_join_sources(FOLDER): lets every target of this folder and its subfolders compile
 # several source files at a time.
@@ -43,7 +43,10 @@ function(memberlist_join_sources_of target)
     endif()
 
     # The batches have the same size, so that all cores have something to do until the end.
-    get_directory_property(most DIRECTORY ${source_folder} DEFINITION MEMBERLIST_JOINED_FILES)
+    get_target_property(most ${target} MEMBERLIST_JOINED_FILES)
+    if(NOT most)
+        get_directory_property(most DIRECTORY ${source_folder} DEFINITION MEMBERLIST_JOINED_FILES)
+    endif()
     math(EXPR batches "(${count} + ${most} - 1) / ${most}")
     foreach(batch RANGE 1 ${batches})
         math(EXPR begin "(${batch} - 1) * ${count} / ${batches}")

@@ -19,7 +19,7 @@ namespace {
 
 using wire::MessageType;
 
-constexpr std::size_t nonce_bytes = 12;
+using security::nonce_bytes;
 constexpr const char* versions_default = "1/5/2/0/0/0";  // memberlist's own default
 
 enum class Carriers { packet, stream, both };

@@ -25,7 +25,7 @@ struct Sample {
 };
 
 const std::array<std::uint8_t, 4> address{10, 0, 0, 1};
-const std::array<std::uint8_t, 6> versions{1, 5, 2, 0, 0, 0};
+const std::array<std::uint8_t, 6> sample_versions{1, 5, 2, 0, 0, 0};
 const std::array<std::uint8_t, 3> sample_payload{'a', 0, 0xff};
 const wire::Source node_a{BytesView(address), 7946, "node-a"};
 
@@ -60,7 +60,8 @@ Sample compound_sample(const std::vector<Sample>& parts) {
 std::vector<Sample> make_samples() {
     const wire::Ping ping{42, "node-b", node_a};
     const wire::Ack ack{70'000, BytesView(sample_payload)};
-    const wire::PushNodeState member{"node-a", BytesView(address), 7946, {}, 1, 0, BytesView(versions)};
+    const wire::PushNodeState member{"node-a", BytesView(address),        7946, {}, 1,
+                                     0,        BytesView(sample_versions)};
     std::vector<Sample> samples{
         packet_sample(MessageType::ping, ping),
         packet_sample(MessageType::indirect_ping,
@@ -69,7 +70,7 @@ std::vector<Sample> make_samples() {
         packet_sample(MessageType::nack, wire::Nack{300}),
         packet_sample(MessageType::suspect, wire::Suspect{7, "node-b", "node-a"}),
         packet_sample(MessageType::alive, wire::Alive{1, "node-a", BytesView(address), 7946,
-                                                      BytesView(sample_payload), BytesView(versions)}),
+                                                      BytesView(sample_payload), BytesView(sample_versions)}),
         packet_sample(MessageType::dead, wire::Dead{200, "node-b", "node-b"}),
         packet_sample(MessageType::user, wire::UserData{sample_payload}),
     };

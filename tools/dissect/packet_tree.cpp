@@ -15,7 +15,7 @@ using wire::MessageType;
 namespace {
 
 constexpr std::size_t version_bytes = 1;
-constexpr std::size_t nonce_bytes = 12;
+using security::nonce_bytes;
 
 Layer wrapper(MessageType type, Slice slice) {
     Layer layer;
