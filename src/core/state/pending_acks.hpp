@@ -35,7 +35,7 @@ struct PendingAck {
     std::uint32_t requested_seq_no = 0;
     bool wants_nack = false;
     std::optional<SocketAddress> watched{};  ///< We tell `peer` if this address refuses a packet.
-    bool lists_us = false;                   ///< Of a seed: it has gossiped our alive message to us.
+    bool lists_us = false;                   ///< A seed has gossiped our alive message to us.
 
     TimerId timeout{};
 };

@@ -50,7 +50,8 @@ free_port.claims = []
 
 
 def wait_until(what, is_true, seconds=20):
-    return processes.wait_until(what, is_true, patience(seconds), longest_pause=0.5)  # most conditions start a process
+    # Most conditions start a process.
+    return processes.wait_until(what, is_true, patience(seconds), longest_pause=0.5)
 
 
 def attempt(check: Callable[[], T]) -> T:
