@@ -106,7 +106,7 @@ void RpcConnection::start_reader() {
 
 // Returns false if the connection is to be closed.
 bool RpcConnection::read_until_quiet() try {
-    constexpr int quiet_milliseconds = 10;  // so that a busy client keeps its thread
+    constexpr int quiet_milliseconds = 250;  // so that a busy client keeps its thread
     std::array<std::uint8_t, 4'096> buffer{};
     for (pollfd input{.fd = descriptor_, .events = POLLIN, .revents = 0};
          ::poll(&input, 1, quiet_milliseconds) > 0;) {
