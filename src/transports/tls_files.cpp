@@ -117,6 +117,7 @@ int is_issued_by(X509_STORE_CTX*, X509* certificate, X509* issuer) {
 constexpr unsigned ticket_request = 58;  // the extension of RFC 9149
 
 // As a client, we ask for one ticket after a full handshake, and for none after a resumed one.
+// NOLINTNEXTLINE(readability-function-size): OpenSSL dictates the parameters
 int request_ticket(SSL* /*connection*/, unsigned /*extension*/, unsigned message, const unsigned char** data,
                    std::size_t* size, X509* /*certificate*/, std::size_t /*link*/, int* /*alert*/,
                    void* /*argument*/) {

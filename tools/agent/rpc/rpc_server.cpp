@@ -98,8 +98,8 @@ RpcServer::~RpcServer() {
             while (!client->has_sent_all() && io_.run_one_until(deadline) > 0) {
             }
         }
-    } catch (const std::bad_alloc&) {
-        complain("out of memory; clients of --rpc miss their last answers");
+    } catch (...) {
+        complain("clients of --rpc miss their last answers");
     }
 }
 
