@@ -57,7 +57,7 @@ struct JoinVerdict {
 struct JoinReply {
     std::optional<core::OwnRecord> record;  ///< What it lists under our name.
     bool lists_others = false;
-    /// Somebody has dialed us during the exchange: perhaps we did.
+    /// Somebody has joined us during the exchange: perhaps we did.
     bool may_be_ours = false;
     /// The address is no member's own, and several members may be behind it.
     bool may_be_balanced = false;

@@ -35,6 +35,7 @@ Result<Next> Answering::on_message(StreamHandle& stream, const wire::StreamMessa
 // relayed state follows the merge, so that a waiting stream holds no unpacked message.
 Next Answering::answer_push_pull(StreamHandle& stream, const wire::PushPull& remote) {
     stream.renew_deadline();
+    if (remote.join) stream.note_join();
     is_answer_relayed_ = relay_.is_needed_for(remote);
     if (!is_answer_relayed_) stream.send_local_state(remote.join);
     merge_.emplace(remote.join, StreamRole::accepted);

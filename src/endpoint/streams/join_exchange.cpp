@@ -39,7 +39,7 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
     auto next = joins_.on_reply(attempt_,
                                 {.record = merge_.own_record(),
                                  .lists_others = merge_.lists_others(),
-                                 .may_be_ours = stream.has_accepted_since_dial(),
+                                 .may_be_ours = stream.was_joined_since_dial(),
                                  .may_be_balanced = may_be_balanced,
                                  .has_packets = us.counters.datagrams_received > attempt_.packets_before},
                                 us.incarnation);

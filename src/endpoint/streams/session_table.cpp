@@ -20,7 +20,6 @@ StreamId SessionTable::add(TimePoint now, TimePoint deadline, Session session) {
         sessions_.erase(id);
         throw;
     }
-    if (added.is_accepted()) last_accepted_ = id;
     return id;
 }
 

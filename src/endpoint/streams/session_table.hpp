@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include <algorithm>
 #include "base/deadline_index.hpp"
 #include "base/strong_id.hpp"
 #include "core/swim.hpp"
@@ -117,8 +118,9 @@ public:
     void release(Session& session, std::size_t bytes);
 
     const StreamPlaces& accepted() const { return accepted_; }
-    // The newest accepted session, even if it has ended.
-    StreamId last_accepted() const { return last_accepted_; }
+    // The newest accepted session with a join, even if it has ended.
+    StreamId last_join() const { return last_join_; }
+    void note_join(StreamId id) { last_join_ = std::max(last_join_, id); }
     std::size_t dialed() const { return sessions_.size() - accepted_.total(); }
     std::size_t held_bytes() const { return held_bytes_; }
     const StreamPlaces& push_pulls() const { return push_pulls_; }
@@ -140,7 +142,7 @@ private:
     std::map<IpAddress, std::size_t> held_by_source_;  // of accepted sessions; no zeros
     std::size_t held_bytes_ = 0;
     std::uint64_t last_id_ = 0;
-    StreamId last_accepted_{};
+    StreamId last_join_{};
 };
 
 }  // namespace memberlist::endpoint

@@ -5,7 +5,9 @@
 
 namespace memberlist::endpoint {
 
-bool StreamHandle::has_accepted_since_dial() const { return driver_.table_.last_accepted() > id_; }
+bool StreamHandle::was_joined_since_dial() const { return driver_.table_.last_join() > id_; }
+
+void StreamHandle::note_join() { driver_.table_.note_join(id_); }
 
 void StreamHandle::send(FunctionRef<void(Bytes&)> encode) {
     if (session_.closed) return;

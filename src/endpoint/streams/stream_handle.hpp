@@ -19,8 +19,9 @@ public:
     const SocketAddress& peer() const { return session_.peer; }
     // Of the member that we dialed; empty where it is not known.
     const std::string& name() const { return session_.name; }
-    // Whether we have accepted a stream since we dialed this peer.
-    bool has_accepted_since_dial() const;
+    // Whether note_join() was called for a stream that we accepted after we dialed this peer.
+    bool was_joined_since_dial() const;
+    void note_join();
     // Whether a part of the peer's message has arrived.
     bool has_spoken() const { return session_.has_spoken; }
     // The first byte of the peer's message, once it is known.

@@ -60,6 +60,14 @@ TEST_CASE("a node that joins through a guest gets the state that a host has at t
     }
 }
 
+TEST_CASE("a joiner that a guest pings before its answer does not take the guest for itself", "[relay]") {
+    Hosts cluster;
+    cluster.add_host("host", "", "state");
+    cluster.add_guest("guest", "host");
+    cluster.add_host("joiner", "guest");
+    CHECK(cluster.nodes.back().stats().streams_dialed == 1);
+}
+
 TEST_CASE("a guest asks another host if one is silent, and admits the joiner if all are", "[relay]") {
     const auto [silent, expected] = GENERATE(table<std::vector<std::string>, std::string>(
         {{{"a"}, "of b"}, {{"b"}, "of a"}, {std::vector<std::string>{"a", "b"}, ""}}));
