@@ -3,6 +3,7 @@
 
 #include <asio/io_context.hpp>
 
+#include "os/sockets.hpp"
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"
 
@@ -59,7 +60,9 @@ TEST_CASE("a closed port is reported, and costs no datagram to an open one") {
     test::LogRecorder log;
     asio::io_context context;
     const asio::ip::udp::endpoint any_port(asio::ip::address_v4::loopback(), 0);
-    asio::ip::udp::socket bound(context, any_port);
+    asio::ip::udp::socket bound(context, any_port.protocol());
+    REQUIRE_FALSE(os::prepare_for_datagrams(bound.native_handle()));
+    bound.bind(any_port);
     asio::ip::udp::socket deaf(context, any_port);
     deaf.connect(deaf.local_endpoint());  // keeps its port, but refuses all others
     const SocketAddress own{*IpAddress::parse("127.0.0.1"), bound.local_endpoint().port()};
