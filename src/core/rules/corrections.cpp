@@ -28,7 +28,8 @@ void Corrections::correct_accuser(TimePoint now, Member& gone, std::string_view 
 }
 
 void Corrections::announce_verdict(const Member& dead, Effects& out) {
-    constexpr std::size_t receivers_max = 32;
+    // In a larger cluster, each node repeats gossip so often that it hardly misses anybody.
+    constexpr std::size_t receivers_max = 1'000;
     std::vector<MemberId> receivers;
     pick_random(
         context_.members, context_.members.live(), receivers_max, context_.rng,

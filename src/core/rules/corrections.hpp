@@ -31,7 +31,7 @@ public:
     // may still refute the suspicion, unless we have found its port closed.
     void correct_accuser(TimePoint now, Member& gone, std::string_view accuser, Effects& out);
 
-    // Tells up to 32 members of a death that no suspicion has preceded. In a small cluster, Go's
+    // Tells the members of a death that no suspicion has preceded. In a small cluster, Go's
     // gossip may miss a member, and then nobody would confirm that member's own suspicion.
     void announce_verdict(const Member& dead, Effects& out);
 

@@ -60,6 +60,26 @@ TEST_CASE("a killed process is known in a quarter of the time, and never later",
     CHECK(4 * quick < usual);
 }
 
+TEST_CASE("every member gets the verdict directly, because gossip may miss one", "[closed ports]") {
+    std::size_t deaths = 0;
+    testing::Network network;
+    std::vector<Memberlist> nodes;
+    for (int i = 0; i < 60; ++i) {
+        Config config = named("n" + std::to_string(i));
+        config.detect_closed_ports = true;
+        config.on_event = [&](const Event& event) {
+            deaths += std::holds_alternative<NodeLeft>(event) ? 1U : 0U;
+        };
+        nodes.push_back(network.create(config).value());
+        if (i > 0) nodes.back().join({"n0"}).value();
+    }
+    network.run_for(2min);
+    nodes.back().shutdown();
+    REQUIRE(network.run_until([&] { return deaths > 0; }, 1min));
+    network.run_for(5ms);
+    CHECK(deaths == nodes.size() - 1);
+}
+
 // It has no witness, so suspicions decide, and single runs differ by chance.
 TEST_CASE("the only node with the setting does not slow detection down", "[closed ports]") {
     const auto sum_and_slowest = [](std::size_t detecting) {
