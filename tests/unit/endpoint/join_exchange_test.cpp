@@ -39,10 +39,14 @@ public:
     void peer_says(BytesView bytes) {
         step([&](auto& out) { endpoint_.on_stream_data(now_, dialed.back(), bytes, out); });
     }
+    // The node's last message comes back to it, as through a proxy.
     void somebody_dials() {
+        const Bytes own = written;
+        StreamId id{};
         step([&](auto& out) {
-            endpoint_.on_stream_accepted(now_, *SocketAddress::parse("10.0.0.3:50000"), out);
+            id = endpoint_.on_stream_accepted(now_, *SocketAddress::parse("10.0.0.3:50000"), out).value();
         });
+        step([&](auto& out) { endpoint_.on_stream_data(now_, id, own, out); });
     }
     void peer_ends() {
         step([&](auto& out) { endpoint_.on_stream_end(now_, dialed.back(), out); });
