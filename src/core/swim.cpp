@@ -48,7 +48,10 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
     pings_.on_message(from, message);
     std::visit(
         Overloaded{
-            [&](const wire::Ping& ping) { pings_.on_ping(now, from, ping, out); },
+            [&](const wire::Ping& ping) {
+                pings_.on_ping(now, from, ping, out);
+                prober_.on_ping(ping);
+            },
             [&](const wire::IndirectPing& request) { pings_.on_indirect_ping(now, from, request, out); },
             [&](const wire::Ack& ack) { on_ack(now, from, ack, out); },
             [&](const wire::Nack& nack) { prober_.on_nack(now, nack, out); },

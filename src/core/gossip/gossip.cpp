@@ -148,17 +148,19 @@ bool Gossip::understands_crc(const SocketAddress& to) const {
     return id && core::understands_crc(context_.members[*id].versions());
 }
 
-void Gossip::fill_behind_first(Effects& out) {
+void Gossip::fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out) {
     // Pings and acks leave each message a transmission for the successor, if a tick comes soon.
     const SwimConfig& config = context_.config;
     const bool is_tick_near = config.gossip_nodes > 0 && config.gossip_interval > 0s &&
                               config.gossip_interval < config.probe_interval;
     if (config.gossips_along_ring && is_tick_near && piggybacks_ + 1 >= transmit_limit()) return;
     PacketRoom room = empty_packet_room();
-    const std::size_t first = out.last_message_bytes() + wire::compound_part_overhead;
-    if (first >= room.bytes) return;
-    room.bytes -= first;
-    room.parts -= 1;
+    for (const std::size_t bytes : message_bytes) {
+        const std::size_t cost = bytes + wire::compound_part_overhead;
+        if (cost >= room.bytes) return;
+        room.bytes -= cost;
+        room.parts -= 1;
+    }
     const std::size_t before = out.message_count();
     fill(room, out);
     if (out.message_count() > before) ++piggybacks_;

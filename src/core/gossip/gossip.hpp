@@ -45,7 +45,14 @@ public:
     template <class Message>
     void send(const SocketAddress& to, const Message& message, Effects& out) {
         send_alone(to, message, out);
-        fill_behind_first(out);
+        fill_behind({out.last_message_bytes()}, out);
+    }
+    template <class First, class Second>
+    void send(const SocketAddress& to, const First& first, const Second& second, Effects& out) {
+        send_alone(to, first, out);
+        const std::size_t first_bytes = out.last_message_bytes();
+        out.add_message(second);
+        fill_behind({first_bytes, out.last_message_bytes()}, out);
     }
 
     // A packet has arrived, or a deadline has passed: the next answers carry gossip.
@@ -56,7 +63,7 @@ public:
     void answer(const SocketAddress& to, const Message& message, Effects& out) {
         constexpr std::size_t filled_max = 2;
         send_alone(to, message, out);
-        if (answers_++ < filled_max) fill_behind_first(out);
+        if (answers_++ < filled_max) fill_behind({out.last_message_bytes()}, out);
     }
 
 private:
@@ -71,7 +78,7 @@ private:
     std::uint32_t transmit_limit() const {
         return retransmit_limit(context_.config.retransmit_mult, context_.members.size());
     }
-    void fill_behind_first(Effects& out);
+    void fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out);
     // Adds queued messages to the last packet opened. The application's usually come after ours.
     void fill(PacketRoom room, Effects& out);
     PacketRoom empty_packet_room() const;

@@ -50,20 +50,23 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
     // request.
     const Duration timeout = context_.config.probe_timeout;
     const Duration patience = context_.config.health_as_published ? timeout * 4 / 5 : timeout;
-    const std::uint32_t seq_no =
-        await_ack(now + patience, {.purpose = PingPurpose::relay,
-                                   .peer = answer_address(request.source, from),
-                                   .requested_seq_no = request.seq_no,
-                                   .wants_nack = request.wants_nack,
-                                   .watched = may_testify_about(request.node) ? target : std::nullopt});
+    const SocketAddress prober = answer_address(request.source, from);
+    const std::uint32_t seq_no = await_ack(
+        now + patience, {.purpose = PingPurpose::relay,
+                         .peer = prober,
+                         .requested_seq_no = request.seq_no,
+                         .wants_nack = request.wants_nack,
+                         .watched = may_testify_about(request.node, prober.ip) ? target : std::nullopt});
     gossip_.answer(*target, wire::Ping{.seq_no = seq_no, .node = request.node, .source = source_of(context_)},
                    out);
 }
 
-// A member that has outlived a refusal is behind a firewall's rule.
-bool PingService::may_testify_about(std::string_view name) const {
+// A member that has outlived a refusal is behind a firewall's rule. A rule between two hosts
+// refuses all nodes of the prober's host alike.
+bool PingService::may_testify_about(std::string_view name, const IpAddress& prober) const {
     const auto id = context_.config.detect_closed_ports ? context_.members.find(name) : std::nullopt;
-    return id && !context_.members[*id].has_refused;
+    if (!id || context_.members[*id].has_refused) return false;
+    return context_.self_member().address().ip != prober || context_.members[*id].address().ip == prober;
 }
 
 void PingService::on_packet_refused(const SocketAddress& to, Effects& out) {

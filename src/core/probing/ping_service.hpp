@@ -67,7 +67,7 @@ public:
 
 private:
     bool may_answer(const SocketAddress& from);
-    bool may_testify_about(std::string_view name) const;
+    bool may_testify_about(std::string_view name, const IpAddress& prober) const;
     void read_echo(const SocketAddress& from, const wire::PacketMessage& message);
     std::uint32_t await_ack(TimePoint deadline, PendingAck ping);
     void end(std::uint32_t seq_no, std::error_code error, Duration round_trip, Effects& out);

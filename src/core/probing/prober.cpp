@@ -106,7 +106,10 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
     const wire::Ping ping{.seq_no = seq_no, .node = target.name(), .source = source_of(context_)};
     const bool is_accused = target.state != NodeState::alive && context_.config.buddy_system;
     // Gossip is sent a limited number of times, which a silent member must not use up.
-    if (is_first && !is_accused) return gossip_.send(target.address(), ping, out);
+    if (is_first && !is_accused) {
+        if (!context_.config.detect_closed_ports) return gossip_.send(target.address(), ping, out);
+        return gossip_.send(target.address(), ping, Witnesses::offer, out);
+    }
     out.begin_packet(target.address(), understands_crc(target.versions()));
     out.add_message(ping);
     if (!is_accused) return;
@@ -137,11 +140,11 @@ void Prober::schedule_repeat(TimePoint now) {
 void Prober::on_ack_overdue(TimePoint now, Effects& out) {
     if (!round_) return;
     send_direct_ping(now, context_.next_seq_no(), out);
-    // Only helpers with our setting report a refusal, and there may be none.
-    constexpr std::size_t searches_max = 3;
-    if (!round_->stream_refused || (!round_->helper_refused && round_->ping_count > searches_max)) return;
+    if (!round_->stream_refused) return;
     // No suspicion follows, so a few lost packets must not decide.
-    pick_helpers(context_.members[round_->target]);
+    const Member& target = context_.members[round_->target];
+    pick_helpers(target);
+    if (!round_->helper_refused) witnesses_.add_to(helpers_, target);
     ask_helpers(true, out);
 }
 
@@ -205,9 +208,11 @@ void Prober::ask_helpers(bool is_repeat, Effects& out) {
     }
 }
 
-// A member that has outlived a refusal is behind a firewall's rule.
+// A member that has outlived a refusal is behind a firewall's rule. Without a witness, no verdict
+// can follow, so the probes stay as they are.
 bool Prober::trusts_refusal_of(const Member& member) const {
-    return member.has_answered && !member.has_refused && !context_.is_self(member.name());
+    return member.has_answered && !member.has_refused && !context_.is_self(member.name()) &&
+           witnesses_.exist_for(member);
 }
 
 void Prober::on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out) {
@@ -266,6 +271,7 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
 }
 
 void Prober::on_nack(TimePoint now, const wire::Nack& nack, Effects& out) {
+    if (nack.seq_no == Witnesses::offer.seq_no) return witnesses_.on_offer();
     if (!round_) return;
     if (nack.seq_no == round_->seq_no) ++round_->nacks_received;
     if (nack.seq_no == refusal_seq_no(round_->seq_no)) round_->helper_refused = true;

@@ -7,9 +7,9 @@
 // round at any time. Rounds do not overlap: ticks that come due during a round start one more round
 // when it ends. Not thread-safe.
 //
-// With Config::detect_closed_ports, a refused packet skips the timeout. If the stream is refused,
-// too, and so is a helper, the helpers' nacks bring the verdict, and that is death. Go ignores
-// refusals.
+// With Config::detect_closed_ports and a witness, a refused packet skips the timeout. If the stream
+// is refused, too, and so is a helper, the helpers' nacks bring the verdict, and that is death. Go
+// ignores refusals.
 #pragma once
 
 #include <array>
@@ -17,6 +17,7 @@
 
 #include "core/gossip/gossip.hpp"
 #include "core/probing/ping_repeats.hpp"
+#include "core/probing/witnesses.hpp"
 #include "core/rules/failure_rules.hpp"
 #include "core/state/node_context.hpp"
 
@@ -43,7 +44,8 @@ public:
         if (!repeats_.timeout()) repeats_.on_round_trip(round_trip);
     }
     void on_stream_ack(const SocketAddress& dialed);
-    // Ignored if the sequence number is not the current round's.
+    void on_ping(const wire::Ping& ping) { witnesses_.on_ping(ping); }
+    // Ignored unless it belongs to the current round, or is a witness's offer.
     void on_nack(TimePoint now, const wire::Nack& nack, Effects& out);
     // A packet to `to` could not be sent, so do not wait for the direct answer.
     void on_send_failed(const SocketAddress& to, Effects& out);
@@ -95,6 +97,7 @@ private:
     Gossip& gossip_;
     std::optional<Round> round_;
     PingRepeats repeats_;
+    Witnesses witnesses_{context_};
     std::size_t unseen_by_forget_ = 0;  // members at the start of MemberTable::all()
     TimerId forget_timer_;
     TimePoint next_forget_{};  // not before then, unless a probe round starts

@@ -206,3 +206,23 @@ TEST_CASE("acknowledgements and NACKs that nobody waits for are ignored") {
     CHECK(s.sent.empty());
     CHECK(s.finished.empty());
 }
+
+TEST_CASE("a helper reports a closed port only to a prober on another host", "[closed ports]") {
+    core::SwimConfig config;
+    config.detect_closed_ports = true;
+    SwimScript s(config);
+    s.alive("n2");
+    const bool shares_host = GENERATE(false, true);
+    const SocketAddress target = SwimScript::address_of("n2");
+    const IpAddress prober =
+        shares_host ? s.swim.state().self_member().address().ip : SwimScript::address_of("n3").ip;
+    s.message(wire::IndirectPing{.seq_no = 7,
+                                 .target = target.ip.wire_bytes(),
+                                 .port = target.port,
+                                 .node = "n2",
+                                 .wants_nack = true,
+                                 .source = {.address = prober.wire_bytes(), .port = 7000, .name = "n3"}});
+    core::Effects out;
+    s.swim.on_packet_refused(s.now, target, out);
+    CHECK(out.message_count() == (shares_host ? 0 : 1));
+}

@@ -53,6 +53,7 @@ TEST_CASE("a killed process is known in a quarter of the time, and never later",
         const Duration without = Five(seed, 0).time_to_detect();
         const Duration with = Five(seed, 5).time_to_detect();
         CHECK(with < without);
+        CHECK(Five(seed, 1).time_to_detect() <= without);
         CHECK(Five(seed, 2).time_to_detect() <= without);
         usual += without;
         quick += with;
@@ -80,20 +81,25 @@ TEST_CASE("every member gets the verdict directly, because gossip may miss one",
     CHECK(deaths == nodes.size() - 1);
 }
 
-// It has no witness, so suspicions decide, and single runs differ by chance.
-TEST_CASE("the only node with the setting does not slow detection down", "[closed ports]") {
-    const auto sum_and_slowest = [](std::size_t detecting) {
-        std::pair<Duration, Duration> times;
-        for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-            const Duration time = Five(seed, detecting).time_to_detect();
-            times = {times.first + time, std::max(times.second, time)};
-        }
-        return times;
-    };
-    const auto [usual_sum, usual_slowest] = sum_and_slowest(0);
-    const auto [sum, slowest] = sum_and_slowest(1);
-    CHECK(sum <= usual_sum);
-    CHECK(slowest <= usual_slowest);
+TEST_CASE("two nodes with the setting find each other among many without it", "[closed ports]") {
+    std::size_t deaths = 0;
+    testing::Network network(GENERATE(range(1U, 6U)));
+    std::vector<Memberlist> nodes;
+    for (int i = 0; i < 60; ++i) {
+        Config config = named("n" + std::to_string(i));
+        config.detect_closed_ports = i < 2;
+        config.on_event = [&](const Event& event) {
+            deaths += std::holds_alternative<NodeLeft>(event) ? 1U : 0U;
+        };
+        nodes.push_back(network.create(config).value());
+        if (i > 0) nodes.back().join({"n0"}).value();
+    }
+    network.run_for(3min);
+    const Node killed = nodes.back().local_node();
+    nodes.back().shutdown();
+    REQUIRE(nodes[0].send_best_effort(killed, Bytes(1)));
+    network.run_for(1s);
+    CHECK(deaths == nodes.size() - 1);
 }
 
 TEST_CASE("a rule that rejects one member's traffic to another kills nobody", "[closed ports]") {

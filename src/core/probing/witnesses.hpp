@@ -1,0 +1,55 @@
+// Witnesses: a few members that can confirm a closed port (Config::detect_closed_ports).
+//
+// A node with that setting says so behind the first ping of each probe, with a nack that Go
+// ignores. We keep the latest senders. Not thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/state/node_context.hpp"
+
+namespace memberlist::core {
+
+class Witnesses {
+public:
+    static constexpr wire::Nack offer{.seq_no = 0};
+
+    explicit Witnesses(const NodeContext& context) : context_(context) {}
+
+    void on_ping(const wire::Ping& ping) {
+        if (context_.config.detect_closed_ports) last_prober_ = context_.members.find(ping.source.name);
+    }
+    void on_offer() {
+        constexpr std::size_t kept = 3;
+        const auto id = std::exchange(last_prober_, std::nullopt);
+        if (!id) return;
+        std::erase(latest_, *id);
+        if (latest_.size() == kept) latest_.erase(latest_.begin());
+        latest_.push_back(*id);
+    }
+
+    bool exist_for(const Member& target) const {
+        return std::ranges::any_of(latest_, [&](MemberId id) { return can_testify(id, target); });
+    }
+    void add_to(std::vector<MemberId>& helpers, const Member& target) const {
+        for (const MemberId id : latest_) {
+            if (can_testify(id, target) && std::ranges::count(helpers, id) == 0) helpers.push_back(id);
+        }
+    }
+
+private:
+    // If the id has passed to another member, that one is merely asked in vain.
+    bool can_testify(MemberId id, const Member& target) const {
+        return context_.members.contains(id) && &context_.members[id] != &target &&
+               context_.is_alive_peer(context_.members[id]);
+    }
+
+    const NodeContext& context_;
+    std::optional<MemberId> last_prober_;
+    std::vector<MemberId> latest_;
+};
+
+}  // namespace memberlist::core
