@@ -204,9 +204,11 @@ check_fetch_content() {
     local address release commit
     address=$(sed -n 's/^ *GIT_REPOSITORY //p' CMakeLists.txt)
     release=$(sed -n 's/^ *GIT_TAG \([^)]*\)).*/\1/p' CMakeLists.txt)
+    # A release's own commit names its tag.
+    [[ "$release" != v* ]] || release=
     git clone --quiet --bare --no-tags "$source" clone.git
     export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$work/clone.git.insteadOf" GIT_CONFIG_VALUE_0=$address
-    for commit in "$release" "$(git -C "$source" rev-parse HEAD)"; do
+    for commit in ${release:+"$release"} "$(git -C "$source" rev-parse HEAD)"; do
         sed -i "s/GIT_TAG [^)]*/GIT_TAG $commit/" CMakeLists.txt
         [[ "$commit" == "$release" ]] || add_other_targets
         rm -rf "$work/tree"

@@ -8,9 +8,12 @@ source "$(dirname "$0")/../interop/shell_tests.sh"
 
 source=$(cd "$(dirname "$0")/../.." && pwd)
 read -r last_version last_commit < <(tail -n 1 "$source/packaging/releases.txt")
+newest=$(sed -n '/^## /{s/^## \[\([^]]*\)\].*/\1/p;q}' "$source/CHANGELOG.md")
+expected="GIT_TAG $last_commit)  # version $last_version"
+[[ "$newest" == Unreleased || "$newest" == "$last_version" ]] || expected="GIT_TAG v$newest)"   # the release's own commit
 report "the examples with GIT_TAG name the last release" \
     "$(grep -h 'GIT_TAG' "$source/docs/install.md" "$source/tests/install/fetch_content/CMakeLists.txt" |
-        grep -vF "GIT_TAG $last_commit)  # version $last_version")"
+        grep -vF "$expected")"
 
 copy_scripts
 cd "$dir/project"
@@ -19,7 +22,6 @@ sed 's/\(VERSION_M[A-Z]*\) [0-9]*/\1 3/; s/\(VERSION_PATCH\) [0-9]*/\1 7/' "$sou
     >include/memberlist/version.hpp
 printf '# Changelog\n\n## [3.3.7] - 2026-01-31\n\n### Library\n- Something new.\n\n## [3.3.6] - 2026-01-01\n' >CHANGELOG.md
 printf 'find_package(memberlist 3.3 REQUIRED)\nGIT_TAG v3.3.7)\n' >docs/install.md
-printf 'GIT_TAG %040d)  # version 3.3.6\n' 0 >>docs/install.md
 echo '# Releases' >packaging/releases.txt
 
 export GIT_AUTHOR_NAME=test GIT_AUTHOR_EMAIL=test@example.org GIT_COMMITTER_NAME=test GIT_COMMITTER_EMAIL=test@example.org
@@ -39,6 +41,7 @@ refuses_after "a changelog that is still unreleased is refused" "begins with '##
 refuses_after "a changelog without entries is refused" "no entry for 3.3.7" CHANGELOG.md '/^- /d'
 refuses_after "an example with another version is refused" "docs/install.md:1: names another version" docs/install.md 's/t 3.3/t 3.2/'
 refuses_after "an example with another tag is refused" "docs/install.md:2: names another version" docs/install.md 's/3.3.7/3.3.6/'
+refuses_after "an example with an older commit is refused" "docs/install.md:2: names another version" docs/install.md "s/v3.3.7/$last_commit/"
 touch forgotten
 expect "a file that is not committed is refused" 1 "changes that are not committed" scripts/release --tag
 rm forgotten
