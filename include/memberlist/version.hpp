@@ -7,8 +7,8 @@
 #pragma once
 
 #define MEMBERLIST_VERSION_MAJOR 0  ///< Milestones.
-#define MEMBERLIST_VERSION_MINOR 2  ///< Additions and deprecations.
-#define MEMBERLIST_VERSION_PATCH 1  ///< Fixes only.
+#define MEMBERLIST_VERSION_MINOR 3  ///< Additions and deprecations.
+#define MEMBERLIST_VERSION_PATCH 0  ///< Fixes only.
 
 // Turns a number into a string literal.
 #define MEMBERLIST_TEXT_OF_VALUE(number) #number
