@@ -1,5 +1,6 @@
 #include "core/probing/ping_service.hpp"
 
+#include "core/probing/witnesses.hpp"
 #include "core/state/answer_address.hpp"
 
 namespace memberlist::core {
@@ -61,12 +62,12 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                    out);
 }
 
-// A member that has outlived a refusal is behind a firewall's rule. A rule between two hosts
-// refuses all nodes of the prober's host alike.
+// A member that has outlived a refusal is behind a firewall's rule.
 bool PingService::may_testify_about(std::string_view name, const IpAddress& prober) const {
     const auto id = context_.config.detect_closed_ports ? context_.members.find(name) : std::nullopt;
     if (!id || context_.members[*id].has_refused) return false;
-    return context_.self_member().address().ip != prober || context_.members[*id].address().ip == prober;
+    return sees_independently(context_.self_member().address().ip, prober,
+                              context_.members[*id].address().ip);
 }
 
 void PingService::on_packet_refused(const SocketAddress& to, Effects& out) {

@@ -141,10 +141,12 @@ void Prober::on_ack_overdue(TimePoint now, Effects& out) {
     if (!round_) return;
     send_direct_ping(now, context_.next_seq_no(), out);
     if (!round_->stream_refused) return;
-    // No suspicion follows, so a few lost packets must not decide.
     const Member& target = context_.members[round_->target];
-    pick_helpers(target);
-    if (!round_->helper_refused) witnesses_.add_to(helpers_, target);
+    if (round_->helper_refused) {
+        pick_helpers(target);  // no suspicion follows, so a few lost packets must not decide
+    } else {
+        witnesses_.pick(target, helpers_);  // the pings of other helpers would use up their gossip
+    }
     ask_helpers(true, out);
 }
 

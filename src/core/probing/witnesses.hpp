@@ -13,6 +13,11 @@
 
 namespace memberlist::core {
 
+// A firewall's rule between two hosts refuses all nodes of the prober's host alike.
+inline bool sees_independently(const IpAddress& witness, const IpAddress& prober, const IpAddress& target) {
+    return witness != prober || target == prober;
+}
+
 class Witnesses {
 public:
     static constexpr wire::Nack offer{.seq_no = 0};
@@ -34,17 +39,21 @@ public:
     bool exist_for(const Member& target) const {
         return std::ranges::any_of(latest_, [&](MemberId id) { return can_testify(id, target); });
     }
-    void add_to(std::vector<MemberId>& helpers, const Member& target) const {
+    void pick(const Member& target, std::vector<MemberId>& out) const {
+        out.clear();
         for (const MemberId id : latest_) {
-            if (can_testify(id, target) && std::ranges::count(helpers, id) == 0) helpers.push_back(id);
+            if (can_testify(id, target)) out.push_back(id);
         }
     }
 
 private:
     // If the id has passed to another member, that one is merely asked in vain.
     bool can_testify(MemberId id, const Member& target) const {
-        return context_.members.contains(id) && &context_.members[id] != &target &&
-               context_.is_alive_peer(context_.members[id]);
+        if (!context_.members.contains(id)) return false;
+        const Member& witness = context_.members[id];
+        return &witness != &target && context_.is_alive_peer(witness) &&
+               sees_independently(witness.address().ip, context_.self_member().address().ip,
+                                  target.address().ip);
     }
 
     const NodeContext& context_;
