@@ -10,7 +10,8 @@ source=$(cd "$(dirname "$0")/../.." && pwd)
 read -r last_version last_commit < <(tail -n 1 "$source/packaging/releases.txt")
 newest=$(sed -n '/^## /{s/^## \[\([^]]*\)\].*/\1/p;q}' "$source/CHANGELOG.md")
 expected="GIT_TAG $last_commit)  # version $last_version"
-[[ "$newest" == Unreleased || "$newest" == "$last_version" ]] || expected="GIT_TAG v$newest)"   # the release's own commit
+# A release's own commit names its tag.
+[[ "$newest" == Unreleased || "$newest" == "$last_version" ]] || expected="GIT_TAG v$newest)"
 report "the examples with GIT_TAG name the last release" \
     "$(grep -h 'GIT_TAG' "$source/docs/install.md" "$source/tests/install/fetch_content/CMakeLists.txt" |
         grep -vF "$expected")"
