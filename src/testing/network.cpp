@@ -6,6 +6,7 @@
 
 #include "api/engine_factory.hpp"
 #include "testing/virtual_engine.hpp"
+#include "testing/world/sim_entropy.hpp"
 
 namespace memberlist::testing {
 
@@ -89,7 +90,10 @@ sim::LinkProfile to_profile(const LinkQuality& quality) {
 
 class Network::Impl {
 public:
-    explicit Impl(std::uint64_t seed) : world(std::make_shared<VirtualWorld>(seed)), seeds(seed) {}
+    explicit Impl(std::uint64_t seed)
+        : world(std::make_shared<VirtualWorld>(seed)),
+          seeds(seed),
+          entropy(std::make_shared<sim::SimEntropy>(~seed)) {}
 
     sim::HostId find(const std::string& name) const {
         const auto host = hosts.find(name);
@@ -112,6 +116,7 @@ public:
 
     std::shared_ptr<VirtualWorld> world;
     Rng seeds;
+    std::shared_ptr<Entropy> entropy;  // for the keys of messaging and tables
     std::map<std::string, sim::HostId> hosts;
     std::uint32_t last_address = 0;
 };
@@ -122,6 +127,7 @@ Result<Memberlist> Network::create(Config config) {
     if (auto checked = check_capabilities(config); !checked) return checked.error();
     if (!config.random_seed) config.random_seed = impl_->seeds.next();
     config.clock = std::make_shared<VirtualClock>(impl_->world);
+    config.entropy = impl_->entropy;
     const std::string name = config.name;
     const SocketAddress address = impl_->address_of(config);
     const api::EngineFactory on_a_host{

@@ -71,6 +71,22 @@ TEST_CASE("a watch reports existing entries, then changes, until it ends", "[tab
     CHECK(seen == "1-last");
 }
 
+TEST_CASE("the same seed gives the same packets of tables and their requests", "[tables]") {
+    const auto packets = [](std::uint64_t seed) {
+        std::vector<Bytes> sent;
+        Holders all(5, seed);
+        all.network.set_quality({.loss = 0.2});
+        all.network.on_packet([&](const testing::Packet& packet) { sent.push_back(to_bytes(packet.bytes)); });
+        all.fill(0, 100);
+        REQUIRE(all.all_get(100, 1min));
+        all.network.run_for(10s);
+        all.network.on_packet(nullptr);
+        return sent;
+    };
+    CHECK((packets(7) == packets(7)));
+    CHECK((packets(7) != packets(8)));
+}
+
 TEST_CASE("200 entries reach 10 nodes within 3 s at 20 % loss", "[tables]") {
     Holders all(10, GENERATE(range(1U, 21U)));
     all.network.set_quality({.loss = 0.2});
