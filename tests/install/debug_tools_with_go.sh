@@ -16,11 +16,13 @@ for way in --node=go-1 --tcp; do
 done
 expect "codec passes its own test" 0 . "$@" "$tool-codec$suffix" selftest
 
-"$@" "$tool-recv$suffix" --bind "$own_net.1:7946" "${key[@]}" --count 1 --write "$dir/capture" >"$dir/recv.out" 2>&1 &
+"$@" "$tool-recv$suffix" --bind 127.0.0.1:0 "${key[@]}" --count 1 --write "$dir/capture" >"$dir/recv.out" 2>&1 &
 pid[recv]=$!
-await recv listening
-"$@" "$tool-ping$suffix" "$own_net.1:7946" "${key[@]}" --count=1 >/dev/null 2>&1 || true
+await recv 'listening.*:[0-9]'
+receiver=$(grep -m 1 -oE '127\.0\.0\.1:[0-9]+' "$dir/recv.out")
+"$@" "$tool-ping$suffix" "$receiver" "${key[@]}" --count=1 >/dev/null 2>&1 || true
 await_exit recv
 report "recv ends with code 0" "$([[ $code == 0 ]] || cat "$dir/recv.out")"
-expect "codec reads what recv has captured" 0 ping "$@" "$tool-codec$suffix" pcap "$dir/capture" "${key[@]}"
+expect "codec reads what recv has captured" 0 ping "$@" "$tool-codec$suffix" pcap "$dir/capture" "${key[@]}" \
+    --port "${receiver#*:}"
 conclude
