@@ -55,13 +55,15 @@ def process_1(node: CppNode, folder: pathlib.Path) -> int:
 
 def pre_stop(node: CppNode, _folder: pathlib.Path) -> int:
     """The command leave, in the container of an agent that is process 1, is not killed by the agent's end."""
-    unshare = ["unshare", "--pid", "--kill-child"]
+    unshare = ["unshare", "--pid", "--kill-child", "--mount-proc"]
     if run([*unshare, "true"])[0] != 0:
         print("SKIPPED: no namespace for processes can be created")
         return 77
     node.launch([*unshare, node.program, "--name", node.member, "--bind", node.address, "--control", node.control])
     node.await_answer("stats")
-    code, text = run(["nsenter", f"--pid=/proc/{node.process.pid}/ns/pid_for_children", node.program, "leave", "--control", node.control])
+    spaces = f"/proc/{node.process.pid}/ns"
+    code, text = run(["nsenter", f"--pid={spaces}/pid_for_children", f"--mount={spaces}/mnt", "--wd=.",
+                      node.program, "leave", "--control", node.control])
     if code != 0:
         raise Failed(f"leave ended with {code}: {text}")
     return 0
