@@ -126,10 +126,10 @@ expect "the events end for the reader only" 0 "^a " "$program" members
 # ---- sockets ----
 
 port=${address[a]##*:}
-start twin "$program" --name twin --bind "127.0.0.2:$port" --events json
+start twin "$program" --name twin --bind "$own_net.2:$port" --events json
 expect "an agent on the same port of another address has a socket, too" 1 \
-    "several agents are running: $sockets/agent-127.0.0.2-$port.sock, $socket;" "$program" members
-expect "that one answers" 0 "^twin " "$program" members --control "$sockets/agent-127.0.0.2-$port.sock"
+    "several agents are running: $sockets/agent-$own_net.2-$port.sock, $socket;" "$program" members
+expect "that one answers" 0 "^twin " "$program" members --control "$sockets/agent-$own_net.2-$port.sock"
 stop twin TERM
 expect "a socket in use is refused" 2 "another agent listens" "$program" --name c --bind 127.0.0.1:0 --control "$socket"
 echo text >"$dir/file"

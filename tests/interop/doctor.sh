@@ -184,8 +184,10 @@ class Member(socketserver.StreamRequestHandler):
 server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Member)
 port = server.server_address[1]
 if is_huge:
-    threading.Thread(target=socketserver.ThreadingTCPServer(("127.0.0.2", port), Member).serve_forever).start()
-print("""{"event":"listening","address":"127.0.0.1:%d"}""" % port, flush=True)
+    listed = socketserver.ThreadingTCPServer(("127.0.0.2", 0), Member)
+    port = listed.server_address[1]
+    threading.Thread(target=listed.serve_forever).start()
+print("""{"event":"listening","address":"127.0.0.1:%d"}""" % server.server_address[1], flush=True)
 server.serve_forever()'
 
 check_rings() {
