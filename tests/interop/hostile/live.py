@@ -266,6 +266,8 @@ class Cluster:
                 self.agents.append(self.start(name, *seeds))
             self.victim, self.peers = self.agents[0], self.agents[1:]
             self.wait_until_whole()
+            # A join's result follows its members, and must not count as an attack's effect.
+            wait_until("the joins are reported", lambda: all(peer.events["joined", None] or peer.join_errors for peer in self.peers))
         except BaseException:
             self.stop()
             raise

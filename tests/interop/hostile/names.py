@@ -30,8 +30,9 @@ def without_the_key(context):
             context.packet(wire.accusation(wire.DEAD, STOLEN, STOLEN, incarnation), to=agent)
             context.packet(wire.alive(STOLEN, THIEF_PORT, incarnation), to=agent)
     context.next_stats()
-    if [reports_of(agent) for agent in context.cluster.agents] != events or not all_have(context.cluster.agents, owner.port):
-        raise live.Failed("an agent accepted the plaintext")
+    after = [reports_of(agent) for agent in context.cluster.agents]
+    if after != events or not all_have(context.cluster.agents, owner.port):
+        raise live.Failed(f"an agent accepted the plaintext: the events {events} became {after}")
 
 
 def second_leaves(context):
