@@ -264,8 +264,9 @@ struct MEMBERLIST_API Config {
     /// soon as leave() returns; 0 to 255. They get a packet, and a stream if none of them confirms
     /// it within a fifth of `probe_timeout`. Zero: gossip only, as in Go.
     std::uint32_t leave_streams = 3;
-    /// If Delegate::local_state() is not empty, these members get the stream at once, with that
-    /// state. Each answers with its own whole state, so turn this off if ours need not outlive us.
+    /// If Delegate::local_state() is not empty, the members that receive our leave directly
+    /// (`leave_streams`) get a stream at once, which carries that state. Each of them answers with
+    /// its own whole state, so turn this off if our state need not outlive this node.
     bool leave_hands_over_state = true;
 
     // --- reuse of names ---
@@ -379,15 +380,20 @@ struct MEMBERLIST_API Config {
     /// `label`, and decrypt only what was encrypted under it. Grafana's fork of memberlist does
     /// this for SkipInboundLabelCheck.
     bool accept_any_label = false;
-    /// Returns whether a node that joins through this one gets the application's state of another
-    /// member, which is then fetched and passed on unchanged. Null: never. Called only if other
-    /// members have a state and we have none, under the rules for Delegate functions. Released by
-    /// shutdown(). Go has no counterpart.
+    /// Returns whether to relay the application's state. A node that joins through this one expects
+    /// that state from us. If the function returns true, we fetch the state from another member and
+    /// pass it on unchanged. Null: it is never relayed.
+    ///
+    /// Called only if other members have a state and we have none, under the rules for Delegate
+    /// functions. Released by shutdown(). Go has no counterpart.
     std::function<bool()> relay_state{};
 
     // --- quick detection of crashes; see docs/guide/sizing.md ---
-    /// Declares a member dead without a suspicion if its host refuses us and a helper with this
-    /// setting, and no helper reaches it. A quick restart then counts as a failure. No effect with
+    /// Declares a member dead without a suspicion if its port is closed, as after a crash of its
+    /// process. The member's host must refuse both our packets and our streams. It must also refuse
+    /// a helper (`indirect_checks`) that has this setting, and no helper may reach the member.
+    ///
+    /// A quick restart without leave() may then count as a failure. The setting has no effect with
     /// `unreachable_first`, `disable_tcp_pings` or a `transport`, or on systems other than Linux.
     bool detect_closed_ports = false;
 

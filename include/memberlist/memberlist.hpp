@@ -12,7 +12,12 @@
 // callback, however, the blocking functions of every node in the process fail with
 // `would_deadlock`. If they blocked instead, two nodes could wait for each other forever, because
 // no timeout of a node fires while one of its callbacks runs. Inside callbacks, use the start_
-// functions or those of asio.hpp. docs/threads.md has more, also on signals.
+// functions or those of asio.hpp. docs/threads.md has more.
+//
+// The name of a node's thread consists of "ml-" and the first twelve bytes of the node's name;
+// threads that look up host names are called "ml-resolver". The library's threads block all signals
+// except those raised by crashes and profilers. The application's threads therefore receive SIGTERM
+// and the like, and a closed connection never raises SIGPIPE.
 //
 // Every blocking or asynchronous operation ends with `shutting_down` when its node is shut down. A
 // timeout too large for the clock means no limit.
@@ -59,8 +64,9 @@ class Executor;  // asio.hpp
 // - Only `id` has a default. For the defaults of the blocking functions, pass `no_timeout`,
 //   `PingPath{}` and `SendMode::automatic`.
 // - `done` must not throw. It is called exactly once, on the node's thread. If the node has already
-//   stopped, it is called on the caller's thread, before the start_ function returns. Endless
-//   retries from inside `done` are cut off then (docs/threads.md).
+//   stopped, it is called on the caller's thread, before the start_ function returns. Do not retry
+//   after `shutting_down`: if completions keep starting operations on a stopped node, it eventually
+//   destroys them without calling them (docs/threads.md).
 // - On success, `done` receives Errc::ok. As a std::error_code, it converts to false but does not
 //   equal std::error_code{}, so test it with `if (error)`.
 // - `id`: usually left out. To know the id before the call, get one from reserve() and pass it. If
@@ -95,8 +101,9 @@ public:
     //
     // - `seeds`: each "host", "host:port" or "[v6%zone]:port", preceded by "name/" if
     //   Config::require_node_names is set. Without a port, Config::bind_port is used. A host that
-    //   begins with `_`, `dnssrv+` or `dnssrvnoa+` is a service, whose SRV records name the hosts
-    //   and ports; `dns+` is ignored. Names are resolved in parallel, and all their addresses are
+    //   begins with `_`, such as "_gossip._tcp.example.com", is a service; its SRV records name the
+    //   hosts and ports. The prefixes `dnssrv+` and `dnssrvnoa+` also mark a service, and the
+    //   prefix `dns+` is ignored. Names are resolved in parallel, and all their addresses are
     //   tried, a few at a time. An empty list succeeds with nothing joined.
     // - `timeout`: when it expires, attempts that are still open fail with `timed_out`. Without
     //   one, each exchange with an address may take up to three times Config::tcp_timeout, and name
@@ -144,14 +151,19 @@ public:
     // Go: RemoveFailedNode of Serf.
     Result<void> remove_failed_node(std::string_view name);
 
-    // Leaves the cluster. First it refuses new requests, and gives open ones and queued messages
-    // half of `timeout`, or Config::tcp_timeout without one; what remains is counted and logged.
+    // Leaves the cluster. First the node refuses new requests, and waits for open requests and
+    // queued messages. They get half of `timeout`, or Config::tcp_timeout if there is no timeout.
+    // Those that remain are counted and logged.
+    //
     // Then it waits, within `timeout` (zero: no limit), until the leave has been gossiped and a
-    // member has confirmed it, over a stream (Config::leave_streams) or by packet. If none does,
-    // gossip is enough. Returns early once no other member is live. If another node has taken this
-    // node's name, the leave is not announced, because the members would believe that the other
-    // node left. The node then sends no more on topics, but keeps running and answering the others:
-    // call shutdown() to stop it, or join() to come back. Leaving twice is allowed. Errors:
+    // member has confirmed it, over a stream (Config::leave_streams) or by packet. If no member
+    // confirms it, gossip is enough. Returns early once no other member is live. If another node
+    // has taken this node's name, this node leaves without announcing it: the announcement carries
+    // only the name, so the members would believe that the other node left.
+    //
+    // A node that has left sends no messages on topics, so send the last ones before you call
+    // leave(). The node keeps running and answering the others: call shutdown() to stop it, or
+    // join() to come back. Leaving twice is allowed. Errors:
     // - `timed_out`: `timeout` passed before the leave was gossiped. The node has left anyway.
     // - `invalid_argument`: `timeout` is negative.
     //
@@ -159,7 +171,8 @@ public:
     Result<void> leave(Duration timeout = no_timeout);
 
     // Pings `target`, which need not be a member, and returns the round-trip time. Errors:
-    // - `no_response`: no answer within Config::probe_timeout, or twice that with `path.through`.
+    // - `no_response`: no answer within Config::probe_timeout, or twice that if `path.through` is
+    //   set.
     // - `timed_out`: no answer within `timeout`, if that is shorter.
     // - `invalid_argument`: `target` has no name but Config::require_node_names is set, `timeout`
     //   is negative, or `path` sets both `over_stream` and `through`.
@@ -178,7 +191,7 @@ public:
 
     // Replaces this node's metadata (Config::metadata) and announces it. Waits, for at most
     // `timeout` (zero: no limit), until it has been gossiped. Errors:
-    // - `invalid_argument`: `metadata` is too long, Delegate::node_meta() supplies some, or
+    // - `invalid_argument`: `metadata` is too long, Delegate::node_meta() supplies the metadata, or
     //   `timeout` is negative. The metadata is unchanged.
     // - `timed_out`: `timeout` passed first. The new metadata is announced nevertheless.
     // - `shutting_down`: the node has left or is shut down.
@@ -189,7 +202,7 @@ public:
     // begins with the bytes 89 4d 4c 54 as a message on a topic (topic.hpp), not as a UserMessage,
     // unless the receiver's Config::topics is false. Errors, all before anything is sent:
     // - `message_too_large`: the message does not fit into a datagram.
-    // - `limit_exceeded`: too many wait to be sent (Config::limits.open_calls).
+    // - `limit_exceeded`: too many messages wait to be sent (Config::limits.open_calls).
     // - `invalid_argument`: `to` has no name but Config::require_node_names is set.
     // - `shutting_down`: the node is shut down.
     //
@@ -209,21 +222,29 @@ public:
 
     // --- messages on topics: see topic.hpp; docs/topics.md describes the wire format ---
     // Sends a message on a topic to the member `node`. If the message needs a stream, the call
-    // blocks until the member has confirmed it or, for Go nodes, until it is written; in a
-    // callback, use post(). If it fits a packet, the call is post(). Success does not mean that the
-    // member has a handler. Go has no counterpart.
+    // blocks until the member has confirmed it or, for Go nodes, until it is written. If it goes
+    // out as a packet, the call does not block, and behaves like post(). In a callback, send()
+    // therefore works for packets, and returns `would_deadlock` for other messages: use post()
+    // there.
+    //
+    // Success does not mean that the member has a handler. A receiver that has not heard of this
+    // node yet keeps the message for up to two seconds, until gossip has announced this node to it.
+    // Go has no counterpart.
     //
     // - `topic`: 1 to 255 bytes.
     // - `mode`: as a packet, over a stream, or whichever fits; see SendMode.
-    // - `timeout`: counts from the call, and what has expired is not sent. Zero means no limit.
+    // - `timeout`: counts from the call, so it includes the time in the queue. A message whose
+    //   timeout has expired is not sent. Zero means no limit.
     //
     // Errors, all but the last kind before anything is sent:
     // - `message_too_large`: the message is too large for `mode`.
     // - `unknown_node`: there is no member of that name.
     // - `limit_exceeded`: too much is queued (Config::limits.open_calls).
     // - `shutting_down`: this node has left or is shut down.
-    // - `invalid_argument`: a wrong `topic`, a negative `timeout`, or Config::topics is false.
-    // - `timed_out`, `no_response` or an error of the stream: it may have arrived nevertheless.
+    // - `invalid_argument`: `topic` is not 1 to 255 bytes long, `timeout` is negative, or
+    //   Config::topics is false.
+    // - `timed_out`, `no_response` or an error of the stream: the message may have arrived
+    //   nevertheless.
     Result<void> send(std::string_view node, std::string_view topic, BytesView payload,
                       SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
     // The same with text as the payload.
@@ -239,8 +260,9 @@ public:
     Result<void> post(std::string_view node, std::string_view topic, BytesOrText payload,
                       SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
     // Sends a request to the member `node`, and waits for the reply of its handler (on_request()).
-    // Each may have nearly 20 MiB. The handler runs at most once. A lost packet is repeated on a
-    // connection, except to Go nodes and releases up to 0.2. Errors besides those of send():
+    // The request and the reply may each have nearly 20 MiB. The handler runs at most once. A lost
+    // packet is repeated on a connection, except to Go nodes and releases up to 0.2. Errors besides
+    // those of send():
     // - `invalid_argument`: `timeout` is not positive.
     // - `limit_exceeded`: too many requests are open (Config::limits.open_calls).
     // - `unhandled_topic`: the member has no handler for requests on this topic.
@@ -255,7 +277,9 @@ public:
                           Duration timeout, SendMode mode = SendMode::automatic);
     // Gossips a message on a topic to all other members, without confirmation of delivery. Does not
     // block. C++ nodes pass it on like membership news and deliver it once. Go nodes receive every
-    // copy and do not pass it on.
+    // copy and do not pass it on. Each broadcast carries a number derived from our clock
+    // (topic.hpp). If a member's clock is more than a day behind ours, that member drops the
+    // broadcast (`future_broadcast`).
     //
     // - `topic`: 1 to 255 bytes.
     // - `key`: at most 255 bytes. If it is not empty, this broadcast replaces our earlier one that
@@ -263,8 +287,10 @@ public:
     //   the earlier one. Nodes remember a limited number of keys (Config::limits.broadcasts).
     //
     // Errors, all before anything is sent:
-    // - `message_too_large`: the message does not fit into a packet (Config::udp_buffer_size).
-    // - `limit_exceeded`: too many of ours wait for gossip (Config::limits.broadcasts).
+    // - `message_too_large`: the message does not fit into a gossip packet
+    //   (Config::udp_buffer_size).
+    // - `limit_exceeded`: too many of our broadcasts wait to be gossiped
+    //   (Config::limits.broadcasts).
     // - `invalid_argument`: the length of `topic` or `key` is out of range, or Config::topics is
     //   false.
     // - `shutting_down`: this node has left or is shut down.
@@ -286,12 +312,24 @@ public:
     // An empty topic stands for all topics without a handler of their own. Does not block or fail;
     // callbacks may call it. The previous handler may still be running on the node's thread when
     // on_message() returns. Keep everything that it refers to alive until it has finished, or until
-    // shutdown(). shutdown() releases all handlers. Go has no counterpart.
+    // shutdown(). shutdown() releases all handlers.
+    //
+    // Messages from a sender that does not become a member within two seconds are dropped and
+    // counted as `unknown_sender`. Messages without a handler are counted as `unhandled_topic`;
+    // broadcasts among them are still passed on. Go has no counterpart.
     void on_message(std::string topic, MessageHandler handler);
-    // The same for requests, whose topics are apart from those of messages.
+    // Registers `handler` for the requests on `topic` (see request()), under the rules of
+    // on_message(). Requests and messages have separate handlers, even if their topics are equal.
     void on_request(std::string topic, RequestHandler handler);
-    void on_restart(RestartHandler handler);  ///< The same for quick restarts of members.
-    // Opens a table (table.hpp), or returns the open one with its limits. Does not block.
+    // Calls `handler` when a member that we send to has restarted without being declared failed;
+    // RestartHandler says which restarts the node notices. The handler replaces any previous one,
+    // under the rules of on_message().
+    void on_restart(RestartHandler handler);
+    // Opens the replicated table `name` (table.hpp), which stays open until the node is shut down.
+    // If the table is already open, returns another handle to it: the table keeps the limits with
+    // which it was opened, and `limits` is ignored. Does not block, so the entries of other members
+    // arrive later; Table::sync() waits for them. If the table cannot be opened, Table::status()
+    // returns the error. Go has no counterpart.
     Table table(std::string_view name, const TableLimits& limits = {});
     // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
     void wake_gossip();
@@ -328,11 +366,15 @@ public:
     // Starts send(). The views need not outlive the call.
     OpId start_send(std::string_view node, std::string_view topic, BytesView payload, SendMode mode,
                     Duration timeout, Completion<> done, OpId id = {});
-    // Starts request(). The views need not outlive the call. `remote_error` comes with its text.
+    // Starts request(). The views need not outlive the call. With `remote_error`, `done` receives
+    // the text of the error in place of the reply.
     OpId start_request(std::string_view node, std::string_view topic, BytesOrText payload, Duration timeout,
                        SendMode mode, Completion<Bytes> done, OpId id = {});
-    // Calls `done` on the node's thread after `delay`, measured on its clock, which may be virtual.
-    // Errors: `operation_canceled`, `shutting_down`; `invalid_argument` unless it is 0 to a year.
+    // Calls `done` on the node's thread after `delay`. The delay is measured on the node's clock,
+    // which may be virtual (testing.hpp). Errors:
+    // - `invalid_argument`: `delay` is negative or longer than a year.
+    // - `operation_canceled`: cancel() has ended the timer.
+    // - `shutting_down`: the node is shut down.
     OpId start_timer(Duration delay, Completion<> done, OpId id = {});
     // The same for a time on that clock (now()). A time in the past expires as soon as possible.
     OpId start_timer_at(TimePoint time, Completion<> done, OpId id = {});
@@ -350,16 +392,18 @@ public:
 
     // --- events ---
     // Opens a stream of all future events, with its own queue and limits (event_stream.hpp). A
-    // node may have any number of streams. One that is opened after shutdown() has already ended.
+    // node may have any number of streams. If you open a stream after shutdown(), it has already
+    // ended.
     EventStream events(EventStreamLimits limits = {});
 
     // --- the current view; these functions never wait for the node ---
     // Returns copies of all members, alive or suspect, including ourselves, sorted by name.
     //
     // The list reflects exactly the events reported so far: inside Config::on_event, and in any
-    // thread that this callback wakes, the list already includes the event being reported. Only an
-    // incarnation may rise without an event. Nodes that failed or left are not members, nor are we
-    // after leave(); events report them, and stats() counts them. Go: Members.
+    // thread that this callback wakes, the list already includes the event being reported. The one
+    // exception is a member's incarnation, which may rise without an event. Nodes that failed or
+    // left are not members, nor are we after leave(); events report them, and stats() counts them.
+    // Go: Members.
     std::vector<Node> members() const;
     /// Returns the same list without copying any member, for frequent use.
     Members snapshot() const;
