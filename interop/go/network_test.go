@@ -39,8 +39,8 @@ func simulate(t *testing.T, test func(*network)) {
 	})
 }
 
-// start adds a node, whose name is one letter, and joins all that run.
-func (w *network) start(name string, options Options, adjust ...func(*memberlist.Config)) *Node {
+// configure connects a node, whose name is one letter, to the network.
+func (w *network) configure(name string, adjust ...func(*memberlist.Config)) *memberlist.Config {
 	p := &port{network: w, name: name, address: &net.UDPAddr{IP: net.IPv4(127, 0, 0, name[0]), Port: 1},
 		packets: make(chan *memberlist.Packet, 4096), streams: make(chan net.Conn, 256)}
 	w.mu.Lock()
@@ -51,11 +51,42 @@ func (w *network) start(name string, options Options, adjust ...func(*memberlist
 	for _, change := range adjust {
 		change(config)
 	}
-	n, err := Create(config, options)
+	return config
+}
+
+// create adds a node that joins nobody.
+func (w *network) create(name string, options Options, adjust ...func(*memberlist.Config)) *Node {
+	n, err := Create(w.configure(name, adjust...), options)
 	w.ok(err)
 	w.nodes = append(w.nodes, n)
+	return n
+}
+
+// start adds a node, and joins all that run.
+func (w *network) start(name string, options Options, adjust ...func(*memberlist.Config)) *Node {
+	n := w.create(name, options, adjust...)
 	w.join(n)
 	return n
+}
+
+// plain adds a member without this package for each letter. Nodes that start later join them.
+func (w *network) plain(names string, adjust ...func(*memberlist.Config)) {
+	for _, name := range names {
+		config := w.configure(string(name), adjust...)
+		list, err := memberlist.Create(config)
+		w.ok(err)
+		n := &Node{Memberlist: list, config: *config}
+		n.ctx, n.cancel = context.WithCancel(context.Background())
+		w.nodes = append(w.nodes, n)
+	}
+}
+
+func seed(name string) []string { return []string{fmt.Sprintf("127.0.0.%d:1", name[0])} }
+
+func (w *network) joinOnly(n *Node, name string) {
+	_, err := n.Join(seed(name))
+	w.ok(err)
+	synctest.Wait()
 }
 
 func (w *network) join(n *Node) {

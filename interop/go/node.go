@@ -6,10 +6,14 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -62,6 +66,7 @@ type Node struct {
 
 	config      memberlist.Config // with the application's delegates
 	options     Options
+	logger      *log.Logger
 	packetBytes int // the largest envelope that fits a packet
 	ctx         context.Context
 	cancel      context.CancelFunc
@@ -69,6 +74,7 @@ type Node struct {
 	joined      signal
 
 	streams, handlers, tableHandlers semaphore
+	introductions                    semaphore
 	heldBytes                        atomic.Int64
 	received, malformed              atomic.Uint64
 
@@ -81,14 +87,18 @@ type Node struct {
 	refusals rateLimit
 	gossip   gossip
 	tables   map[string]*Table // by topic
+	joins    int               // open calls of Join that began without another member
 }
 
 // member lasts from one join of a node until the next.
 type member struct {
-	node    memberlist.Node // a copy, because memberlist changes its own under a private lock
-	streams semaphore
-	seen    window
-	goneAt  time.Time
+	node             memberlist.Node // a copy, because memberlist changes its own under a private lock
+	streams          semaphore
+	seen             window
+	joinedAt, goneAt time.Time
+
+	listsUs     bool // we have exchanged member lists with it
+	knowsTables bool // it has sent something on the topic of any table, if only a failure
 }
 
 // Create starts a node, as [memberlist.Create] does, from a copy of config. Its Delegate and Events
@@ -105,14 +115,17 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	}
 	options.OnRequest = maps.Clone(options.OnRequest)
 	n := &Node{
-		config: *config, options: options,
+		config: *config, options: options, logger: config.Logger,
 		packetBytes: config.UDPBufferSize - packetOverheadBytes - len(config.Label),
 		created:     make(chan struct{}), joined: make(signal, 1),
-		streams:  make(semaphore, maxStreams),
+		streams: make(semaphore, maxStreams), introductions: make(semaphore, maxIntroductions),
 		handlers: make(semaphore, maxHandlers), tableHandlers: make(semaphore, maxHandlers),
 		members: map[string]*member{}, former: map[string]*member{},
 		calls: map[callID]chan envelope{}, tables: map[string]*Table{},
 		gossip: gossip{number: uint64(time.Now().UnixMicro()), newest: map[broadcastKey]keyState{}},
+	}
+	if n.logger == nil {
+		n.logger = log.New(cmp.Or[io.Writer](config.LogOutput, os.Stderr), "", log.LstdFlags)
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	defer close(n.created)
@@ -122,6 +135,10 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 		d.Delegate = noDelegate{}
 	}
 	wrapped.Delegate, wrapped.Events = d, d
+	if config.Logger == nil {
+		// One logger for both, because LogOutput need not be safe for concurrent use.
+		wrapped.Logger, wrapped.LogOutput = n.logger, nil
+	}
 	var err error
 	if n.Memberlist, err = memberlist.Create(&wrapped); err != nil {
 		n.cancel()
@@ -129,6 +146,25 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	}
 	go n.deliverEarlyMessages()
 	return n, nil
+}
+
+// Join joins a cluster, as [memberlist.Memberlist.Join] does. If the node has no other member yet,
+// [Table.Sync] waits until the call returns. If it fails, the node is still a cluster of its own.
+func (n *Node) Join(seeds []string) (int, error) {
+	if n.NumMembers() <= 1 {
+		n.countJoins(+1)
+		defer n.countJoins(-1)
+	}
+	return n.Memberlist.Join(seeds)
+}
+
+func (n *Node) countJoins(change int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.joins += change
+	for _, t := range n.tables {
+		t.onJoining(n.joins > 0)
+	}
 }
 
 // Shutdown stops the node without leaving. Calls that wait return [ErrShutdown], and watches end.
@@ -148,7 +184,7 @@ func (n *Node) onAlive(node *memberlist.Node) {
 	defer n.mu.Unlock()
 	m := n.members[node.Name]
 	if m == nil {
-		m = &member{streams: make(semaphore, maxStreamsPerMember)}
+		m = &member{streams: make(semaphore, maxStreamsPerMember), joinedAt: time.Now()}
 		n.members[node.Name] = m
 		delete(n.former, node.Name)
 		for _, t := range n.tables {

@@ -55,22 +55,26 @@ type Table struct {
 	wake   signal
 
 	// mu guards the fields below, and is never held during I/O. Unexported methods need it, except
-	// for run, ask, pauseAfter, and the inputs, whose names begin with "on".
+	// for run, ask, inquire, pauseAfter, and the inputs, whose names begin with "on".
 	mu       sync.Mutex
-	stepped  sync.Cond
 	self     *peer
 	members  map[string]*peer // including self
 	departed []*peer          // oldest first
 	size     int
 	watchers map[*watcher]struct{}
 
-	clock           uint64 // orders compares, wants and calls of Sync
-	syncs           int    // calls that wait for compares
-	syncedAt        uint64 // the latest call of Sync
-	answeredAt      uint64 // the start of the latest compare that was answered
-	search          search
-	compares, pulls int              // how many are open
-	news, repeats   map[*peer]uint64 // the version after which the changes begin
+	syncs        map[*tableSync]struct{} // including ownSync
+	ownSync      *tableSync              // the one that the table has begun by itself; nil once it is caught up
+	isJoining    bool                    // see Node.Join
+	hasMetMember bool
+	hasWarned    bool // that the table cannot catch up, and it has not recovered since
+	search       search
+
+	clock                      uint64           // orders compares, wants and syncs
+	settledAt                  uint64           // when the latest compare with a settled answer left
+	alarm                      time.Time        // when the next step is due without an event; zero if none is
+	compares, inquiries, pulls int              // how many are open
+	news, repeats              map[*peer]uint64 // the version after which the changes begin
 }
 
 // Table opens the table with this name, or returns it if it is open. It stays open until the node
@@ -94,6 +98,9 @@ func (n *Node) Table(name string) (*Table, error) {
 	for member := range n.members {
 		t.onJoin(member)
 	}
+	if !t.hasMetMember {
+		t.onEvent(t.step) // so that a node on its own is caught up at once
+	}
 	n.tables[t.topic] = t
 	go t.run()
 	return t, nil
@@ -105,8 +112,9 @@ func newTable(n *Node, name string) *Table {
 		node: n, topic: tablePrefix + name, limits: n.options.Limits, wake: make(signal, 1),
 		self: self, members: map[string]*peer{self.name: self},
 		watchers: map[*watcher]struct{}{}, news: map[*peer]uint64{},
+		syncs: map[*tableSync]struct{}{}, isJoining: n.joins > 0,
 	}
-	t.stepped.L = &t.mu
+	t.beginCatchingUp()
 	return t
 }
 
@@ -194,40 +202,6 @@ func (t *Table) missing() (names []string) {
 	}
 	slices.Sort(names)
 	return names
-}
-
-// Sync waits until this node has found the holders, has compared its entries with each of them, and
-// has pulled what it lacked. It skips silent holders if another has answered. It fails with the
-// context's error, [ErrShutdown], or [ErrLimit] if members are [Table.Missing].
-func (t *Table) Sync(ctx context.Context) error {
-	ctx, cancel := t.node.untilShutdown(ctx)
-	defer cancel()
-	defer context.AfterFunc(ctx, func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		t.stepped.Broadcast()
-	})()
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	called := t.now()
-	t.syncedAt = called
-	t.syncs++
-	if len(t.holders()) == 0 {
-		t.search.isActive = true // members may have joined since the last search
-	}
-	t.wake.raise()
-	for ctx.Err() == nil && !t.hasComparedSince(called) {
-		t.stepped.Wait()
-	}
-	t.syncs--
-	for compared := t.now(); ctx.Err() == nil && !t.hasPulledUpTo(compared); {
-		t.stepped.Wait()
-	}
-	if names := t.missing(); ctx.Err() == nil && len(names) > 0 {
-		return fmt.Errorf("%w: TableBytes leaves no room for the entries of %q", ErrLimit, names)
-	}
-	return context.Cause(ctx)
 }
 
 // Watch yields the existing entries for a key, and then their changes, until the context ends or
@@ -318,7 +292,7 @@ func (t *Table) apply(p *peer, version uint64, records ...record) {
 		t.notify(p, r.key, p.contents.put(r), r)
 	}
 	t.size += p.size()
-	p.version = version
+	p.version, p.failedPulls = version, 0
 	p.contents.collect()
 }
 
@@ -326,7 +300,7 @@ func (t *Table) apply(p *peer, version uint64, records ...record) {
 func (t *Table) replace(p *peer, c *contents) {
 	t.setHidden(p, true)
 	t.size -= p.size()
-	p.contents, p.isTooLarge = c, false
+	p.contents, p.isTooLarge, p.failedPulls = c, false, 0
 	t.size += p.size()
 	t.setHidden(p, false)
 }

@@ -58,13 +58,19 @@ func (t *Table) wantSection(from origin, p *peer, s section) {
 	p.addWant(w)
 }
 
-func (t *Table) hasPulledUpTo(moment uint64) bool {
-	for _, p := range t.members {
-		if (p.want != nil && p.want.since <= moment) || (p.fetching != nil && p.fetching.since <= moment) {
-			return false
+// isWantedBy reports whether a pull of the member's map was due at that moment, and is not done.
+func (p *peer) isWantedBy(moment uint64) bool {
+	return (p.want != nil && p.want.since <= moment) || (p.fetching != nil && p.fetching.since <= moment)
+}
+
+// noteFailedPull records that a pull has stalled or failed, and that we still lack what it wanted.
+func (t *Table) noteFailedPull(p *peer, w *want) {
+	p.failedPulls++
+	for s := range t.syncs {
+		if s.stage == comparing || w.since <= s.comparedAt {
+			s.mustRepeat = true
 		}
 	}
-	return true
 }
 
 func (t *Table) startPulls() {
@@ -114,8 +120,8 @@ func (t *Table) startPull(source *peer, wants map[*peer]*want) {
 	run, sentAt := source.run, t.now()
 	go func() {
 		// A large answer may only be slow, so the pull stays open when its maps are asked elsewhere.
-		stall := time.AfterFunc(t.patience(), func() { t.onEvent(func() { t.redirect(source, wants) }) })
-		answer, isCut, err := t.ask(source.name, request, routes, t.patience()+t.node.config.TCPTimeout)
+		stall := time.AfterFunc(t.answerTimeout(), func() { t.onEvent(func() { t.redirect(source, wants) }) })
+		answer, isCut, err := t.ask(source.name, request, routes, t.answerTimeout()+t.node.config.TCPTimeout)
 		stall.Stop()
 		t.onEvent(func() {
 			if err == nil && t.isMember(source) {
@@ -143,13 +149,16 @@ func (t *Table) finishPull(from origin, sections []section) {
 			continue
 		}
 		p.fetching = nil
-		if from.sender == p || w.isMet(p) {
-			continue
-		}
-		if from.isCut && p.want != nil {
+		switch {
+		case w.isMet(p):
+		case from.isCut && p.want != nil:
 			p.addWant(w.from(p.want.source))
-		} else {
+		case from.sender != p:
 			p.addWant(w.from(p))
+		case p.isShown() && p.run != w.run:
+			p.failedPulls = 0 // the writer has another run, so we lack nothing
+		default:
+			t.noteFailedPull(p, w)
 		}
 	}
 }
@@ -161,7 +170,7 @@ func (w want) from(source *peer) want {
 
 // redirect hands the maps of a pull that has stalled or failed to another holder, if there is one.
 func (t *Table) redirect(source *peer, wants map[*peer]*want) {
-	others := t.peers(func(p *peer) bool { return p.isHolder && p != source && !p.isPulling })
+	others := t.peers(func(p *peer) bool { return p.standing == holder && p != source && !p.isPulling })
 	for p, w := range wants {
 		if p.fetching != w {
 			continue
@@ -170,6 +179,7 @@ func (t *Table) redirect(source *peer, wants map[*peer]*want) {
 		if w.isMet(p) {
 			continue
 		}
+		t.noteFailedPull(p, w)
 		if len(others) > 0 {
 			p.addWant(w.from(others[0]))
 		} else {
@@ -195,10 +205,10 @@ func (t *Table) ask(member string, request tablePayload, routes []route, timeout
 	}
 	results, payload := make(chan result, len(routes)), request.encode()
 	for i, route := range routes {
-		defer time.AfterFunc(t.node.config.ProbeTimeout*2/5*(1<<i-1), func() {
+		defer startAfter(t.node.config.ProbeTimeout*2/5*(1<<i-1), func() {
 			reply, err := t.node.request(ctx, member, t.topic, payload, route == byStream)
 			results <- result{reply, err}
-		}).Stop()
+		})()
 	}
 	for range routes {
 		select {
@@ -215,6 +225,16 @@ func (t *Table) ask(member string, request tablePayload, routes []route, timeout
 		}
 	}
 	return answer, false, err
+}
+
+// startAfter runs f in a goroutine after the delay, unless it is stopped. It sets no timer without
+// a delay: under synctest, such timers run concurrently on one context of the race detector.
+func startAfter(delay time.Duration, f func()) (stop func() bool) {
+	if delay > 0 {
+		return time.AfterFunc(delay, f).Stop
+	}
+	go f()
+	return func() bool { return false }
 }
 
 // pauseAfter keeps a request that fails at once from being repeated in a tight loop.

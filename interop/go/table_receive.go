@@ -13,19 +13,29 @@ var errMalformed = errors.New("malformed message")
 type peer struct {
 	writer
 	want, fetching *want // for its map: before and during a pull
+	failedPulls    int   // of its map, in a row
 
-	isHolder, hasRefused   bool
-	isComparing, isPulling bool // such a request to it is open
-	wasSearched            bool
-	mustConfirm            bool // its run is in doubt, so pull its map from itself
-	heardAt, comparedAt    uint64
-	pause                  time.Duration // between compares while it is silent
-	pausedUntil            time.Time
-	goneAt                 time.Time
-	returnsUntil           time.Time // until then, only its answer to a pull counts
+	standing         standing
+	heldAt           uint64 // the latest evidence that it is a holder
+	compares         compareHistory
+	inquiry          inquiryStage
+	isPulling        bool // a pull from it is open
+	mustConfirm      bool // its run is in doubt, so pull its map from itself
+	isReturning      bool // it had failed or left, so only its answer to a pull counts for its map
+	joinedAt, goneAt time.Time
 }
 
-func (p *peer) isReturning() bool { return time.Now().Before(p.returnsUntil) }
+// expireReturns stops waiting for returning members to confirm their maps.
+func (t *Table) expireReturns() {
+	for _, p := range t.members {
+		if p.isReturning && t.hasPassed(p.joinedAt.Add(t.answerTimeout())) {
+			p.isReturning = false
+			for s := range t.syncs {
+				s.mustRepeat = true // we have ignored what its answers said about this map
+			}
+		}
+	}
+}
 
 func (t *Table) onJoin(name string) {
 	t.mu.Lock()
@@ -34,17 +44,18 @@ func (t *Table) onJoin(name string) {
 		return
 	}
 	// A new peer even for a known name, so that requests from before the failure cannot affect it.
-	p := &peer{writer: writer{name: name}}
+	p := &peer{writer: writer{name: name}, joinedAt: time.Now()}
 	if i := slices.IndexFunc(t.departed, func(d *peer) bool { return d.name == name }); i >= 0 {
-		p.writer, p.mustConfirm, p.returnsUntil = t.departed[i].writer, true, time.Now().Add(t.patience())
+		p.writer, p.mustConfirm, p.isReturning = t.departed[i].writer, true, true
 		t.departed = slices.Delete(t.departed, i, i+1)
 	}
 	t.members[name] = p
 	if len(t.members) >= 2*t.search.members {
 		t.search = search{isActive: true, members: len(t.members)}
-		for _, other := range t.members {
-			other.wasSearched = false
-		}
+	}
+	if !t.hasMetMember {
+		t.hasMetMember = true
+		t.beginCatchingUp()
 	}
 	t.wake.raise()
 }
@@ -97,9 +108,6 @@ func (t *Table) onRequest(_ context.Context, m Message) ([]byte, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	answer := tablePayload{typ: typeAnswer}
-	if t.search.isSettled {
-		answer.typ = typeSettledAnswer
-	}
 	from := origin{sender: t.members[m.Sender], isNews: true}
 	if request.typ == typeCompare {
 		t.receive(from, request.sections)
@@ -107,6 +115,9 @@ func (t *Table) onRequest(_ context.Context, m Message) ([]byte, error) {
 	} else {
 		t.receive(from, nil)
 		answer.sections = t.answerPull(request.sections)
+	}
+	if t.isSettledFor(from.sender) {
+		answer.typ = typeSettledAnswer
 	}
 	return answer.encode(), nil
 }
@@ -166,13 +177,16 @@ func (t *Table) receive(from origin, sections []section) {
 	if from.sender == nil || from.sender == t.self {
 		return
 	}
-	from.sender.isHolder, from.sender.heardAt = true, t.now()
+	t.noteHolder(from.sender)
 	for _, s := range sections {
 		p := t.members[s.writer]
-		if p == nil || p == t.self || (p.isReturning() && (from.sender != p || from.pulled[p] == nil)) {
+		if p == nil && !from.isNews {
+			t.noteUnlistedWriter(s)
+		}
+		if p == nil || p == t.self || (p.isReturning && (from.sender != p || from.pulled[p] == nil)) {
 			continue
 		}
-		p.returnsUntil = time.Time{}
+		p.isReturning = false
 		t.receiveSection(from, p, s)
 	}
 	t.wake.raise()
@@ -187,7 +201,9 @@ func (t *Table) receiveSection(from origin, p *peer, s section) {
 	if p.isFormer(s.run) && from.sender != p { // 2
 		return
 	}
-	p.isHolder = true
+	if p.standing != holder {
+		t.noteHolder(p)
+	}
 	pulled := from.pulled[p]
 	if p.run != 0 && (s.run != p.run || p.hasEnded()) { // 3
 		if s.kind != sectionSnapshot || pulled == nil || pulled.namedRun != p.run {
@@ -225,20 +241,5 @@ func (t *Table) receiveSection(from origin, p *peer, s section) {
 	}
 	if from.isNews || (pulled != nil && pulled.isNews) {
 		t.announce(p, before)
-	}
-}
-
-// noteRefusal handles verdict 1 for a request that left at sentAt, when run was remembered.
-func (t *Table) noteRefusal(p *peer, run, sentAt uint64) {
-	if p.run != run {
-		return
-	}
-	if p.heardAt < sentAt { // or else it may have opened the table since
-		p.isHolder, p.hasRefused, p.want, p.returnsUntil = false, true, nil, time.Time{}
-	}
-	if run != 0 && !p.hasEnded() {
-		p.retireRun()
-		t.replace(p, nil)
-		t.announce(p, 0)
 	}
 }

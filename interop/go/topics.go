@@ -165,6 +165,7 @@ func (n *Node) admit(e envelope) bool {
 		return sender != nil && n.admitBroadcast(sender, e)
 	}
 	if sender != nil {
+		sender.knowsTables = sender.knowsTables || strings.HasPrefix(e.topic, tablePrefix)
 		return true
 	}
 	n.early = slices.DeleteFunc(n.early, earlyMessage.hasExpired)

@@ -1,0 +1,65 @@
+package cluster
+
+// standing says whether a member holds the table. See "Finding the holders" in docs/tables.md.
+type standing int
+
+const (
+	// There is no evidence yet. A member begins here whenever it joins.
+	unknown standing = iota
+	// The member has sent a valid payload, or a section shows its map in a run that is not a former one.
+	holder
+	// The member has refused a request. We never ask it again: if it opens the table, it finds us.
+	refusing
+	// An inquiry has shown that the member does not read requests, like a plain memberlist.
+	ignoring
+	// The member was unknown at a settled answer, which would have named it if it were a holder.
+	unnamed
+)
+
+func (t *Table) withStanding(s standing) []*peer {
+	return t.peers(func(p *peer) bool { return p.standing == s })
+}
+
+func (t *Table) noteHolder(p *peer) { p.standing, p.heldAt = holder, t.now() }
+
+// noteRefusal handles verdict 1 for a request that left at sentAt, when run was remembered.
+func (t *Table) noteRefusal(p *peer, run, sentAt uint64) {
+	if p.run != run {
+		return
+	}
+	if p.heldAt < sentAt { // or else it may have opened the table since
+		p.standing, p.want, p.failedPulls, p.isReturning = refusing, nil, 0, false
+	}
+	if run != 0 && !p.hasEnded() {
+		p.retireRun()
+		t.replace(p, nil)
+		t.announce(p, 0)
+	}
+}
+
+// noteSettledAnswer is for compares only, because the answer to a pull names no further holders.
+func (t *Table) noteSettledAnswer(sentAt uint64) {
+	t.settledAt = max(t.settledAt, sentAt)
+	if t.isCaughtUp() {
+		return
+	}
+	for _, p := range t.withStanding(unknown) {
+		if !p.isReturning { // or else we may have ignored the section that named it
+			p.standing = unnamed
+		}
+	}
+}
+
+// search looks for the holders of another cluster, which ours may have met when it has doubled.
+type search struct {
+	isActive bool
+	members  int // when it began, or the fewest since
+}
+
+func (t *Table) advanceSearch() {
+	if t.search.isActive {
+		left := t.peers(func(p *peer) bool { return p.standing == unknown && !p.compares.hasEverFailed() })
+		t.askUnknown(left)
+		t.search.isActive = len(left) > 0
+	}
+}

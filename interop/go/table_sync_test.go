@@ -1,0 +1,277 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// patient keeps silent members in the member list.
+func patient(c *memberlist.Config) { c.SuspicionMult = 10_000 }
+
+// quiet leaves it to syncs to send compares, and to joins to spread the member list.
+func quiet(c *memberlist.Config) {
+	c.ProbeInterval, c.PushPullInterval, c.RetransmitMult = time.Hour, 0, 0
+}
+
+// large is a value that needs a stream.
+var large = strings.Repeat("v", 4096)
+
+func isOfTable(packet []byte) bool { return bytes.Contains(packet, []byte(tablePrefix)) }
+
+func (w *network) open(n *Node) *Table {
+	table, err := n.Table("t")
+	w.ok(err)
+	return table
+}
+
+// publisher starts the holder a with one entry. The nodes of these names refuse its compares, so it
+// never turns to them by itself.
+func (w *network) publisher(value string, names ...string) (a *Table, others []*Node) {
+	for _, name := range names {
+		others = append(others, w.start(name, Options{}, patient))
+	}
+	a = w.open(w.start("a", Options{}, patient))
+	w.ok(a.Set("k", value))
+	w.sync(a)
+	return a, others
+}
+
+// waits expects a sync to expire with an error that ends in this text.
+func (w *network) waits(table *Table, text string) {
+	w.Helper()
+	err := table.Sync(w.within(time.Minute))
+	w.fails(err, context.DeadlineExceeded)
+	if !strings.HasSuffix(err.Error(), text) {
+		w.Fatalf("%q does not end in %q", err, text)
+	}
+}
+
+func (w *network) syncsTo(table *Table, entries ...Entry) {
+	w.Helper()
+	w.sync(table)
+	expect(w, table.Snapshot(), entries...)
+	expect(w, []bool{table.CaughtUp()}, true)
+}
+
+func TestSyncWaitsForTheOnlyHolder(t *testing.T) {
+	for name, drops := range map[string]func(from, to string, packet []byte) bool{
+		"paused":            func(from, _ string, _ []byte) bool { return from == "a" },
+		"firewalled":        func(_, to string, _ []byte) bool { return to == "a" },
+		"acking only pings": func(_, _ string, packet []byte) bool { return packet == nil || isOfTable(packet) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(w *network) {
+				_, nodes := w.publisher("v", "b")
+				w.drop(drops)
+				b := w.open(nodes[0])
+				w.waits(b, `the answers of "a"`)
+				expect(w, []bool{b.CaughtUp()}, false)
+				w.drop(nil)
+				w.syncsTo(b, Entry{"a", "k", "v"})
+			})
+		})
+	}
+}
+
+func TestSyncFindsTheOnlyHolderThroughLostPackets(t *testing.T) {
+	for _, lost := range []int32{2, 5, 1 << 30} {
+		simulate(t, func(w *network) {
+			_, nodes := w.publisher("v", "b")
+			var sent atomic.Int32
+			w.drop(func(from, _ string, packet []byte) bool { return from == "b" && packet != nil && sent.Add(1) <= lost })
+			w.syncsTo(w.open(nodes[0]), Entry{"a", "k", "v"})
+		})
+	}
+}
+
+func TestSyncFindsAHolderThatDoesNotListUsYet(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("p", quiet)
+		w.ok(w.open(w.start("a", Options{}, quiet)).Set("k", "v"))
+		b := w.create("b", Options{}, quiet)
+		w.lose(100)
+		w.joinOnly(b, "p")
+		time.Sleep(time.Second) // on virtual time, until the gossip about b is used up
+		w.drop(nil)
+		w.syncsTo(w.open(b), Entry{"a", "k", "v"})
+	})
+}
+
+func TestTwoNewcomersDoNotVouchForEachOther(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, nodes := w.publisher("v", "b", "c")
+		var sent atomic.Int32
+		w.drop(func(from, to string, packet []byte) bool {
+			if isOfTable(packet) {
+				sent.Add(1)
+			}
+			return from == "a" || to == "a"
+		})
+		b, c := w.open(nodes[0]), w.open(nodes[1])
+		w.waits(b, `of "a"`)
+		w.waits(c, `of "a"`)
+		if sent.Load() > 3000 {
+			w.Fatalf("the waiting syncs sent %d packets", sent.Load())
+		}
+		w.drop(func(from, to string, _ []byte) bool { return from+to == "ac" || from+to == "ca" })
+		w.syncsTo(c, Entry{"a", "k", "v"})
+	})
+}
+
+func TestSyncStopsWaitingForAMemberThatFails(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("p")
+		node := w.start("b", Options{})
+		w.isolate("p")
+		w.syncsTo(w.open(node))
+		expect(w, []int{node.NumMembers()}, 1)
+	})
+}
+
+func TestAnExpiredSyncNamesAFewMembersAndCountsTheRest(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("\npqrs", quiet)
+		node := w.start("b", Options{}, quiet)
+		w.isolate("b")
+		w.waits(w.open(node), `of "\n", "p", "q" and 2 more`)
+	})
+}
+
+func TestSyncWaitsForAJoinInProgress(t *testing.T) {
+	for _, opensFirst := range []bool{false, true} {
+		simulate(t, func(w *network) {
+			w.publisher("v")
+			node := w.create("b", Options{}, func(c *memberlist.Config) { c.TCPTimeout = 90 * time.Second })
+			if opensFirst {
+				w.open(node)
+			}
+			go node.Join(append(seed("x"), seed("a")...))
+			synctest.Wait()
+			b := w.open(node)
+			w.waits(b, "the node to join")
+			expect(w, []bool{b.CaughtUp()}, false)
+			w.syncsTo(b, Entry{"a", "k", "v"})
+		})
+	}
+}
+
+func TestAClusterThatStartsAllAtOnceDoesNotWaitForItself(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("p", patient)
+		var entries []Entry
+		for _, name := range strings.Split("abcde", "") {
+			w.start(name, Options{}, patient)
+			entries = append(entries, Entry{name, "k", "v"})
+		}
+		heals := time.Now().Add(2 * time.Second)
+		w.drop(func(_, _ string, _ []byte) bool { return time.Now().Before(heals) })
+		for _, n := range w.nodes[1:] {
+			w.ok(w.open(n).Set("k", "v"))
+		}
+		for _, n := range w.nodes[1:] {
+			w.syncsTo(w.open(n), entries...)
+		}
+	})
+}
+
+func TestUnnamedMembersAreAskedOnlyOnceNoHolderSpeaksForThem(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("p")
+		a, _ := w.publisher("v")
+		b := w.holder("b", Limits{})
+		w.sync(b)
+		b.onEvent(func() { expect(w, []standing{b.members["p"].standing}, unnamed) })
+		w.ok(a.node.Shutdown())
+		w.syncsTo(b)
+		b.onEvent(func() { expect(w, []standing{b.members["p"].standing}, ignoring) })
+	})
+}
+
+func TestAMemberThatFallsSilentDuringAnInquiryIsNotIgnoring(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("p", quiet)
+		node := w.start("b", Options{}, quiet)
+		pauses := time.Now().Add(2 * node.config.ProbeTimeout) // between the inquiry's pings
+		w.drop(func(_, _ string, _ []byte) bool { return time.Now().After(pauses) })
+		w.waits(w.open(node), `of "p"`)
+	})
+}
+
+func TestSyncDoesNotWaitForMembersThatJoinMuchLater(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("p", quiet)
+		node := w.start("b", Options{}, quiet)
+		w.lose(100)
+		b := w.open(node)
+		w.waits(b, `of "p"`)
+		w.plain("q", quiet)
+		w.joinOnly(node, "q")
+		w.isolate("q")
+		w.eventually("the table's own sync ends", b.CaughtUp)
+		w.waits(b, `of "q"`)
+	})
+}
+
+// scripted starts the member a, which answers the requests of the table with this function.
+func (w *network) scripted(answer func(requestType byte) tablePayload) {
+	w.create("a", Options{}, quiet).options.OnRequest = map[string]Handler{
+		tablePrefix + "t": func(_ context.Context, m Message) ([]byte, error) { return answer(m.Payload[0]).encode(), nil },
+	}
+}
+
+func TestSyncAsksAHolderAgainUntilItsAnswerIsSettled(t *testing.T) {
+	simulate(t, func(w *network) {
+		var answers atomic.Int32
+		w.scripted(func(byte) tablePayload {
+			if answers.Add(1) < 10 {
+				return tablePayload{typ: typeAnswer}
+			}
+			return tablePayload{typ: typeSettledAnswer}
+		})
+		w.plain("p", quiet)
+		node := w.start("b", Options{}, quiet)
+		w.isolate("p")
+		w.syncsTo(w.open(node))
+	})
+}
+
+func TestSyncComparesAgainAfterAFailedPullWithoutSpinning(t *testing.T) {
+	simulate(t, func(w *network) {
+		var pulls atomic.Int32
+		w.scripted(func(requestType byte) tablePayload {
+			if requestType == typePull {
+				pulls.Add(1)
+				return tablePayload{typ: typeAnswer}
+			}
+			return tablePayload{typ: typeAnswer, sections: []section{{writer: "a", run: 7, version: 1, size: 16}}}
+		})
+		w.waits(w.open(w.start("b", Options{}, quiet)), `of "a"`)
+		if count := pulls.Load(); count < 10 || count > 300 {
+			w.Fatalf("the sync sent %d pulls", count)
+		}
+	})
+}
+
+func TestSyncWaitsBrieflyForAWriterThatItDoesNotListYet(t *testing.T) {
+	simulate(t, func(w *network) {
+		c := w.open(w.create("c", Options{}, quiet))
+		w.ok(c.Set("k", "v"))
+		w.scripted(func(byte) tablePayload {
+			return tablePayload{typ: typeSettledAnswer, sections: []section{
+				{writer: "c", run: c.self.run, version: 1, size: 16}, {writer: "never joins", run: 8, version: 1, size: 16},
+			}}
+		})
+		node := w.create("b", Options{}, quiet)
+		w.joinOnly(node, "a")
+		b := w.open(node)
+		time.AfterFunc(b.node.config.ProbeTimeout, func() { _, _ = c.node.Join(seed("b")) })
+		w.syncsTo(b, Entry{"c", "k", "v"})
+	})
+}
