@@ -61,3 +61,35 @@ groups:
       description: >-
         The widest difference is {{ $value }}. The network is partitioned, or blocked in one direction. Compare the output of
         `memberlist-agent members`.
+
+  - alert: MemberlistTableNotCaughtUp
+    expr: memberlist_table_caught_up == 0
+    for: 2m
+    annotations:
+      summary: "The table {{ $labels.table }} on {{ $labels.instance }} has not caught up since its start"
+      description: >-
+        Its readers get errors or incomplete lists. The log names the seeds or members that the table is waiting for.
+
+  - alert: MemberlistTablePullsFail
+    expr: increase(memberlist_table_failed_pulls[5m]) > 5
+    for: 5m
+    annotations:
+      summary: "The table {{ $labels.table }} on {{ $labels.instance }} cannot fetch changes"
+      description: >-
+        Its readers see old entries. Check that the other members can open TCP connections to this member's port.
+
+  - alert: MemberlistTableOmitsMembers
+    expr: memberlist_table_omitted_members > 0
+    for: 1m
+    annotations:
+      summary: "The table {{ $labels.table }} on {{ $labels.instance }} lacks the entries of {{ $value }} member(s)"
+      description: >-
+        They do not fit. Raise the table's limit total_bytes, which for an agent is `--table-total-bytes`, or store less.
+
+  - alert: MemberlistServicesNotRegistered
+    expr: serf_consul_registered == 0
+    for: 2m
+    annotations:
+      summary: "{{ $labels.instance }} cannot confirm that Consul lists its services"
+      description: >-
+        Consul cannot be reached, or refuses the token. The log gives the reason.

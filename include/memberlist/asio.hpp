@@ -208,6 +208,13 @@ auto async_rejoin(const Memberlist& list, Duration timeout, Token&& token) {
                                          timeout);
 }
 
+// Completes with void(std::error_code). See Memberlist::wait_until_ready().
+template <class Token>
+auto async_wait_until_ready(const Memberlist& list, Duration timeout, Token&& token) {
+    return detail::initiate<>(list, std::forward<Token>(token), MEMBERLIST_START(start_wait_until_ready),
+                              timeout);
+}
+
 // Completes with void(std::error_code). See Memberlist::leave().
 template <class Token>
 auto async_leave(const Memberlist& list, Duration timeout, Token&& token) {

@@ -109,6 +109,7 @@ struct MEMBERLIST_API Config {
     /// The nodes through which this node joins the cluster in the background, at most 1024 of them.
     /// Each is written as for Memberlist::join(). If the port is missing, `bind_port` is used. The
     /// list may include this node itself, so that all nodes can share one list.
+    /// Memberlist::wait_until_ready() waits for the join.
     ///
     /// While the node is alone, it keeps retrying all of them, at intervals that grow from one
     /// second to half a minute. Host names are resolved again each time. SeedsTried reports the

@@ -128,6 +128,22 @@ public:
     // Same result and errors as join(). Go has no counterpart.
     Result<JoinSummary> rejoin(Duration timeout = no_timeout);
 
+    // Waits, for at most `timeout` (zero: no limit), until the node is ready. Before that, it is
+    // joining: it may list only itself, and would then own every key (Members::owners()).
+    // - A node without Config::seeds is ready at once.
+    // - A node with seeds is ready once it shares a cluster with any other member, no matter who
+    //   has joined whom. A cluster that refuses the node does not count. During its first
+    //   Config::probe_timeout, the node also waits for the answers of its other seeds.
+    // - A node that is among its own seeds founds the cluster, and is ready, once it has tried all
+    //   the others in vain.
+    //
+    // It then stays ready, even if it loses all other members or leaves. Errors:
+    // - `timed_out`: the node keeps trying. SeedsTried and the log say what is wrong with the seeds.
+    // - `invalid_argument`: `timeout` is negative.
+    //
+    // Go has no counterpart.
+    Result<void> wait_until_ready(Duration timeout = no_timeout);
+
     // Declares an unreachable member dead (see Config::unreachable_first), and tells the cluster.
     // Does not block; NodeLeft reports the death. The call only checks that the member exists and
     // is unreachable. The member is declared dead a moment later, on the node's thread. If it
@@ -351,6 +367,8 @@ public:
                     OpId id = {});
     // Starts rejoin().
     OpId start_rejoin(Duration timeout, Completion<JoinSummary> done, OpId id = {});
+    // Starts wait_until_ready().
+    OpId start_wait_until_ready(Duration timeout, Completion<> done, OpId id = {});
     // Starts leave().
     OpId start_leave(Duration timeout, Completion<> done, OpId id = {});
     // Starts ping().
@@ -397,6 +415,8 @@ public:
     EventStream events(EventStreamLimits limits = {});
 
     // --- the current view; these functions never wait for the node ---
+    // Returns false while the node is joining; see wait_until_ready().
+    bool is_ready() const;
     // Returns copies of all members, alive or suspect, including ourselves, sorted by name.
     //
     // The list reflects exactly the events reported so far: inside Config::on_event, and in any

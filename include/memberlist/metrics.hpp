@@ -58,6 +58,11 @@
 //                                         reported one of these two errors
 //   memberlist.node.unreachable, .lost
 //                                gauge    see Stats; reported every Config::queue_check_interval
+//   memberlist.table.entries, .bytes, .omitted_members, .caught_up
+//                                gauge    see Stats::tables, whose names are in the label "table";
+//                                         reported every Config::queue_check_interval
+//   memberlist.table.failed_pulls
+//                                counter  see TableStats; with the same label
 //
 // Every other number in Stats is reported as "memberlist." and its name in status_json(), such as
 // memberlist.probes_failed; the gauges every Config::queue_check_interval. A Serf node adds the

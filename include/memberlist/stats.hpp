@@ -23,6 +23,17 @@ struct AccuserCount {
     std::uint64_t count = 0;  ///< Accusations since the start.
 };
 
+// The counters and gauges of one open table (table.hpp).
+struct TableStats {
+    std::string name;                   ///< As given to Memberlist::table().
+    std::uint64_t entries = 0;          ///< See TableSnapshot::size().
+    std::uint64_t bytes = 0;            ///< See TableSnapshot::stored_bytes().
+    std::uint64_t omitted_members = 0;  ///< See TableSnapshot::omitted_members().
+    /// Requests for missing entries that got no answer, since the table was opened.
+    std::uint64_t failed_pulls = 0;
+    bool is_caught_up = false;  ///< See Table::is_caught_up().
+};
+
 // A snapshot of a node's counters and gauges. Its size is bounded. Counters never decrease, so
 // two snapshots may be subtracted.
 struct Stats {
@@ -122,6 +133,10 @@ struct Stats {
     std::uint64_t requests_failed = 0;  ///< Those of them that ended without a reply.
     /// Those of them that were repeated on a connection, because no reply came soon.
     std::uint64_t requests_repeated = 0;
+
+    /// The open tables. At most 256 are listed by name. Those that were opened beyond that number
+    /// are added up in one entry with an empty name, which is caught up if all of them are.
+    std::vector<TableStats> tables{};
 };
 
 }  // namespace memberlist

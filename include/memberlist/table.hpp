@@ -2,6 +2,7 @@
 //
 //   Table services = node.table("services");
 //   services.set("web", "10.0.0.7:8080");
+//   services.sync(30s).value();
 //   for (const auto& entry : services.snapshot().entries("web")) use(entry.member, entry.value);
 //
 // Each member writes only its own entries, so nothing conflicts: two members may have the same key.
@@ -37,9 +38,11 @@ namespace tables {
 struct View;
 }
 
-/// The limits of one table on this node. Members need not agree on them. An entry counts as the
-/// bytes of its key and value plus 14. A key has 1 to 1024 bytes.
+/// The limits of one table on this node. Members need not agree on them. A key has 1 to 1024 bytes.
 struct TableLimits {
+    /// An entry counts as the bytes of its key and value plus this.
+    static constexpr std::size_t entry_overhead_bytes = 14;
+
     std::size_t value_bytes = 64 * 1024;      ///< Bytes of one of our values; 1 to 16 MiB.
     std::size_t own_entries = 10'000;         ///< The number of our entries; 1 to 1000000.
     std::size_t own_bytes = 8 * 1024 * 1024;  ///< Bytes of our entries; 1 KiB to 16 MiB.
@@ -114,7 +117,8 @@ private:
 };
 
 /// A handle to a table, from Memberlist::table(). Copies share the table, which stays open until
-/// the node is shut down; they do not keep the node running. Thread-safe. Only sync() blocks.
+/// close() or the node's shutdown; they do not keep the node running. Thread-safe. Only sync()
+/// blocks.
 ///
 /// If the table could not be opened, it is empty, and functions that can fail return the error of
 /// status().
@@ -130,7 +134,7 @@ public:
     /// Whether the table is open. Errors:
     /// - `invalid_argument`: its name does not have 1 to 128 bytes, a limit is out of its range, or
     ///   the node does not use topics (Config::topics, Serf).
-    /// - `shutting_down`: the node is shut down.
+    /// - `shutting_down`: the table is closed, or the node is shut down.
     Result<void> status() const;
 
     /// Sets our entry for `key`. snapshot() shows it at once. Errors, which change nothing:
@@ -150,17 +154,29 @@ public:
     /// The same for all keys.
     [[nodiscard]] TableWatch watch(Handler handler) { return watch_prefix({}, std::move(handler)); }
 
-    /// Asks each member that is known to have the table, and waits until this node has all that
-    /// they had at the call. A member becomes known a moment after it has opened the table. One
-    /// that is silent for three Config::probe_timeout is skipped if another has answered. Join
-    /// first: a node that is alone is in sync at once. Errors:
-    /// - `timed_out`: `timeout` has passed; zero means no limit. The table keeps catching up.
+    /// Waits until the node is ready (Memberlist::wait_until_ready()), asks the members that may
+    /// have the table, and waits until this node has all that they had at the call. A member that
+    /// opens the table is found a moment later.
+    ///
+    /// A member that is silent for three Config::probe_timeout is skipped if another, which is
+    /// caught up, has answered. Otherwise, the sync waits until that member answers or fails. Plain
+    /// Go members never answer; it takes about the same time, once, to make sure of that. Errors:
+    /// - `timed_out`: `timeout` has passed; zero means no limit. The detail names whom the sync was
+    ///   waiting for. The table keeps catching up.
+    /// - `shutting_down`: the node has left, and can ask nobody.
     /// - `limit_exceeded`: see TableSnapshot::omitted_members().
     /// - `invalid_argument`: `timeout` is negative.
     /// - `would_deadlock`: the caller is a callback; use start_sync().
     Result<void> sync(Duration timeout);
     /// Starts sync(), under the rules for the start_ functions of Memberlist.
     OpId start_sync(Duration timeout, Completion<> done, OpId id = {});
+    /// Whether the table has synced since the node joined its cluster. It does that by itself, and
+    /// warns in the log if it cannot. A table whose node has always been alone catches up anew when
+    /// the first other member appears. After that, it stays caught up.
+    bool is_caught_up() const;
+    /// Closes the table for all of its handles, and ends its watches and syncs. The other members
+    /// drop our entries when they next ask us. Memberlist::table() then opens the table anew.
+    void close();
     /// The node, for example to cancel a sync. This handle does not keep it running.
     Memberlist node() const;
 

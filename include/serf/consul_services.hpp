@@ -50,12 +50,18 @@ struct ConsulApi {
 /// Keeps services registered for as long as it exists, on a thread of its own. It holds a handle to
 /// the node. Its end leaves the entries in the catalog; Serf::leave() removes them. The destructor
 /// waits up to six seconds for a registration that is under way.
+///
+/// The node's MetricsSink receives the gauges serf.consul.services and serf.consul.registered, which
+/// is 1 while status() succeeds, and the counter serf.consul.failed_syncs.
 class ConsulRegistration {
 public:
     virtual ~ConsulRegistration() = default;
     /// Succeeds if the last look at the catalog found all services there. Otherwise, the error says
     /// what is missing. Thread-safe.
     virtual Result<void> status() const = 0;
+    /// Whether status() has ever succeeded. Use it to say whether the program is ready, because an
+    /// outage of Consul must not make all running instances unready. Thread-safe.
+    virtual bool has_registered() const { return status().has_value(); }
 };
 
 /// Registers `services` in the background, once Consul lists `node`, and again whenever they are

@@ -140,6 +140,13 @@ void attach_layer(const Memberlist& node, LayerConfig config) {
     });
 }
 
+void report_metrics(const Memberlist& node, std::function<void(const Metrics&)> report) {
+    api::RunningNode& running = api::RunningNode::of(node);
+    running.engine().post([&running, report = std::move(report)](std::error_code refused) {
+        if (!refused) report(running.metrics());
+    });
+}
+
 Result<Memberlist> Memberlist::create(Config config) {
     return create_with(std::move(config), api::EngineFactory{net::Engine::create});
 }
@@ -159,6 +166,10 @@ Result<JoinSummary> Memberlist::join(std::vector<std::string> seeds, Duration ti
 
 Result<JoinSummary> Memberlist::rejoin(Duration timeout) {
     return join_of(run(node(), endpoint::Rejoin{timeout}));
+}
+
+Result<void> Memberlist::wait_until_ready(Duration timeout) {
+    return without_value(run(node(), endpoint::WaitUntilReady{timeout}));
 }
 
 Result<void> Memberlist::leave(Duration timeout) {
@@ -268,6 +279,10 @@ OpId Memberlist::start_rejoin(Duration timeout, Completion<JoinSummary> done, Op
     return node().begin(id, endpoint::Rejoin{timeout}, with_join(std::move(done)));
 }
 
+OpId Memberlist::start_wait_until_ready(Duration timeout, Completion<> done, OpId id) {
+    return node().begin(id, endpoint::WaitUntilReady{timeout}, without_value(std::move(done)));
+}
+
 OpId Memberlist::start_leave(Duration timeout, Completion<> done, OpId id) {
     return node().leave(id, timeout, without_value(std::move(done)));
 }
@@ -346,6 +361,7 @@ std::vector<Node> Memberlist::members() const {
     return members;
 }
 
+bool Memberlist::is_ready() const { return node().is_ready(); }
 Members Memberlist::snapshot() const { return node().view().members(); }
 std::size_t Memberlist::member_count() const { return node().view().member_count(); }
 

@@ -5,6 +5,7 @@
 
 #include "api/engine_config.hpp"
 #include "base/deadline.hpp"
+#include "base/table_rows.hpp"
 #include "memberlist/memberlist.hpp"
 #include "security/message_cipher.hpp"
 
@@ -45,6 +46,7 @@ Result<std::shared_ptr<RunningNode>> RunningNode::create(Config config, const En
     engine_config->questions.delegate = &node->delegate_;
     engine_config->endpoint.keeps_streams = node->uses_topics_;
     if (node->application_.relay) engine_config->questions.on_user_packet = &node->on_user_packet_;
+    if (!node->is_ready_) engine_config->endpoint.first_wait_until_ready = node->await_readiness();
     auto engine = factory.make(std::move(*engine_config), *node);
     if (!engine) return engine.error();
     node->engine_ = std::move(*engine);
@@ -62,6 +64,17 @@ RunningNode::RunningNode(const net::EngineConfig& engine_config, Config config)
       messenger_(*this, application_, engine_config.endpoint.frame, engine_config.endpoint.swim.hash_key,
                  Telemetry(log_, metrics_)),
       delegate_(application_, messenger_.gossip_bytes_max(), messenger_.context(), messenger_.core()) {}
+
+// It has the lowest id, so it ends before the application's own waits.
+OpId RunningNode::await_readiness() {
+    const OpId id = reserve();
+    operations_[id] = [this](std::error_code error, const endpoint::Finish&) {
+        if (error) return;
+        is_ready_ = true;
+        tables_.wake_all();
+    };
+    return id;
+}
 
 OpId RunningNode::begin(OpId id, endpoint::Operation operation, Done done, Task prepare) {
     if (id == OpId{}) id = reserve();
@@ -117,6 +130,7 @@ void RunningNode::cancel(OpId id) {
     engine_->post([this, id](std::error_code refused) {
         if (refused || !operations_.contains(id)) return;
         if (messenger_.core().cancel(id)) return messenger_.wake();
+        if (tables_.cancel_sync(id)) return complete({.operation = id, .error = Errc::operation_canceled});
         if (leaves_.contains(id)) announce_leaves();
         engine_->step(
             [&](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.cancel(now, id, out); });
@@ -232,6 +246,13 @@ void RunningNode::poll_gauges(TimePoint now) {
         if (row.kind == CounterRow::polled_gauge)
             metrics_.gauge(row.metric, static_cast<double>(row.value_in(current)));
     }
+    for (const TableStats& table : current.tables) {
+        for (const TableRow& row : table_rows) {
+            if (!row.is_counter)
+                metrics_.gauge(row.metric, static_cast<double>(row.value_in(table)),
+                               {table_label, table.name});
+        }
+    }
 }
 
 bool RunningNode::offer_to_relay(TimePoint now, BytesView message) {
@@ -302,6 +323,7 @@ Stats RunningNode::stats() const {
     Stats stats = view_.stats(engine_->now(), messenger_.context().drops());
     counters_.add_to(stats);
     messenger_.add_to(stats);
+    stats.tables = tables_.stats();
     return stats;
 }
 

@@ -16,7 +16,7 @@
 #include "api/event_queue.hpp"
 #include "api/messenger.hpp"
 #include "api/node_delegate.hpp"
-#include "api/running_table.hpp"
+#include "api/open_tables.hpp"
 #include "api/view/member_view.hpp"
 #include "base/function_ref.hpp"
 #include "memberlist/config.hpp"
@@ -69,6 +69,7 @@ public:
 
     Stats stats() const;
     void shutdown();
+    bool is_ready() const { return is_ready_; }
     bool is_shut_down() const { return is_shut_down_; }
 
     const net::Engine& engine() const { return *engine_; }
@@ -81,6 +82,8 @@ public:
     // Ends the drain that leave() has begun, if any. Only from a posted command.
     void announce_leaves();
     void wake_gossip_if_needed();
+    const Metrics& metrics() const { return metrics_; }
+    const Logger& log() const { return log_; }
     // For a callback. Made anew each time: if we kept one, a node whose executor never runs would
     // not be destroyed.
     Memberlist handle();
@@ -93,6 +96,7 @@ private:
     void on_finish(endpoint::Finish finish) override;
     void on_kept(endpoint::KeptReport& report) override { messenger_.on_kept(report); }
     void on_stopped() override;
+    OpId await_readiness();
     void tell_messaging(const Event& event);
     void poll_gauges(TimePoint now);
     bool offer_to_relay(TimePoint now, BytesView message);
@@ -121,6 +125,7 @@ private:
     bool is_stopped_ = false;
     SharedCounters counters_{metrics_};
     std::atomic<std::uint64_t> last_operation_{0};
+    std::atomic<bool> is_ready_{application_.seeds.empty()};
     std::atomic<bool> is_shut_down_{false};
     std::unique_ptr<net::Engine> engine_;  // destroyed first: it refers to all of the above
 };

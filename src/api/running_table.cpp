@@ -1,30 +1,21 @@
 #include "api/running_table.hpp"
 
 #include "api/running_node.hpp"
-#include "api/settings.hpp"
+#include "base/table_rows.hpp"
 #include "memberlist/memberlist.hpp"
 
 namespace memberlist::api {
 
-namespace {
-
-std::string topic_of(std::string_view name) { return std::string(messaging::table_prefix).append(name); }
-
-Result<void> check_table(std::string_view name, const TableLimits& limits) {
-    if (!name.empty() && name.size() <= tables::name_bytes_max)
-        return check_settings(settings::of_table, limits);
-    return Error{Errc::invalid_argument, "the name of a table is " + std::to_string(name.size()) +
-                                             " bytes long, must be 1 to " +
-                                             std::to_string(tables::name_bytes_max)};
+std::string topic_of_table(std::string_view name) {
+    return std::string(messaging::table_prefix).append(name);
 }
 
-}  // namespace
-
-RunningTable::RunningTable(RunningNode& node, std::string_view name, tables::Context context,
-                           Result<void> status)
+RunningTable::RunningTable(RunningNode& node, std::string_view name, std::string_view label,
+                           tables::Context context, Result<void> status)
     : node_(node),
       name_(name),
-      topic_(topic_of(name)),
+      label_(label),
+      topic_(topic_of_table(name)),
       packet_bytes_(context.packet_bytes),
       status_(std::move(status)),
       core_(std::move(context)) {}
@@ -33,6 +24,7 @@ RunningTable::RunningTable(RunningNode& node, std::string_view name, tables::Con
 
 Result<void> RunningTable::status() const {
     if (!status_) return status_;
+    if (is_closed_) return Error{Errc::shutting_down, "the table is closed"};
     if (node_.is_shut_down()) return Errc::shutting_down;
     return node_.messenger().check_topics();
 }
@@ -54,39 +46,58 @@ std::shared_ptr<const tables::View> RunningTable::view() {
 
 void RunningTable::add_watcher(std::shared_ptr<TableWatcher> watcher) {
     if (!status_) return;
-    node_.engine().post([this, added = std::move(watcher)](std::error_code refused) {
-        if (refused) return added->release();
-        watchers_.push_back(added);
+    node_.engine().post(
+        [this, kept = shared_from_this(), added = std::move(watcher)](std::error_code refused) {
+            if (refused || is_closed_) return added->release();
+            watchers_.push_back(added);
+            wake();
+        });
+}
+
+OpId RunningTable::start_sync(Duration timeout, Completion<endpoint::Finish> done, OpId id) {
+    if (id == OpId{}) id = node_.reserve();
+    return node_.open(id, std::move(done), [this, kept = shared_from_this(), id, timeout]() -> Result<void> {
+        if (auto open = status(); !open) return open;
+        if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
+        apply([&](TimePoint now) { core_.syncs().begin(now, id, timeout); });
         wake();
+        return {};
     });
 }
 
-// A sync is a timer that is canceled when the table has caught up.
-OpId RunningTable::start_sync(Duration timeout, Completion<> done, OpId id) {
-    if (id == OpId{}) id = node_.reserve();
-    const auto has_begun = std::make_shared<bool>(false);
-    auto end = [this, id, has_begun, done = std::move(done)](std::error_code error,
-                                                             const endpoint::Finish&) mutable {
-        if (!*has_begun) return done(error);
-        apply([&](TimePoint) { core_.cancel_sync(id); });
-        if (const auto result = sync_results_.extract(id)) return done(result.mapped());
-        done(error ? error : Errc::timed_out);
-    };
-    const auto begin = [this, id, has_begun, open = status()] {
-        if (!open) return open;
-        *has_begun = true;
-        apply([&](TimePoint) { core_.begin_sync(id); });
-        wake();
-        return open;
-    };
-    const Duration delay = timeout == no_timeout ? settings::year : std::min(timeout, settings::year);
-    return node_.begin(id, endpoint::Timer{delay}, std::move(end), begin);
+bool RunningTable::is_caught_up() {
+    const std::lock_guard lock(mutex_);
+    return core_.syncs().is_caught_up();
+}
+
+void RunningTable::add_to(TableStats& stats) {
+    stats.is_caught_up = stats.is_caught_up && is_caught_up();
+    const auto current = view();
+    stats.entries += current->entries();
+    stats.bytes += current->stored_bytes();
+    stats.omitted_members += current->omitted.size();
+    stats.failed_pulls += failed_pulls_;
+}
+
+void RunningTable::close() {
+    if (is_closed_.exchange(true)) return;
+    node_.engine().post([this, kept = shared_from_this()](std::error_code refused) {
+        stop();
+        if (refused) return;  // the node ends the syncs
+        if (unsent_) report(*unsent_);
+        tables::Outputs last;
+        apply([&](TimePoint now) {
+            core_.syncs().fail_all(status().error());
+            last = core_.advance(now);
+        });
+        report(last);
+    });
 }
 
 void RunningTable::wake() try {
     if (has_turn_.exchange(true)) return;
-    node_.engine().post([this](std::error_code refused) {
-        if (!refused) take_turn();
+    node_.engine().post([table = shared_from_this()](std::error_code refused) {
+        if (!refused && !table->is_closed_) table->take_turn();
     });
 } catch (const std::bad_alloc&) {
     has_turn_ = false;  // the next input tries again
@@ -101,6 +112,7 @@ void RunningTable::apply(FunctionRef<void(TimePoint)> input) {
         for (const Node& member : node_.view().members().copies()) core_.on_joined(now, member.name);
         knows_members_ = true;
     }
+    if (node_.is_ready()) core_.syncs().on_node_ready();
     input(now);
 }
 
@@ -124,12 +136,17 @@ void RunningTable::on_request(const TopicRequest& request) {
     wake();
 }
 
+bool RunningTable::cancel_sync(OpId id) {
+    const std::lock_guard lock(mutex_);
+    return core_.syncs().cancel(id);
+}
+
 void RunningTable::take_turn() try {
     has_turn_ = false;
     TimePoint due;
     apply([&](TimePoint now) {
         if (!unsent_) unsent_ = core_.advance(now);
-        due = std::max(now, core_.next_deadline());
+        due = std::max(now, core_.next_deadline(now));
     });
     for (; sent_ < unsent_->sends.size(); ++sent_) send(unsent_->sends[sent_]);
     const tables::Outputs outputs = *std::exchange(unsent_, std::nullopt);
@@ -141,26 +158,45 @@ void RunningTable::take_turn() try {
     wake();
 }
 
-// What fits a packet takes one, so that a table at rest keeps no connections open.
+template <class Input>
+Completion<endpoint::Finish> RunningTable::when_over(Input input) {
+    return [this, kept = shared_from_this(), alive = node_.weak_from_this(), input](
+               std::error_code, const endpoint::Finish& finish) {
+        if (alive.expired() || node_.is_shut_down() || is_closed_) return;
+        apply([&](TimePoint now) { input(now, finish); });
+        wake();
+    };
+}
+
 void RunningTable::send(const tables::Outputs::Send& message) {
-    Messenger& messenger = node_.messenger();
-    const SendMode mode = message.payload.size() <= packet_bytes_ ? SendMode::packet : SendMode::automatic;
+    using Send = tables::Outputs::Send;
+    if (message.kind == Send::ping) return ping(message.member, message.request);
+    // What fits a packet takes one, so that a table at rest keeps no connections open.
+    SendMode mode = message.payload.size() <= packet_bytes_ ? SendMode::packet : SendMode::automatic;
+    if (message.kind == Send::stream_request) mode = SendMode::stream;
     const Draft draft{message.member, topic_, message.payload, mode, message.timeout};
-    if (message.request == 0) {
+    Messenger& messenger = node_.messenger();
+    if (message.kind == Send::news) {
         if (auto prepared = messenger.prepare(draft)) messenger.post(std::move(*prepared));
         return;
     }
-    messenger.request(
-        {}, draft,
-        [this, alive = node_.weak_from_this(), member = message.member, request = message.request](
-            std::error_code error, const endpoint::Finish& finish) {
-            if (alive.expired() || node_.is_shut_down()) return;
-            if (error == Errc::timed_out &&
-                node_.messenger().core().outbox().takes_singles(node_.engine().now(), member))
-                error = Errc::incompatible_protocol;
-            apply([&](TimePoint now) { core_.on_reply(now, member, request, error, finish.reply); });
-            wake();
-        });
+    const auto on_reply = [this, member = message.member, ticket = message.request](
+                              TimePoint now, const endpoint::Finish& finish) {
+        core_.on_reply(now, member, ticket, finish.error.code, finish.reply);
+    };
+    messenger.request({}, draft, when_over(on_reply));
+}
+
+void RunningTable::ping(const std::string& member, tables::Ticket ticket) {
+    const auto target = node_.view().find(member);
+    if (!target) return;  // its inquiry has ended with it
+    const auto on_ack = [this, member, ticket](TimePoint now, const endpoint::Finish& finish) {
+        using tables::Presence;
+        Presence presence = finish.error.code ? Presence::silent : Presence::acks;
+        if (node_.messenger().core().has_greeted(member)) presence = Presence::reads_requests;
+        core_.on_ping_over(now, member, ticket, presence);
+    };
+    node_.begin({}, endpoint::Ping{target->to_node()}, when_over(on_ack));
 }
 
 void RunningTable::report(const tables::Outputs& outputs) {
@@ -174,10 +210,14 @@ void RunningTable::report(const tables::Outputs& outputs) {
             LogLevel::warn,
             "the table {table} lacks the entries of {node}, because its limit total_bytes is reached",
             {{"table", name_}, {"node", member}});
-    for (const OpId id : outputs.synced) {
-        sync_results_[id] = view()->omitted.empty() ? Errc::ok : Errc::limit_exceeded;
-        node_.cancel(id);
+    if (outputs.why_stuck)
+        node_.log().warn("the table {table} cannot catch up: {error}",
+                         {{"table", name_}, {"error", Error{Errc::timed_out, *outputs.why_stuck}}});
+    if (outputs.failed_pulls > 0) {
+        failed_pulls_ += outputs.failed_pulls;
+        node_.metrics().count(failed_pulls_metric, {table_label, label_}, outputs.failed_pulls);
     }
+    for (const auto& [id, result] : outputs.ended_syncs) node_.complete({.operation = id, .error = result});
 }
 
 void RunningTable::call_watchers() {
@@ -189,7 +229,7 @@ void RunningTable::call_watchers() {
 void RunningTable::wake_at(TimePoint due) {
     if (!timers_.empty() && *timers_.begin() <= due) return;
     node_.begin({}, endpoint::Timer{.time = due},
-                [this, due](std::error_code error, const endpoint::Finish&) {
+                [this, kept = shared_from_this(), due](std::error_code error, const endpoint::Finish&) {
                     if (error == Errc::shutting_down) return;
                     timers_.erase(due);
                     wake();
@@ -197,73 +237,12 @@ void RunningTable::wake_at(TimePoint due) {
     timers_.insert(due);
 }
 
+// While the node stops, close() may call this on another thread.
 void RunningTable::stop() {
-    for (const auto& watcher : std::exchange(watchers_, {})) watcher->release();
-}
-
-// --- OpenTables ----------------------------------------------------------------------------------
-
-OpenTables::OpenTables(RunningNode& node, const Config& config)
-    : node_(node),
-      timing_{
-          .round = std::max<Duration>(
-              std::chrono::milliseconds(1),
-              (config.gossip_interval > Duration::zero() ? config.gossip_interval : config.probe_interval) /
-                  4),
-          .compare = config.probe_interval,
-          .patience = 3 * config.probe_timeout,
-          .pull_timeout = 3 * config.tcp_timeout} {}
-
-tables::Context OpenTables::context_for(std::string_view topic, const TableLimits& limits) const {
-    const messaging::Context& shared = node_.messenger().context();
-    const std::size_t envelope_bytes = messaging::topic_overhead(
-        {.topic = topic, .sender = shared.name, .number = {}, .key = {}, .payload = {}});
-    const std::size_t packet_bytes = node_.messenger().gossip_bytes_max();
-    return {.self = shared.name,
-            .limits = limits,
-            .timing = timing_,
-            .packet_bytes = packet_bytes - std::min(packet_bytes, envelope_bytes),
-            .rng = Rng(shared.hash(topic))};
-}
-
-std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const TableLimits& limits) {
-    Result<void> status = check_table(name, limits);
-    if (status) status = node_.messenger().check_topics();
-    const std::string topic = topic_of(name);
     std::unique_lock lock(mutex_);
-    if (const auto found = tables_.find(name); found != tables_.end())
-        return {node_.shared_from_this(), &found->second};
-    if (!status || node_.is_shut_down())
-        return {new RunningTable(node_, name, context_for(topic, {}), status ? Errc::shutting_down : status),
-                [node = node_.shared_from_this()](RunningTable* table) { delete table; }};
-    RunningTable* const table =
-        &tables_.try_emplace(std::string(name), node_, name, context_for(topic, limits), status)
-             .first->second;
-    // Before anything is sent: a refusal would tell the others that this run has ended.
-    node_.messenger().set_handler(topic,
-                                  [table](const TopicMessage& message) { table->on_message(message); });
-    node_.messenger().set_request_handler(
-        topic, [table](const TopicRequest& request) { table->on_request(request); });
+    const auto watchers = std::exchange(watchers_, {});
     lock.unlock();
-    table->wake();
-    return {node_.shared_from_this(), table};
-}
-
-std::vector<RunningTable*> OpenTables::all() {
-    std::vector<RunningTable*> all;
-    const std::lock_guard lock(mutex_);
-    all.reserve(tables_.size());
-    for (auto& [name, table] : tables_) all.push_back(&table);
-    return all;
-}
-
-void OpenTables::on_event(const Event& event) {
-    if (!std::holds_alternative<NodeJoined>(event) && !std::holds_alternative<NodeLeft>(event)) return;
-    for (RunningTable* const table : all()) table->on_event(event);
-}
-
-void OpenTables::stop() {
-    for (RunningTable* const table : all()) table->stop();
+    for (const auto& watcher : watchers) watcher->release();
 }
 
 }  // namespace memberlist::api

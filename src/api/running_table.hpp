@@ -1,33 +1,46 @@
-// RunningTable: runs a tables::Replicator on a node's engine. OpenTables: all of them, by topic.
+// RunningTable: runs a tables::Replicator on a node's engine.
 //
 // The application's threads write and read under a mutex. The engine's thread sends, and calls the
 // application, in turns and without that mutex.
 #pragma once
 
 #include <atomic>
-#include <map>
 #include <mutex>
+#include <set>
 
 #include "api/table_watcher.hpp"
+#include "endpoint/actions.hpp"
 #include "memberlist/config.hpp"
+#include "memberlist/stats.hpp"
 #include "tables/replicator.hpp"
 
 namespace memberlist::api {
 
 class RunningNode;
 
-class RunningTable {
+// The topic on which the table of this name is replicated.
+std::string topic_of_table(std::string_view name);
+
+class RunningTable : public std::enable_shared_from_this<RunningTable> {
 public:
-    // `node` outlives this object. With an error as `status`, the table never starts.
-    RunningTable(RunningNode& node, std::string_view name, tables::Context context, Result<void> status);
+    // `node` outlives every call. With an error as `status`, the table never starts.
+    // `label`: its name in Stats::tables.
+    RunningTable(RunningNode& node, std::string_view name, std::string_view label, tables::Context context,
+                 Result<void> status);
 
     // --- for any thread; see Table ---
     RunningNode& node() const { return node_; }
+    const std::string& name() const { return name_; }
+    const std::string& label() const { return label_; }
     Result<void> status() const;
     Result<void> write(std::string_view key, std::optional<std::string_view> value);
     std::shared_ptr<const tables::View> view();
     void add_watcher(std::shared_ptr<TableWatcher> watcher);
-    OpId start_sync(Duration timeout, Completion<> done, OpId id);
+    OpId start_sync(Duration timeout, Completion<endpoint::Finish> done, OpId id);
+    bool is_caught_up();
+    void add_to(TableStats& stats);
+    // For OpenTables, which no longer passes anything to this table.
+    void close();
     // Has a turn taken soon.
     void wake();
 
@@ -35,22 +48,31 @@ public:
     void on_event(const Event& event);
     void on_message(const TopicMessage& message);
     void on_request(const TopicRequest& request);
+    // Returns false if the operation is no sync of this table. The caller completes it.
+    bool cancel_sync(OpId id);
     void stop();
 
 private:
     void apply(FunctionRef<void(TimePoint now)> input);
     void take_turn();
     void send(const tables::Outputs::Send& message);
+    void ping(const std::string& member, tables::Ticket ticket);
+    // Returns a completion that applies `input` to the result, unless the table has stopped.
+    template <class Input>
+    Completion<endpoint::Finish> when_over(Input input);
     void report(const tables::Outputs& outputs);
     void call_watchers();
     void wake_at(TimePoint due);
 
     RunningNode& node_;
     const std::string name_;
+    const std::string label_;
     const std::string topic_;
     const std::size_t packet_bytes_;
     const Result<void> status_;
+    std::atomic<bool> is_closed_{false};
     std::atomic<bool> has_turn_{false};
+    std::atomic<std::uint64_t> failed_pulls_{0};
     // Of a turn that has run out of memory. The core awaits a result for each request in them.
     std::optional<tables::Outputs> unsent_;
     std::size_t sent_ = 0;
@@ -59,28 +81,7 @@ private:
     // --- the engine's thread only ---
     bool knows_members_ = false;
     std::vector<std::shared_ptr<TableWatcher>> watchers_;
-    std::map<OpId, Errc> sync_results_;  // until their timers have been canceled
     std::set<TimePoint> timers_;
-};
-
-class OpenTables {
-public:
-    // `node` owns this object.
-    OpenTables(RunningNode& node, const Config& config);
-
-    // See Memberlist::table(). The result keeps the RunningNode in memory. For any thread.
-    std::shared_ptr<RunningTable> open(std::string_view name, const TableLimits& limits);
-    void on_event(const Event& event);
-    void stop();
-
-private:
-    tables::Context context_for(std::string_view topic, const TableLimits& limits) const;
-    std::vector<RunningTable*> all();
-
-    RunningNode& node_;
-    const tables::Timing timing_;
-    std::mutex mutex_;  // guards the map, from which nothing is removed
-    std::map<std::string, RunningTable, std::less<>> tables_;
 };
 
 }  // namespace memberlist::api

@@ -53,18 +53,8 @@ std::vector<TableChange> TableSnapshot::changes_since(const TableSnapshot& earli
     return changes;
 }
 
-std::size_t TableSnapshot::size() const {
-    std::size_t entries = 0;
-    for (const auto& map : view().maps) entries += map->entries();
-    return entries;
-}
-
-std::size_t TableSnapshot::stored_bytes() const {
-    std::size_t bytes = 0;
-    for (const auto& map : view().maps) bytes += map->bytes() + map->tombstone_bytes();
-    return bytes;
-}
-
+std::size_t TableSnapshot::size() const { return view().entries(); }
+std::size_t TableSnapshot::stored_bytes() const { return view().stored_bytes(); }
 std::vector<std::string> TableSnapshot::omitted_members() const { return view().omitted; }
 
 // --- TableWatch ----------------------------------------------------------------------------------
@@ -104,16 +94,26 @@ TableWatch Table::watch_prefix(std::string_view prefix, Handler handler) {
 
 Result<void> Table::sync(Duration timeout) {
     if (auto open = status(); !open) return open;
-    auto synced = node().block_on([&](Completion<> done) { start_sync(timeout, std::move(done)); });
-    if (const auto omitted = snapshot().omitted_members();
-        !synced && synced.error().code == Errc::limit_exceeded && !omitted.empty())
-        return messaging::about_member(Errc::limit_exceeded, omitted.front(),
-                                       " has entries that do not fit the table's limit total_bytes");
-    return synced;
+    Result<void> synced;  // with the detail, which a Completion lacks
+    const Result<void> waited = node().block_on([&](Completion<> done) {
+        auto keep = [&synced, done = std::move(done)](std::error_code error,
+                                                      endpoint::Finish finish) mutable {
+            if (error) synced = std::move(finish.error);
+            done({});
+        };
+        table_->start_sync(timeout, std::move(keep), {});
+    });
+    return waited ? synced : waited;
 }
 
 OpId Table::start_sync(Duration timeout, Completion<> done, OpId id) {
-    return table_->start_sync(timeout, std::move(done), id);
+    auto pass_on = [done = std::move(done)](std::error_code error, const endpoint::Finish&) mutable {
+        done(error);
+    };
+    return table_->start_sync(timeout, std::move(pass_on), id);
 }
+
+bool Table::is_caught_up() const { return table_->is_caught_up(); }
+void Table::close() { table_->node().tables().close(*table_); }
 
 }  // namespace memberlist

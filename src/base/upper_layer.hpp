@@ -1,9 +1,10 @@
 // UpperLayer: how Serf shares the core's reconnector (core/sync/reconnector.hpp). The core decides
 // who has answered and when to dial; Serf decides whom it still misses.
 //
-// Not a public interface. attach_layer() is exported only because Serf is a library of its own.
+// Not a public interface. The functions are exported only because Serf is a library of its own.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,7 @@
 namespace memberlist {
 
 class Memberlist;
+class Metrics;
 
 // The rules for a Delegate's functions apply.
 struct UpperLayer {
@@ -48,5 +50,9 @@ struct LayerConfig {
 
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
+
+// Calls `report` on the node's thread, where a MetricsSink expects its calls, unless the node has
+// stopped. Does not block.
+MEMBERLIST_API void report_metrics(const Memberlist& node, std::function<void(const Metrics&)> report);
 
 }  // namespace memberlist

@@ -3,7 +3,9 @@
 #include <mutex>
 
 #include "base/logger.hpp"
+#include "base/metrics.hpp"
 #include "base/start_thread.hpp"
+#include "base/upper_layer.hpp"
 #include "consul/api_client.hpp"
 #include "consul/catalog.hpp"
 
@@ -35,6 +37,8 @@ public:
         return status_;
     }
 
+    bool has_registered() const override { return has_registered_; }
+
 private:
     void run() {
         // Without services, the work is done once the old entries are gone.
@@ -57,7 +61,19 @@ private:
         return Error{Errc::shutting_down, "this node has left"};
     }
 
+    // Without services, there is nothing that an operator would miss.
+    void measure(std::uint64_t failed_syncs) const {
+        if (services_.empty()) return;
+        report_metrics(node_.memberlist(), [services = services_.size(), is_registered = has_succeeded_,
+                                            failed_syncs](const Metrics& metrics) {
+            metrics.gauge("serf.consul.services", static_cast<double>(services));
+            metrics.gauge("serf.consul.registered", is_registered ? 1 : 0);
+            metrics.count("serf.consul.failed_syncs", failed_syncs);
+        });
+    }
+
     void step() {
+        if (!has_succeeded_) measure(0);  // a node that never gets to ask needs the alert, too
         const auto self = own_member();
         if (!self) return report(self.error());
         const Memberlist& list = node_.memberlist();
@@ -72,7 +88,9 @@ private:
         if (!schedule_.is_due(now(), list.local_node().incarnation)) return;
         auto synced = consul::sync_catalog(*self, services_, std::bind_front(&Registrar::ask, this));
         schedule_.on_synced(now(), synced.has_value());
-        if (!is_stopped_) report(std::move(synced));
+        if (is_stopped_) return;
+        report(std::move(synced));
+        measure(has_succeeded_ ? 0 : 1);
     }
 
     // A node that leaves adds nothing, but may take back what it has just added.
@@ -96,6 +114,7 @@ private:
         if (outcome) {
             if (!has_succeeded_) log_.info("Consul lists all services of this node");
             last_warning_.clear();
+            has_registered_ = true;
         } else if (const Error& error = outcome.error();
                    error.code != Errc::shutting_down &&
                    (error.code != Errc::unknown_node || schedule_.failures() > quiet_failures) &&
@@ -122,6 +141,7 @@ private:
     mutable std::mutex mutex_;  // guards `status_`
     std::condition_variable stopped_;
     std::atomic<bool> is_stopped_ = false;
+    std::atomic<bool> has_registered_ = false;
     Result<void> status_ =
         Error{Errc::unknown_node, "Consul has not been asked yet, or this node has not joined"};
     std::thread thread_ = start_thread("consul", [this] { run(); });

@@ -67,6 +67,7 @@ Endpoint::Endpoint(EndpointConfig config, Rng rng, Entropy& entropy, core::Quest
 void Endpoint::start(TimePoint now, Actions& out) {
     swim_.start(now, effects_);
     seed_joining_.start(now);
+    readiness_.start(now);
     complete_step(now, out);
 }
 
@@ -188,7 +189,7 @@ void Endpoint::on_deadline(TimePoint now, Actions& out) {
 std::optional<TimePoint> Endpoint::next_deadline() const {
     std::optional<TimePoint> next = swim_.next_deadline();
     for (const auto& other : {streams_.next_deadline(), joins_.next_deadline(), limits_.next(),
-                              timers_.next(), seed_joining_.next_deadline()}) {
+                              timers_.next(), seed_joining_.next_deadline(), readiness_.next_deadline()}) {
         if (other && (!next || *other < *next)) next = other;
     }
     return next;
@@ -204,6 +205,7 @@ OperationContext Endpoint::operation_context(TimePoint now, Actions& out) {
             .streams = streams_,
             .joins = joins_,
             .seeds = seeds_,
+            .readiness = readiness_,
             .timers = timers_,
             .out = out};
 }
@@ -250,6 +252,7 @@ void Endpoint::end(TimePoint now, OpId operation, Errc reason, Actions& out) {
     streams_.cancel(now, operation, reason, out);
     out.make_room();  // or else the end of a timer could be lost
     if (timers_.forget(operation)) out.push(Finish{.operation = operation, .error = reason});
+    readiness_.end(operation, reason, out);
     swim_.cancel(operation, reason, effects_);
 }
 
@@ -261,6 +264,7 @@ void Endpoint::give_up(TimePoint now, OpId operation, Actions& out) {
 }
 
 void Endpoint::shutdown(TimePoint now, Actions& out) {
+    readiness_.end_all(Errc::shutting_down, out);
     joins_.cancel_all(Errc::shutting_down, out);
     streams_.cancel_all(now, Errc::shutting_down, out);
     timers_.end_due(TimePoint::max(), {},
@@ -300,7 +304,9 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     joins_.skip_members(swim_.state().members, swim_.state().self);
     while (const auto attempt = joins_.next_attempt()) begin_attempt(now, *attempt, out);
     if (!effects_.list().empty()) perform_effects(now, out);
+    readiness_.update(now, out);  // before a join reports its success
     joins_.finish_complete(out);
+    readiness_.update(now, out);  // the end of a join can make it the founder
     swim_.pace_gossip(now);
     if (limits_.empty()) return;
     for (const Action& action : out.list()) {

@@ -158,6 +158,7 @@ private:
     std::optional<SendDatagram> last_datagram_;  // for SendPacket::is_repeat
     JoinOperations joins_;
     SeedMemory seeds_;
+    Readiness readiness_{config_, swim_.state(), joins_};
     SeedGuard seed_guard_{config_, swim_.state()};
     SeedJoining seed_joining_;
     StreamDriver streams_;

@@ -7,6 +7,7 @@
 
 #include "core/state/swim_config.hpp"
 #include "frame/frame_config.hpp"
+#include "memberlist/operation.hpp"
 
 namespace memberlist::endpoint {
 
@@ -59,6 +60,8 @@ struct EndpointConfig {
     bool require_node_names = false;
     /// Whether the shell answers kept streams. If not, they are closed as Go closes them.
     bool keeps_streams = false;
+    /// A WaitUntilReady without a timeout that is open from the start.
+    std::optional<OpId> first_wait_until_ready;
 };
 
 }  // namespace memberlist::endpoint

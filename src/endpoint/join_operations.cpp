@@ -85,6 +85,16 @@ void JoinOperations::note_failures(JoinId id, const Join& join) {
     }
 }
 
+// Seeds that are down can take up the time of several joins.
+bool JoinOperations::makes_us_founder(const Join& join) const {
+    const auto is_ours = [](const auto& target) {
+        return target.second.error && target.second.error->code == Errc::own_address;
+    };
+    return std::ranges::any_of(join.targets, is_ours) &&
+           std::ranges::all_of(join.targets,
+                               [&](const auto& target) { return failed_in_.contains(target.first); });
+}
+
 void JoinOperations::on_unresolved(JoinId id, std::size_t seed, Error error) {
     SeedState* state = settle(id, seed);
     if (state == nullptr) return;
@@ -315,6 +325,9 @@ void JoinOperations::report(JoinId id, Join& join, std::optional<Error> error, A
     const bool is_first_node = join.plan.kind == JoinKind::alone && leads_only_to_us(summary);
     if (summary.joined > 0) failed_in_.clear();
     if (summary.joined == 0 && join.plan.kind == JoinKind::alone) note_failures(id, join);
+    if (summary.joined > 0) reception_ = Reception::accepted;
+    if (reception_ != Reception::accepted && join.plan.kind == JoinKind::alone)
+        reception_ = !error && makes_us_founder(join) ? Reception::founder : Reception::unanswered;
     if (summary.joined > 0 || is_first_node) is_refused_ = false;
     if (summary.joined == 0 && has_refusal(summary) && !join.plan.had_company) is_refused_ = true;
     if (!error) error = explain_join(summary);
@@ -359,6 +372,18 @@ JoinSummary JoinOperations::summary_of(const Join& join) {
 }
 
 // --- looking -------------------------------------------------------------------------------------
+
+Reception JoinOperations::reception() const {
+    bool is_doubted = is_refused_;
+    for (const auto& [id, join] : joins_) {
+        for (const auto& [address, target] : join.targets) {
+            if (target.is_joined) return Reception::accepted;
+            is_doubted |= target.error ? target.error->code == Errc::join_refused
+                                       : target.progress == JoinProgress::answered;
+        }
+    }
+    return is_doubted && reception_ != Reception::accepted ? Reception::doubted : reception_;
+}
 
 JoinOperations::Join* JoinOperations::find(JoinId id) {
     const auto found = joins_.find(id);

@@ -39,6 +39,15 @@ enum class JoinKind : std::uint8_t {
     seed_rejoin,
 };
 
+// What the joins so far say about our place in a cluster.
+enum class Reception : std::uint8_t {
+    untried,     ///< The first attempt with all seeds is not over.
+    unanswered,  ///< It is over, and has reached nobody.
+    founder,     ///< The same, but we are one of the seeds, and have dialed all others.
+    doubted,     ///< A node has refused us, or has answered and may yet do so.
+    accepted,    ///< A node has listed us, now or earlier.
+};
+
 struct JoinPlan {
     JoinKind kind = JoinKind::requested;
     OpId operation{};          ///< For `requested`: whose end to report.
@@ -105,6 +114,7 @@ public:
     // nevertheless: a node that refuses us tells us of them first. A join that the application
     // requested does not count if we had company before it.
     bool is_refused() const { return is_refused_; }
+    Reception reception() const;
     // Whether the last join was a seed_rejoin that reached a node that listed us anyway, or
     // a stranger.
     bool was_rejoin_futile() const { return was_rejoin_futile_; }
@@ -146,6 +156,7 @@ private:
     void note_proven(const Join& join, const SocketAddress& address) const;
     JoinId last_failure(const Join& join, const SocketAddress& address) const;
     void note_failures(JoinId id, const Join& join);
+    bool makes_us_founder(const Join& join) const;
     void enqueue(Join& join, JoinAttempt attempt) const;
     SeedState* settle(JoinId id, std::size_t seed);
     static void fail_open(Join& join, const Error& error);
@@ -162,6 +173,7 @@ private:
     std::multimap<TimePoint, JoinAttempt> paused_;
     std::map<SocketAddress, JoinId> failed_in_;  // the last `alone` join that dialed it in vain
     std::uint64_t last_id_ = 0;
+    Reception reception_ = Reception::untried;  // of the joins that are over; never `doubted`
     bool is_refused_ = false;
     bool was_rejoin_futile_ = false;
 };

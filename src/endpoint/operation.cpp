@@ -52,6 +52,11 @@ void join_in_background(OperationContext& context, JoinKind kind, const std::vec
     begin_join(context, {.kind = kind, .deadline = context.now + SeedJoining::timeout, .turn = turn}, seeds);
 }
 
+Result<void> WaitUntilReady::start(OperationContext& context, OpId id) const {
+    context.readiness.await(id);
+    return {};
+}
+
 Result<void> Leave::start(OperationContext& context, OpId id) const {
     // Or a node that missed our leave could take us in again.
     for (const JoinId join : context.joins.in_background()) {

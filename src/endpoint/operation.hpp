@@ -15,6 +15,7 @@
 #include "endpoint/endpoint_config.hpp"
 #include "endpoint/join_operations.hpp"
 #include "endpoint/operation_deadlines.hpp"
+#include "endpoint/readiness.hpp"
 #include "endpoint/streams/driver.hpp"
 #include "memberlist/operation.hpp"
 
@@ -29,6 +30,7 @@ struct OperationContext {
     StreamDriver& streams;
     JoinOperations& joins;
     SeedMemory& seeds;
+    Readiness& readiness;
     OperationDeadlines& timers;  // see Timer
     Actions& out;
 };
@@ -54,6 +56,14 @@ struct Rejoin {
 // Joins `seeds` for SeedJoining, without an operation. `turn`: see JoinPlan.
 void join_in_background(OperationContext& context, JoinKind kind, const std::vector<std::string>& seeds,
                         std::uint64_t turn);
+
+// Ends when the node is no longer joining. Go has no counterpart.
+struct WaitUntilReady {
+    static constexpr const char* starter = "start_wait_until_ready()";
+    Duration timeout{};
+
+    Result<void> start(OperationContext& context, OpId id) const;
+};
 
 // Tells the cluster that we leave (Go: memberlist.go Leave). Done when it has been gossiped
 // and a member has confirmed it (core/gossip/broadcast_waits.hpp).
@@ -106,7 +116,8 @@ struct Timer {
     Result<void> start(OperationContext& context, OpId id) const;
 };
 
-using Operation = std::variant<Join, Rejoin, Leave, UpdateMetadata, Ping, SendReliable, Timer>;
+using Operation =
+    std::variant<Join, Rejoin, Leave, UpdateMetadata, Ping, SendReliable, Timer, WaitUntilReady>;
 
 // Error: `message_too_large`.
 Result<void> check_stream_payload(std::size_t bytes, std::size_t limit);

@@ -41,11 +41,6 @@ std::size_t Outbox::fail_all(const Error& why) {
 
 void Outbox::check_run(TimePoint now, const Node& member) { touch(entry_of(member)).check_run(now); }
 
-bool Outbox::takes_singles(TimePoint now, const std::string& member) const {
-    const auto found = peers_.find(member);
-    return found != peers_.end() && found->second.peer.takes_singles(now);
-}
-
 bool Outbox::knows_run(const std::string& member) const {
     const auto found = peers_.find(member);
     return found != peers_.end() && found->second.peer.knows_run();

@@ -26,7 +26,6 @@ public:
     // See Peer.
     void check_run(TimePoint now, const Node& member);
     bool knows_run(const std::string& member) const;
-    bool takes_singles(TimePoint now, const std::string& member) const;
     void on_renewed(std::string_view member);
     void on_gone(const std::string& member, bool has_left);
     void on_frame(TimePoint now, StreamId connection, BytesView frame);

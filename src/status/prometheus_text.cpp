@@ -14,6 +14,7 @@
 #include <variant>
 
 #include "base/counter_rows.hpp"
+#include "base/table_rows.hpp"
 #include "memberlist/status.hpp"
 #include "serf/core/counter_rows.hpp"
 #include "status/name_text.hpp"
@@ -47,6 +48,10 @@ constexpr Help help_texts[] = {
     {"memberlist.topics.renumbered", "Times that this node had to raise the numbers of its broadcasts."},
     {"memberlist.udp.received", "Bytes received in datagrams."},
     {"memberlist.udp.sent", "Bytes sent in datagrams."},
+    {"serf.consul.failed_syncs", "Attempts to check or register our services in Consul that failed."},
+    {"serf.consul.registered",
+     "1 if the last look at Consul's catalog found all our services, and otherwise 0."},
+    {"serf.consul.services", "Services that this node keeps registered in Consul."},
     {"serf.coordinate.adjustment-ms", "How far a ping moved this node's coordinate, in ms."},
     {"serf.coordinate.rejected", "Pings with an invalid coordinate or round-trip time."},
     {"serf.coordinate.zero-rtt", "Pings with a round-trip time of zero."},
@@ -134,6 +139,12 @@ std::vector<MetricFamily> stats_metrics(const Stats& stats) {
     MetricFamily& drops = family("memberlist_drops", MetricType::Counter,
                                  "Datagrams, streams and messages dropped, by reason.");
     for (const DropCount& drop : stats.drops) add_value(drops, drop.count, {{"reason", drop.reason}});
+    for (const TableRow& row : table_rows) {
+        MetricFamily& tables = family(exported(row.metric, false),
+                                      row.is_counter ? MetricType::Counter : MetricType::Gauge, row.help);
+        for (const TableStats& table : stats.tables)
+            add_value(tables, row.value_in(table), {{table_label, status::name_text(table.name)}});
+    }
     return all;
 }
 

@@ -1,6 +1,7 @@
 #include "memberlist/status.hpp"
 
 #include "base/counter_rows.hpp"
+#include "base/table_rows.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
 #include "status/json.hpp"
@@ -44,6 +45,12 @@ Json to_json(const Stats& stats) {
         accusers.push_back(std::move(entry));
     }
     json["top_accusers"] = std::move(accusers);
+    json["tables"] = Json::array();
+    for (const TableStats& table : stats.tables) {
+        Json& entry = json["tables"].emplace_back();
+        add_text("name", as_bytes(table.name), entry);
+        for (const TableRow& row : table_rows) entry[row.json_name()] = row.value_in(table);
+    }
     return json;
 }
 

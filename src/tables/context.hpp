@@ -9,28 +9,37 @@
 
 namespace memberlist::tables {
 
-// Numbers requests, wishes for pulls and syncs in the order in which they began.
+// Numbers requests, wishes for pulls, syncs and evidence in the order in which they happened.
 using Ticket = std::uint64_t;
 
 struct Outputs {
     struct Send {
+        enum Kind : std::uint8_t { news, plain_request, stream_request, ping };
+
+        Kind kind = news;
         std::string member;
-        Bytes payload;
-        Ticket request = 0;  // 0 for news
+        Bytes payload{};
+        Ticket request = 0;  // to be returned with the result; news has none
         Duration timeout{};
+    };
+    struct EndedSync {
+        OpId id{};
+        Error result;  // a code of zero means success
     };
 
     std::vector<Send> sends;
-    std::vector<OpId> synced;
+    std::vector<EndedSync> ended_syncs;
+    std::optional<std::string> why_stuck;  // once, when the table turns out unable to catch up
+    std::uint64_t failed_pulls = 0;
     std::vector<std::string> omitted;  // members whose maps have ceased to fit
     std::vector<std::string> malformed_senders;
 };
 
 struct Timing {
-    Duration round{};         // between rounds of news, and between waves of compares
-    Duration compare{};       // between compares at rest
-    Duration patience{};      // for an answer, before we turn to another member
-    Duration pull_timeout{};  // the longest
+    Duration round{};           // between rounds of news, and between waves of compares
+    Duration compare{};         // between compares at rest
+    Duration answer_timeout{};  // before we turn to another member
+    Duration pull_timeout{};    // the longest
 };
 
 struct Context {

@@ -17,7 +17,8 @@ void News::send_due(TimePoint now) {
     for (const auto& [writer, version] : repeated) add(writer, version);
     const std::vector<Bytes> packets = pack(std::exchange(fresh_, {}));
     for (const std::string& member : partners_.pick_for_news()) {
-        for (const Bytes& packet : packets) context_.out.sends.push_back({member, packet});
+        for (const Bytes& packet : packets)
+            context_.out.sends.push_back({.kind = Outputs::Send::news, .member = member, .payload = packet});
     }
 }
 

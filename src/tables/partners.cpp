@@ -7,19 +7,13 @@
 
 namespace memberlist::tables {
 
-namespace {
-
-constexpr std::size_t first_wave = 16;
-constexpr std::size_t open_max = 256;
-constexpr std::uint8_t unreached_max = 8;
-
-}  // namespace
+// --- evidence ------------------------------------------------------------------------------------
 
 // A cluster that has doubled may have met another, whose holders do not look for us.
-void Partners::add(const std::string& member) {
-    partners_.try_emplace(member);
-    if (partners_.size() + 1 >= 2 * fewest_members_) search_end_.reset();
-    if (!search_end_ && open_ < first_wave) next_wave_ = TimePoint::min();
+void Partners::add(TimePoint now, const std::string& member) {
+    partners_[member].joined = now;
+    if (partners_.size() + 1 >= 2 * fewest_members_) has_doubled_ = true;
+    if (has_doubled_) fewest_members_ = partners_.size() + 1;
 }
 
 void Partners::remove(const std::string& member) {
@@ -28,112 +22,190 @@ void Partners::remove(const std::string& member) {
 }
 
 void Partners::note_holder(std::string_view member) {
+    Partner* const partner = find(member);
+    if (partner == nullptr || partner->is<Holder>()) return;
+    partner->standing = Holder{.since = ++context_.last_ticket};
+    partner->failures = 0;
+}
+
+bool Partners::note_refusal(std::string_view member, Ticket request) {
+    Partner* const partner = find(member);
+    if (partner == nullptr) return true;
+    const auto* const holder = std::get_if<Holder>(&partner->standing);
+    if (holder != nullptr && holder->since > request) return false;
+    partner->standing = Refusing{};
+    return true;
+}
+
+void Partners::note_ignoring(std::string_view member) {
+    Partner* const partner = find(member);
+    if (partner != nullptr && partner->is<Unknown>()) partner->standing = Ignoring{};
+}
+
+// Waiting for one more round trip costs nothing, because the pull takes as long.
+void Partners::note_all_named(TimePoint now, std::string_view holder) {
+    const Partner* const asked = find(holder);
+    if (asked == nullptr || !asked->open) return;
+    const TimePoint until = now + std::min(now - asked->open->sent, context_.timing.round);
+    for (auto& [name, partner] : partners_) {
+        if (partner.is<Unknown>()) partner.standing = Unnamed{until};
+    }
+}
+
+// A compare from before the member's last join says nothing about it now.
+void Partners::on_compared(TimePoint now, const Compare& compare, Answer answer) {
+    Partner* const partner = find(compare.member);
+    if (partner == nullptr || !partner->open || partner->open->ticket != compare.ticket) return;
+    const bool was_unknown = partner->open->is_to_unknown;
+    partner->open.reset();
+    if (answer == Answer::none) {
+        partner->failed = ++context_.last_ticket;
+        partner->last_failure = now;
+        ++partner->failures;
+        return;
+    }
+    partner->answered = compare.ticket;
+    partner->failures = 0;
+    if (answer != Answer::settled) return;
+    last_settled_ = std::max(last_settled_, compare.ticket);
+    if (was_unknown) has_doubled_ = false;  // it has named the holders of the other cluster
+}
+
+// --- questions -----------------------------------------------------------------------------------
+
+bool Partners::has_heard_enough(TimePoint now, const Poll& poll) const {
+    return !has_any(
+        [&](const Partner& any) { return need_of(any, poll, last_settled_, now) != Need::nothing; });
+}
+
+std::vector<std::string> Partners::awaited(TimePoint now, const Poll& poll) const {
+    std::vector<std::string> members;
+    for (const auto& [name, partner] : partners_) {
+        if (need_of(partner, poll, last_settled_, now) == Need::its_answer) members.push_back(name);
+    }
+    return members;
+}
+
+bool Partners::is_searching() const {
+    return has_doubled_ && has_any([](const Partner& any) { return any.is_unsearched(); });
+}
+
+bool Partners::is_in_doubt(std::string_view member) const {
     const auto found = partners_.find(member);
-    if (found == partners_.end() || std::exchange(found->second.is_holder, true)) return;
-    if (due_after_ > 0 && next_wave_ == TimePoint::max()) next_wave_ = TimePoint::min();
+    return found != partners_.end() && found->second.is<Unknown>() && found->second.open;
 }
 
-// If it opens the table later, it searches for us.
-void Partners::note_refusal(std::string_view member) {
+Partners::Partner* Partners::find(std::string_view member) {
     const auto found = partners_.find(member);
-    if (found == partners_.end()) return;
-    found->second.is_holder = false;
-    found->second.next_attempt = TimePoint::max();
+    return found == partners_.end() ? nullptr : &found->second;
 }
 
-void Partners::ask_holders_after(Ticket ticket) {
-    if (std::exchange(due_after_, ticket) < ticket && next_wave_ == TimePoint::max())
-        next_wave_ = TimePoint::min();
+bool Partners::has_any(Choice is_chosen) const {
+    return std::ranges::any_of(partners_, [&](const Entry& entry) { return is_chosen(entry.second); });
 }
 
-std::vector<std::string> Partners::take_due(TimePoint now) {
-    std::vector<std::string> due;
+// --- whom to ask ---------------------------------------------------------------------------------
+
+std::vector<Partners::Compare> Partners::take_due(TimePoint now, std::span<const Poll> polls) {
+    std::vector<Compare> due;
     const auto ask = [&](const std::vector<Entry*>& entries) {
         for (Entry* const entry : entries) {
-            due.push_back(entry->first);
-            entry->second.is_being_asked = true;
-            ++open_;
+            due.push_back({entry->first, ++context_.last_ticket});
+            entry->second.open = OpenCompare{
+                .ticket = context_.last_ticket, .sent = now, .is_to_unknown = entry->second.is<Unknown>()};
         }
     };
-    if (now >= next_wave_) ask(pick_wave(now));
+    has_doubled_ = is_searching();
+    for (const Poll& poll : polls) seek_settled_answer(now, poll);
+    next_wave_.reset();
+    if (has_doubled_ || !polls.empty()) ask(pick_wave(now, polls));
     if (now >= next_tick_) ask(pick_at_tick(now));
     return due;
 }
 
-// Waves grow only while members are silent. The answers of many holders would repeat each other.
-std::vector<Partners::Entry*> Partners::pick_wave(TimePoint now) {
-    const auto has_any = [&](const auto& is_chosen) {
-        return std::ranges::any_of(partners_, is_chosen, &Entry::second);
+// If each holder has had its turn and none speaks for the others, the unnamed members have to speak
+// for themselves. Holders are often unsettled only for a moment, so the tick asks them again soon.
+void Partners::seek_settled_answer(TimePoint now, const Poll& poll) {
+    const auto has_turn_left = [&](const Partner& any) {
+        return any.is<Holder>() && std::max(any.answered, any.failed) <= poll.begun;
     };
-    if (!search_end_) {
-        fewest_members_ = partners_.size() + 1;
-        if (!has_any(&Partner::is_unknown)) search_end_ = context_.last_ticket;
+    if (last_settled_ > poll.begun || has_any(has_turn_left)) return;
+    for (auto& [name, partner] : partners_) {
+        if (partner.is<Unnamed>()) partner.standing = Unknown{};
     }
-    const auto is_due = [&](const Partner& partner) {
-        return partner.is_holder ? partner.compared < due_after_ : !search_end_ && partner.is_unknown();
-    };
-    next_wave_ = has_any(is_due) ? now + context_.timing.round : TimePoint::max();
-    return pick(std::min(first_wave + open_, open_max - std::min(open_, open_max)),
-                [&](const Partner& partner) { return !partner.is_being_asked && is_due(partner); });
+    const Duration age = now - (poll.skips_from - context_.timing.answer_timeout);
+    next_tick_ = std::min(next_tick_, now + std::max(context_.timing.round, age));
+}
+
+// Waves grow only while members are silent. The answers of many holders would repeat each other.
+std::size_t Partners::room_in_wave(TimePoint now) const {
+    constexpr std::ptrdiff_t first_wave = 16;
+    constexpr std::ptrdiff_t open_max = 256;
+    std::ptrdiff_t fresh = 0;
+    std::ptrdiff_t silent = 0;
+    for (const auto& [name, partner] : partners_) {
+        if (partner.open) ++(now < partner.open->sent + context_.timing.round ? fresh : silent);
+    }
+    const std::ptrdiff_t room = std::min(first_wave + silent, open_max - silent) - fresh;
+    return static_cast<std::size_t>(std::max<std::ptrdiff_t>(room, 0));
+}
+
+std::vector<Partners::Entry*> Partners::pick_wave(TimePoint now, std::span<const Poll> polls) {
+    // A compare can fail at once, for example while its member leaves.
+    const Backoff pauses{context_.timing.round, context_.timing.answer_timeout / 3};
+    std::size_t wanted = 0;
+    std::vector<Entry*> picked = pick(room_in_wave(now), [&](const Partner& partner) {
+        const auto needs_it = [&](const Poll& poll) {
+            return need_of(partner, poll, last_settled_, now) == Need::its_answer;
+        };
+        if (partner.open) return false;
+        if (!(has_doubled_ && partner.is_unsearched()) && std::ranges::none_of(polls, needs_it)) return false;
+        ++wanted;
+        return partner.failures == 0 || now >= partner.last_failure + pauses.after(partner.failures);
+    });
+    if (picked.size() < wanted) next_wave_ = now + context_.timing.round;
+    for (const auto& [name, partner] : partners_) {
+        const auto* const unnamed = std::get_if<Unnamed>(&partner.standing);
+        if (unnamed != nullptr && now < unnamed->awaited_until) next_wave_ = unnamed->awaited_until;
+    }
+    return picked;
 }
 
 std::vector<Partners::Entry*> Partners::pick_at_tick(TimePoint now) {
     next_tick_ = now + jittered(context_.timing.compare, context_.rng);
     std::size_t holders = 1;
     std::vector<Entry*> picked = pick(1, [&](const Partner& partner) {
-        if (partner.is_holder) ++holders;
-        return partner.is_holder && !partner.is_being_asked;
+        if (partner.is<Holder>()) ++holders;
+        return partner.is<Holder>() && !partner.open;
     });
     // What this costs the members without tables does not grow with the number of holders.
     if (context_.rng.below(holders) != 0) return picked;
-    auto other =
-        pick(1, [](const Partner& partner) { return partner.is_unknown() && !partner.is_being_asked; });
+    const auto may_be_holder = [](const Partner& any) {
+        return !any.is<Holder>() && !any.is<Refusing>() && !any.open;
+    };
+    const Backoff pauses{context_.timing.compare, std::chrono::minutes(5)};
+    auto other = pick(1, [&](const Partner& any) { return may_be_holder(any) && any.failures == 0; });
     if (other.empty())
-        other = pick(1, [&](const Partner& partner) {
-            return !partner.is_holder && !partner.is_being_asked && partner.next_attempt <= now;
+        other = pick(1, [&](const Partner& any) {
+            return may_be_holder(any) && now >= any.last_failure + pauses.after(any.failures);
         });
     picked.insert(picked.end(), other.begin(), other.end());
     return picked;
 }
 
-void Partners::on_compared(TimePoint now, const std::string& member, Ticket ticket, Answer answer) {
-    if (--open_ == 0 && answer > Answer::silent && next_wave_ != TimePoint::max()) next_wave_ = now;
-    const auto found = partners_.find(member);
-    if (found == partners_.end()) return;
-    Partner& partner = found->second;
-    partner.is_being_asked = false;
-    partner.compared = std::max(partner.compared, ticket);
-    if (answer <= Answer::silent && partner.next_attempt != TimePoint::max()) {
-        if (partner.silences < UINT8_MAX) ++partner.silences;
-        const Backoff pauses{context_.timing.compare, std::chrono::minutes(5)};
-        // It may be the only holder. If it is down, it will soon cease to be a member.
-        const bool stays_unknown = answer == Answer::unreached && last_answered_ == 0 &&
-                                   partner.is_unknown() && partner.silences < unreached_max;
-        if (!stays_unknown) partner.next_attempt = now + pauses.after(partner.silences);
-    }
-    if (answer >= Answer::unsettled) last_answered_ = std::max(last_answered_, ticket);
-    if (answer == Answer::settled && !search_end_) search_end_ = context_.last_ticket;
-}
-
-bool Partners::are_compared_after(Ticket ticket) const {
-    return search_end_ && std::ranges::all_of(partners_, [&](const Entry& entry) {
-               return !entry.second.is_holder || (entry.second.compared > ticket && last_answered_ > ticket);
-           });
-}
-
 // As each holder tells the next one by name, news passes all of them.
 std::vector<std::string> Partners::pick_for_news() {
-    const auto is_holder = [](const Entry& entry) { return entry.second.is_holder; };
+    const auto is_holder = [](const Entry& entry) { return entry.second.is<Holder>(); };
     auto next = std::find_if(partners_.upper_bound(context_.self), partners_.end(), is_holder);
     if (next == partners_.end()) next = std::ranges::find_if(partners_, is_holder);
     if (next == partners_.end()) return {};
     std::vector<std::string> members{next->first};
-    const auto is_another = [&](const Partner& any) { return any.is_holder && &any != &next->second; };
+    const auto is_another = [&](const Partner& any) { return any.is<Holder>() && &any != &next->second; };
     for (const Entry* const entry : pick(2, is_another)) members.push_back(entry->first);
     return members;
 }
 
-std::vector<Partners::Entry*> Partners::pick(std::size_t most, FunctionRef<bool(const Partner&)> is_chosen) {
+std::vector<Partners::Entry*> Partners::pick(std::size_t most, Choice is_chosen) {
     std::vector<Entry*> all;
     for (Entry& entry : partners_) {
         if (is_chosen(entry.second)) all.push_back(&entry);

@@ -1,67 +1,84 @@
-// Partners: which of the other members hold the table, and whom to compare with next.
+// Partners: the standing of each other member, and whom to compare with next.
 //
-// There are three reasons to compare: the search for holders, a sync, and the tick that repairs
-// lost news. A member has at most one compare open. Not thread-safe.
+// There are three reasons to compare: a sync, the search after two clusters may have met, and the
+// tick that repairs lost news. A member has at most one compare open. Not thread-safe.
 #pragma once
 
 #include <map>
+#include <span>
 
 #include "base/function_ref.hpp"
-#include "tables/context.hpp"
+#include "tables/standing.hpp"
 
 namespace memberlist::tables {
 
 class Partners {
 public:
-    enum class Answer : std::uint8_t { unreached, silent, refused, unsettled, settled };
+    enum class Answer : std::uint8_t { none, unsettled, settled };
+    struct Compare {
+        std::string member;
+        Ticket ticket = 0;
+    };
 
     // `context` outlives this object.
     explicit Partners(Context& context) : context_(context) {}
 
-    void add(const std::string& member);
+    void add(TimePoint now, const std::string& member);
     void remove(const std::string& member);
     bool contains(std::string_view member) const { return partners_.contains(member); }
+
+    // --- evidence; names that are not members are ignored ---
     void note_holder(std::string_view member);
-    void note_refusal(std::string_view member);
+    // Returns false if the member has become a holder since we sent `request`.
+    bool note_refusal(std::string_view member, Ticket request);
+    void note_ignoring(std::string_view member);
+    // The open compare with `holder` has a settled answer, so the unknown members become unnamed.
+    void note_all_named(TimePoint now, std::string_view holder);
 
-    // From now on, holders are due until they have been compared after `ticket`.
-    void ask_holders_after(Ticket ticket);
-    // Returns the members to compare with now. on_compared() hears how each compare ends.
-    std::vector<std::string> take_due(TimePoint now);
-    void on_compared(TimePoint now, const std::string& member, Ticket ticket, Answer answer);
-    TimePoint next_deadline() const { return std::min(next_tick_, next_wave_); }
+    // Returns the compares to send now. on_compared() hears how each of them ends.
+    std::vector<Compare> take_due(TimePoint now, std::span<const Poll> polls);
+    void on_compared(TimePoint now, const Compare& compare, Answer answer);
+    TimePoint next_deadline() const { return std::min(next_tick_, next_wave_.value_or(next_tick_)); }
 
-    // The last ticket before the search ended; nullopt during a search.
-    std::optional<Ticket> search_end() const { return search_end_; }
-    // Whether all holders have been compared after `ticket`, and not all were silent.
-    bool are_compared_after(Ticket ticket) const;
+    bool has_heard_enough(TimePoint now, const Poll& poll) const;
+    // The members whose own answers the poll needs.
+    std::vector<std::string> awaited(TimePoint now, const Poll& poll) const;
+    bool is_searching() const;
+    // Whether the member is unknown, and has a compare open.
+    bool is_in_doubt(std::string_view member) const;
     std::vector<std::string> pick_for_news();
 
 private:
-    struct Partner {
-        bool is_holder = false;
-        bool is_being_asked = false;
-        std::uint8_t silences = 0;
-        Ticket compared = 0;
-        TimePoint next_attempt = TimePoint::min();  // unless it is a holder
+    struct OpenCompare {
+        Ticket ticket = 0;
+        TimePoint sent;
+        bool is_to_unknown = false;
+    };
+    struct Partner : Evidence {
+        std::optional<OpenCompare> open;
+        std::size_t failures = 0;  // of compares, in a row
+        TimePoint last_failure{};
 
-        bool is_unknown() const { return !is_holder && next_attempt == TimePoint::min(); }
+        bool is_unsearched() const { return is<Unknown>() && failures == 0; }
     };
     using Entry = std::pair<const std::string, Partner>;
+    using Choice = FunctionRef<bool(const Partner&)>;
 
-    std::vector<Entry*> pick(std::size_t most, FunctionRef<bool(const Partner&)> is_chosen);
-    std::vector<Entry*> pick_wave(TimePoint now);
+    Partner* find(std::string_view member);
+    bool has_any(Choice is_chosen) const;
+    void seek_settled_answer(TimePoint now, const Poll& poll);
+    std::size_t room_in_wave(TimePoint now) const;
+    std::vector<Entry*> pick_wave(TimePoint now, std::span<const Poll> polls);
     std::vector<Entry*> pick_at_tick(TimePoint now);
+    std::vector<Entry*> pick(std::size_t most, Choice is_chosen);
 
     Context& context_;
     std::map<std::string, Partner, std::less<>> partners_;
-    std::size_t open_ = 0;
-    std::optional<Ticket> search_end_;
     std::size_t fewest_members_ = 1;  // since the last search
-    Ticket due_after_ = 0;
-    Ticket last_answered_ = 0;
-    TimePoint next_tick_ = TimePoint::min();
-    TimePoint next_wave_ = TimePoint::min();
+    bool has_doubled_ = false;        // until the search has ended
+    Ticket last_settled_ = 0;         // the last compare that got a settled answer
+    TimePoint next_tick_{};
+    std::optional<TimePoint> next_wave_;  // while a member is left to ask, or to wait for
 };
 
 }  // namespace memberlist::tables

@@ -53,17 +53,41 @@ void Pulls::send(TimePoint now, const std::string& source, Wishes wishes) {
         if (answer_bytes < Replicas::answer_bytes) answer_bytes += wish.map_bytes;
     }
     const Timing& timing = context_.timing;
-    const Backoff timeouts{timing.patience + std::chrono::microseconds(answer_bytes), timing.pull_timeout};
-    context_.out.sends.push_back(
-        {source, std::move(request), ++context_.last_ticket, timeouts.after(timeouts_[source] + 1)});
-    open_[source] = {now + timing.patience, std::move(wishes)};
+    const Backoff timeouts{timing.answer_timeout + std::chrono::microseconds(answer_bytes),
+                           timing.pull_timeout};
+    context_.out.sends.push_back({.kind = Outputs::Send::plain_request,
+                                  .member = source,
+                                  .payload = std::move(request),
+                                  .request = ++context_.last_ticket,
+                                  .timeout = timeouts.after(timeouts_[source] + 1)});
+    open_[source] = {context_.last_ticket, now + timing.answer_timeout, std::move(wishes)};
 }
 
 Pulls::Wishes Pulls::finish(const std::string& source, bool has_timed_out) {
     ++timeouts_[source];
-    if (!has_timed_out) forget(source);
+    if (!has_timed_out) timeouts_.erase(source);
     auto pull = open_.extract(source);
     return pull.empty() ? Wishes() : std::move(pull.mapped().wishes);
+}
+
+bool Pulls::is_open(const std::string& source, Ticket request) const {
+    const auto pull = open_.find(source);
+    return pull != open_.end() && pull->second.request == request;
+}
+
+void Pulls::note_failure(const Wishes::value_type& entry) {
+    Failures& failures = failures_[entry.first];
+    failures.last_source = entry.second.source;
+    ++failures.in_a_row;
+}
+
+void Pulls::forget_failures(std::string_view writer) {
+    if (const auto found = failures_.find(writer); found != failures_.end()) failures_.erase(found);
+}
+
+void Pulls::on_gone(const std::string& member) {
+    timeouts_.erase(member);
+    failures_.erase(member);
 }
 
 // A writer that we cannot reach may have been confirmed by others.
@@ -79,8 +103,31 @@ bool Pulls::lacks_any_up_to(TimePoint now, Ticket ticket) const {
         return wish.ticket <= ticket && !replicas_.has(writer, wish.run, wish.version) &&
                !(has_stalled(now, wish.source) && is_dispensable(entry));
     };
-    return std::ranges::any_of(waiting_, is_lacking) || std::ranges::any_of(open_, [&](const auto& pull) {
-               return std::ranges::any_of(pull.second.wishes, is_lacking);
+    return has_any(is_lacking);
+}
+
+bool Pulls::is_far_behind(std::string_view except) const {
+    return failures_.size() > failures_.count(except) || has_any([&](const Wishes::value_type& entry) {
+               return entry.first != except && !replicas_.shows(entry.first);
+           });
+}
+
+bool Pulls::keeps_failing() const {
+    constexpr std::size_t failures_max = 4;
+    return std::ranges::any_of(failures_,
+                               [](const auto& entry) { return entry.second.in_a_row >= failures_max; });
+}
+
+std::vector<std::string> Pulls::sources() const {
+    std::set<std::string> sources;
+    for (const auto& [source, pull] : open_) sources.insert(source);
+    for (const auto& [writer, failures] : failures_) sources.insert(failures.last_source);
+    return {sources.begin(), sources.end()};
+}
+
+bool Pulls::has_any(FunctionRef<bool(const Wishes::value_type&)> is_chosen) const {
+    return std::ranges::any_of(waiting_, is_chosen) || std::ranges::any_of(open_, [&](const auto& pull) {
+               return std::ranges::any_of(pull.second.wishes, is_chosen);
            });
 }
 

@@ -7,6 +7,8 @@ namespace memberlist::tables {
 
 namespace {
 
+static_assert(TableLimits::entry_overhead_bytes == Record::head_bytes);
+
 constexpr std::size_t former_runs_max = 8;
 constexpr std::size_t dropped_max = 4'096;
 
@@ -138,7 +140,7 @@ void Replicas::on_gone(TimePoint now, const std::string& writer) {
 bool Replicas::on_return(TimePoint now, const std::string& writer) {
     const auto found = replicas_.find(writer);
     if (found == replicas_.end() || found->second.run == 0 || found->second.has_ended()) return false;
-    found->second.awaits_writer_until = now + context_.timing.patience;
+    found->second.awaits_writer_until = now + context_.timing.answer_timeout;
     return true;
 }
 

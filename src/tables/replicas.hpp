@@ -37,6 +37,7 @@ public:
     // The head that asks for what we lack.
     Section position(std::string_view writer) const;
     bool has(std::string_view writer, std::uint64_t run, std::uint64_t version) const;
+    bool shows(std::string_view writer) const { return find(writer).is_shown(); }
     bool is_former(std::string_view writer, std::uint64_t run) const { return find(writer).is_former(run); }
     Bytes compare() const;
     void answer_compare(std::span<const std::uint64_t> theirs, Bytes& out) const;

@@ -19,7 +19,8 @@ Result<void> Replicator::write(std::string_view key, std::optional<std::string_v
 
 void Replicator::on_joined(TimePoint now, const std::string& member) {
     if (member == context_.self || partners_.contains(member)) return;
-    partners_.add(member);
+    partners_.add(now, member);
+    syncs_.on_joined();
     if (replicas_.on_return(now, member))
         pulls_.add(now, member, {.source = member, .ticket = ++context_.last_ticket});
 }
@@ -27,7 +28,8 @@ void Replicator::on_joined(TimePoint now, const std::string& member) {
 void Replicator::on_gone(TimePoint now, const std::string& member) {
     if (member == context_.self) return;
     partners_.remove(member);
-    pulls_.forget(member);
+    inquiries_.forget(member);
+    pulls_.on_gone(member);
     replicas_.on_gone(now, member);
 }
 
@@ -50,9 +52,7 @@ void Replicator::on_news(TimePoint now, const std::string& sender, BytesView pay
 std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& sender, BytesView payload) {
     const auto request = read(sender, payload, Message::compare, Message::pull);
     if (!request) return std::nullopt;
-    const auto search_end = partners_.search_end();
-    const bool is_settled = search_end && !pulls_.lacks_any_up_to(now, *search_end);
-    Bytes answer = begin_message(is_settled ? Message::settled_answer : Message::answer);
+    Bytes answer = begin_message(can_speak_for_others(sender) ? Message::settled_answer : Message::answer);
     if (request->type == Message::compare) {
         accept_or_pull(now, sender, *request);
         replicas_.answer_compare(request->digests, answer);
@@ -62,38 +62,97 @@ std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& se
     return answer;
 }
 
+// On our word, the asker does without members that it cannot hear. So we must know of no holder
+// whose map our answer would leave out.
+bool Replicator::can_speak_for_others(const std::string& asker) {
+    return syncs_.is_caught_up() && !partners_.is_searching() && !pulls_.is_far_behind(asker) &&
+           replicas_.view()->omitted.empty();
+}
+
 void Replicator::on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
                           BytesView payload) {
-    const bool is_refused = error == Errc::unhandled_topic;
-    const bool is_silent = error == Errc::timed_out || error == Errc::incompatible_protocol;
-    std::optional<Message> answer;
-    if (!error) answer = read(sender, payload, Message::answer, Message::settled_answer);
-    if (const auto compare = compares_.extract(request)) {
-        using Answer = Partners::Answer;
-        Answer how = error == Errc::timed_out ? Answer::unreached : Answer::silent;
-        if (is_refused) {
-            how = Answer::refused;
-            on_refused(sender, compare.mapped());
-        }
-        if (answer) {
-            how = answer->type == Message::settled_answer ? Answer::settled : Answer::unsettled;
-            accept_or_pull(now, sender, *answer);
-        }
-        return partners_.on_compared(now, sender, request, how);
+    if (error == Errc::shutting_down)
+        syncs_.fail_all({Errc::shutting_down, "this node has left the cluster"});
+    const Reply reply{
+        .sender = sender,
+        .request = request,
+        .error = error,
+        .answer = error ? std::nullopt : read(sender, payload, Message::answer, Message::settled_answer),
+        .is_cut = payload.size() >= Replicas::answer_bytes};
+    if (const auto compare = compares_.extract(request)) return on_compare_over(now, reply, compare.mapped());
+    if (pulls_.is_open(sender, request)) return on_pull_over(now, reply);
+    if (reply.is_refusal()) partners_.note_refusal(sender, request);
+    inquiries_.on_question_over(now, sender, request, error == Errc::timed_out);
+}
+
+// `run`: the one that we remembered for the member when the compare left.
+void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_t run) {
+    using Answer = Partners::Answer;
+    const Partners::Compare compare{reply.sender, reply.request};
+    if (!reply.answer) {
+        if (reply.is_refusal()) on_refused(reply, run);
+        return partners_.on_compared(now, compare, Answer::none);
     }
-    const Pulls::Wishes wishes = pulls_.finish(sender, is_silent);
-    if (answer) return on_pulled(now, sender, *answer, payload.size() >= Replicas::answer_bytes, wishes);
-    if (const auto own = wishes.find(sender); is_refused && own != wishes.end())
-        on_refused(sender, own->second.pulled_run);
-    if (!std::ranges::all_of(wishes, [&](const auto& wish) { return pulls_.is_dispensable(wish); }))
-        restart_syncs();
+    const bool is_settled = reply.answer->type == Message::settled_answer;
+    accept_or_pull(now, reply.sender, *reply.answer);
+    // A member that we meet later may come from another cluster, of which this holder knows nothing.
+    if (is_settled && !syncs_.is_caught_up()) partners_.note_all_named(now, reply.sender);
+    partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
+    if (std::ranges::any_of(reply.answer->sections,
+                            [&](const Section& any) { return is_of_unlisted_writer(any); }))
+        syncs_.on_unlisted_writer(now);
+}
+
+// A run that we remember is of a member that we have seen go.
+bool Replicator::is_of_unlisted_writer(const Section& section) const {
+    return section.kind != Section::ended && section.map_bytes > 0 && section.writer != context_.self &&
+           !partners_.contains(section.writer) && replicas_.position(section.writer).run != section.run;
+}
+
+void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
+    Pulls::Wishes unmet = pulls_.finish(reply.sender, reply.error == Errc::timed_out);
+    if (reply.answer) {
+        for (const Section& section : reply.answer->sections) {
+            const auto wish = unmet.find(section.writer);
+            if (wish != unmet.end() && take_pulled(now, reply, section, wish->second)) unmet.erase(wish);
+        }
+    } else if (const auto own = unmet.find(reply.sender); reply.is_refusal() && own != unmet.end()) {
+        on_refused(reply, own->second.pulled_run);
+    }
+    std::erase_if(unmet, [&](const auto& wish) {
+        return !partners_.contains(wish.first) || (!reply.answer && pulls_.is_dispensable(wish));
+    });
+    if (unmet.empty()) return;
+    syncs_.on_pull_failed(now);
+    // A source that has answered or refused no longer has the map, and perhaps nobody has.
+    if (reply.answer || reply.is_refusal()) return;
+    for (const auto& wish : unmet) pulls_.note_failure(wish);
+    ++context_.out.failed_pulls;
+}
+
+// Returns false if the section does not meet the wish, and no further pull would.
+bool Replicator::take_pulled(TimePoint now, const Reply& reply, const Section& section,
+                             const Pulls::Wish& wish) {
+    if (accept(now, section, {reply.sender, wish.pulled_run}, wish.is_news) != Outcome::lacking) return true;
+    if (reply.is_cut) {
+        pulls_.add(now, section.writer, wish);
+        return true;
+    }
+    if (reply.sender == section.writer) return false;
+    pulls_.add(now, section.writer,
+               {.source = std::string(section.writer),
+                .is_news = wish.is_news,
+                .ticket = wish.ticket,
+                .map_bytes = section.map_bytes});
+    return true;
 }
 
 // A refusal says nothing about a run that we have learned of since our request.
-void Replicator::on_refused(const std::string& sender, std::uint64_t run) {
-    if (replicas_.position(sender).run != run) return;
-    partners_.note_refusal(sender);
-    if (replicas_.end_run(sender, run)) news_.add(sender, 0);
+void Replicator::on_refused(const Reply& reply, std::uint64_t run) {
+    if (replicas_.position(reply.sender).run != run) return;
+    if (!partners_.note_refusal(reply.sender, reply.request)) return;
+    pulls_.forget_failures(reply.sender);
+    if (replicas_.end_run(reply.sender, run)) news_.add(reply.sender, 0);
 }
 
 Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas::Origin& origin,
@@ -102,6 +161,8 @@ Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas
     const Section before = replicas_.position(section.writer);
     const Outcome outcome = replicas_.accept(now, section, origin);
     if (outcome != Outcome::ignored && section.kind != Section::ended) partners_.note_holder(section.writer);
+    if (outcome == Outcome::changed || (outcome == Outcome::known && origin.sender == section.writer))
+        pulls_.forget_failures(section.writer);
     if (outcome == Outcome::changed && is_news)
         news_.add(section.writer, before.run == section.run ? before.version : 0);
     return outcome;
@@ -122,54 +183,38 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
     }
 }
 
-void Replicator::on_pulled(TimePoint now, const std::string& sender, const Message& answer, bool is_cut,
-                           const Pulls::Wishes& wishes) {
-    for (const Section& section : answer.sections) {
-        const auto found = wishes.find(section.writer);
-        if (found == wishes.end()) continue;
-        const auto& [writer, wish] = *found;
-        if (accept(now, section, {sender, wish.pulled_run}, wish.is_news) != Outcome::lacking) continue;
-        if (is_cut) {
-            pulls_.add(now, writer, wish);
-        } else if (sender != writer) {
-            pulls_.add(now, writer, {writer, 0, 0, wish.is_news, wish.ticket, section.map_bytes});
-        } else {
-            restart_syncs();
-        }
-    }
-    if (answer.sections.size() < wishes.size()) restart_syncs();
-}
-
 // --- a turn --------------------------------------------------------------------------------------
 
 Outputs Replicator::advance(TimePoint now) {
     replicas_.expire(now);
-    Ticket latest_sync = 0;
-    for (const auto& [id, sync] : syncs_) latest_sync = std::max(latest_sync, sync.begun);
-    partners_.ask_holders_after(latest_sync);
-    Bytes compare;
-    for (const std::string& member : partners_.take_due(now)) {
-        if (compare.empty()) compare = replicas_.compare();
-        compares_[++context_.last_ticket] = replicas_.position(member).run;
-        context_.out.sends.push_back({member, compare, context_.last_ticket, context_.timing.patience});
-    }
+    syncs_.advance(now);
+    send_compares(now);
+    inquiries_.send_due(now);
     pulls_.send_due(now);
     news_.send_due(now);
-    advance_syncs(now);
+    auto obstacle = syncs_.lasting_obstacle(now);
+    if (!std::exchange(is_stuck_, obstacle.has_value())) context_.out.why_stuck = std::move(obstacle);
     return std::exchange(context_.out, {});
 }
 
-// A pull has not brought what a sync may be waiting for. Only new compares show what is missing.
-void Replicator::restart_syncs() {
-    for (auto& [id, sync] : syncs_) sync = {.begun = ++context_.last_ticket};
+void Replicator::send_compares(TimePoint now) {
+    Bytes payload;
+    for (const auto& [member, ticket] : partners_.take_due(now, syncs_.polls())) {
+        if (payload.empty()) payload = replicas_.compare();
+        compares_[ticket] = replicas_.position(member).run;
+        context_.out.sends.push_back({.kind = Outputs::Send::plain_request,
+                                      .member = member,
+                                      .payload = payload,
+                                      .request = ticket,
+                                      .timeout = context_.timing.answer_timeout});
+        // Until the cluster has taken us in, even holders ack our pings and ignore our questions.
+        if (syncs_.is_node_ready()) inquiries_.on_asked(now, member);
+    }
 }
 
-void Replicator::advance_syncs(TimePoint now) {
-    for (auto& [id, sync] : syncs_) {
-        if (!sync.compared && partners_.are_compared_after(sync.begun)) sync.compared = context_.last_ticket;
-        if (sync.compared && !pulls_.lacks_any_up_to(now, *sync.compared)) context_.out.synced.push_back(id);
-    }
-    for (const OpId id : context_.out.synced) syncs_.erase(id);
+TimePoint Replicator::next_deadline(TimePoint now) const {
+    return std::min({partners_.next_deadline(), inquiries_.next_deadline(), syncs_.next_deadline(now),
+                     news_.next_deadline()});
 }
 
 }  // namespace memberlist::tables

@@ -1,11 +1,13 @@
 // Replicator: one table as a state machine, without sockets, threads or a clock.
 //
 // The shell reports inputs as they come. After them, and when next_deadline() has passed, it calls
-// advance() and performs the outputs. Each request ends with one on_reply(). Not thread-safe.
+// advance() and performs the outputs. Each request ends with one on_reply(), and each ping with
+// one on_ping_over(). Not thread-safe.
 #pragma once
 
+#include "tables/inquiries.hpp"
 #include "tables/news.hpp"
-#include "tables/pulls.hpp"
+#include "tables/syncs.hpp"
 
 namespace memberlist::tables {
 
@@ -19,9 +21,7 @@ public:
     // Without a value, erases the key. See Table::set().
     Result<void> write(std::string_view key, std::optional<std::string_view> value);
     const std::shared_ptr<const View>& view() { return replicas_.view(); }
-    // Outputs::synced reports its end.
-    void begin_sync(OpId id) { syncs_[id] = {.begun = ++context_.last_ticket}; }
-    void cancel_sync(OpId id) { syncs_.erase(id); }
+    Syncs& syncs() { return syncs_; }
 
     // --- what the cluster did ---
     void on_joined(TimePoint now, const std::string& member);
@@ -29,38 +29,49 @@ public:
     void on_news(TimePoint now, const std::string& sender, BytesView payload);
     // Returns the reply, or nullopt if the request is malformed.
     std::optional<Bytes> on_request(TimePoint now, const std::string& sender, BytesView payload);
-    // `incompatible_protocol` stands for the timeout of a member that is reachable.
     void on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
                   BytesView payload);
+    void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
+        inquiries_.on_ping_over(now, member, ping, presence);
+    }
 
     Outputs advance(TimePoint now);
-    TimePoint next_deadline() const { return std::min(partners_.next_deadline(), news_.next_deadline()); }
+    TimePoint next_deadline(TimePoint now) const;
 
 private:
-    // It compares with all holders, and then waits for the pulls that were wished for until then.
-    struct Sync {
-        Ticket begun = 0;
-        std::optional<Ticket> compared{};
+    // How a request has ended.
+    struct Reply {
+        const std::string& sender;
+        Ticket request = 0;
+        std::error_code error;
+        std::optional<Message> answer;
+        bool is_cut = false;
+
+        bool is_refusal() const { return error == Errc::unhandled_topic; }
     };
 
+    bool can_speak_for_others(const std::string& asker);
     std::optional<Message> read(const std::string& sender, BytesView payload, Message::Type first,
                                 Message::Type last);
     Replicas::Outcome accept(TimePoint now, const Section& section, const Replicas::Origin& origin,
                              bool is_news);
     void accept_or_pull(TimePoint now, const std::string& sender, const Message& message);
-    void on_pulled(TimePoint now, const std::string& sender, const Message& answer, bool is_cut,
-                   const Pulls::Wishes& wishes);
-    void on_refused(const std::string& sender, std::uint64_t run);
-    void restart_syncs();
-    void advance_syncs(TimePoint now);
+    bool is_of_unlisted_writer(const Section& section) const;
+    void on_compare_over(TimePoint now, const Reply& reply, std::uint64_t run);
+    void on_pull_over(TimePoint now, const Reply& reply);
+    bool take_pulled(TimePoint now, const Reply& reply, const Section& section, const Pulls::Wish& wish);
+    void on_refused(const Reply& reply, std::uint64_t run);
+    void send_compares(TimePoint now);
 
     Context context_;
     Replicas replicas_{context_};
     Partners partners_{context_};
     Pulls pulls_{context_, replicas_};
     News news_{context_, replicas_, partners_};
+    Inquiries inquiries_{context_, partners_};
+    Syncs syncs_{context_, partners_, pulls_, replicas_};
     std::map<Ticket, std::uint64_t> compares_;  // open ones, with the member's run at the time
-    std::map<OpId, Sync> syncs_;
+    bool is_stuck_ = false;                     // see Outputs::why_stuck
 };
 
 }  // namespace memberlist::tables

@@ -199,6 +199,18 @@ void WriterMap::append_since(std::uint64_t version, std::size_t bytes_max, Bytes
     append_section(section, out);
 }
 
+std::size_t View::entries() const {
+    std::size_t sum = 0;
+    for (const auto& map : maps) sum += map->entries();
+    return sum;
+}
+
+std::size_t View::stored_bytes() const {
+    std::size_t sum = 0;
+    for (const auto& map : maps) sum += map->bytes() + map->tombstone_bytes();
+    return sum;
+}
+
 const WriterMap* View::find(std::string_view writer) const {
     const auto found = std::ranges::lower_bound(maps, writer, {}, &WriterMap::writer);
     return found != maps.end() && (*found)->writer() == writer ? found->get() : nullptr;

@@ -78,6 +78,8 @@ struct View {
     std::vector<std::string> omitted;
 
     // Null if there is none.
+    std::size_t entries() const;
+    std::size_t stored_bytes() const;  // with the tombstones
     const WriterMap* find(std::string_view writer) const;
     // Visits the maps that differ. A missing map counts as an empty one.
     void visit_changes_since(

@@ -13,14 +13,14 @@ int main() try {
     config.name = "alice";
     Memberlist alice = Memberlist::create(config).value();
     config.name = "bob";
+    config.seeds = {alice.bound_address().to_string()};
     Memberlist bob = Memberlist::create(config).value();
-    bob.join(alice.bound_address().to_string()).value();
 
     // --- publish and look up ---
     alice.table("services").set("web", "10.0.0.7:8080").value();
 
     Table services = bob.table("services");
-    services.sync(5s).value();  // waits until bob has what the others have
+    services.sync(5s).value();  // waits until bob has joined, and has what the others have
     for (const TableEntry& entry : services.snapshot().entries("web"))
         std::cout << entry.member << " serves at " << entry.value << '\n';
 

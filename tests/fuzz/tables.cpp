@@ -23,6 +23,7 @@ void check_node(BytesView payload, bool is_valid) {
     const Duration second = std::chrono::seconds(1);
     Replicator node({"a", {.total_bytes = 8'192}, {second, second, second, second}, 1'000, Rng(1)});
     TimePoint now(second);
+    node.syncs().on_node_ready();
     node.on_joined(now, "b");
     node.on_joined(now, "c");
     FUZZ_CHECK(node.write("own", "value").has_value());

@@ -5,6 +5,8 @@
 // - What a node shows of a member is what that member had at some moment, and never an earlier
 //   moment than before. So no erased key returns, and no value goes back.
 // - A watcher's changes add up to the snapshot.
+// - A sync that succeeds, even right after a start through Config::seeds, has all that reachable
+//   holders had published at its call. Trial::is_reachable() says who they are.
 // - When the faults are over, every replica equals its writer, and sync() sees every write.
 //
 // tables_cluster MEMBERS: that many members with ten entries each must converge.
@@ -12,6 +14,7 @@
 #include <array>
 #include <deque>
 #include <iostream>
+#include <list>
 #include <map>
 
 #include "api/running_node.hpp"
@@ -49,6 +52,7 @@ std::size_t hash_of(const Entries& entries) {
 
 struct Run {
     Memberlist node;
+    std::string name = node.local_node().name;
     enum State : std::uint8_t { down, up, paused } state = up;
     bool is_open = false;
     Entries own{};
@@ -60,6 +64,18 @@ struct Run {
     Table table() { return node.table("t", {.retention = 5s}); }
 };
 
+// A sync under way, and the writers that it must cover, each with its state at the call.
+struct OpenSync {
+    struct Debt {
+        Run* writer = nullptr;
+        std::ptrdiff_t moment = 0;
+    };
+
+    Run* reader = nullptr;
+    bool is_at_start = false;
+    std::vector<Debt> debts{};
+};
+
 class Trial {
 public:
     explicit Trial(std::uint64_t seed) : rng_(seed), network_(seed) {}
@@ -69,7 +85,9 @@ public:
         for (std::size_t i = 0; i < places_.size(); ++i) start(i);
         for (int round = 0; round < 60; ++round) {
             if (rng_.below(3) == 0) disturb(rng_.below(places_.size()));
+            forgive_unreachable();
             write_some(rng_.below(places_.size()));
+            if (rng_.below(3) == 0) begin_sync(*places_.at(rng_.below(places_.size())));
             network_.run_for(rng_.below(20) == 0 ? 25s
                                                  : rng_.below(rng_.below(4) == 0 ? Duration(2s) : 60ms));
         }
@@ -83,6 +101,8 @@ public:
         for (Run& run : runs_) run.node.shutdown();
         totals["writes"] += writes_;
         totals["checks"] += checks_;
+        totals["writers covered by syncs"] += covered_;
+        totals["writers covered by syncs at a start"] += covered_at_start_;
         totals["restarts"] += runs_.size() - places_.size();
         return broken_;
     }
@@ -104,6 +124,52 @@ private:
         runs_.push_back({network_.create(config).value()});
         places_.at(place) = &runs_.back();
         if (rng_.below(4) > 0) open(runs_.back());
+        begin_sync(runs_.back(), true);
+    }
+
+    // Packets pass both ways, and the two are in one cluster, or the reader is about to dial it.
+    bool is_reachable(const Run& writer, const OpenSync& sync) {
+        const Run& reader = *sync.reader;
+        if (writer.state != Run::up || reader.state != Run::up) return false;
+        sim::Network& links = engine().world().network();
+        const auto lists = [](const Run& one, const Run& other) { return one.node.is_alive(other.name); };
+        return links.profile().loss_ppm == 0 && links.passes(host_of(writer), host_of(reader)) &&
+               links.passes(host_of(reader), host_of(writer)) &&
+               (sync.is_at_start || (lists(writer, reader) && lists(reader, writer)));
+    }
+
+    void forgive_unreachable() {
+        for (OpenSync& sync : syncs_)
+            std::erase_if(sync.debts, [&](const auto& debt) { return !is_reachable(*debt.writer, sync); });
+    }
+
+    void begin_sync(Run& reader, bool is_at_start = false) {
+        if (reader.state != Run::up || !reader.is_open) return;
+        const auto sync = syncs_.insert(syncs_.end(), {.reader = &reader, .is_at_start = is_at_start});
+        for (Run* const writer : places_) {
+            // One that has not caught up may still be making itself known.
+            if (writer == nullptr || writer == &reader || writer->own.empty() ||
+                !writer->table().is_caught_up())
+                continue;
+            sync->debts.push_back({writer, std::ssize(histories_[writer->name]) - 1});
+        }
+        forgive_unreachable();
+        reader.table().start_sync(20s, [this, sync](std::error_code error) {
+            if (!error) check_debts(*sync);
+            syncs_.erase(sync);
+        });
+    }
+
+    void check_debts(const OpenSync& sync) {
+        forgive_unreachable();
+        ByMember shown = by_member(sync.reader->table().snapshot());
+        for (const auto& [writer, moment] : sync.debts) {
+            const std::vector<std::size_t>& history = histories_[writer->name];
+            const bool is_covered = std::find(history.begin() + moment, history.end(),
+                                              hash_of(shown[writer->name])) != history.end();
+            expect(is_covered, "a sync lacks what a reachable holder had published");
+            ++(sync.is_at_start ? covered_at_start_ : covered_);
+        }
     }
 
     void open(Run& run) {
@@ -158,7 +224,10 @@ private:
         const auto ppm = [&](std::uint64_t most) { return static_cast<std::uint32_t>(rng_.below(most)); };
         switch (rng_.below(7)) {
             case 0: run.state = Run::paused; return engine().world().pause(host_of(run));
-            case 1: std::ignore = run.node.leave(2s); [[fallthrough]];
+            case 1:
+                run.state = Run::down;
+                std::ignore = run.node.leave(2s);
+                [[fallthrough]];
             case 2:
                 run.state = Run::down;
                 run.node.shutdown();
@@ -217,6 +286,9 @@ private:
     std::vector<std::string> broken_;
     std::uint64_t writes_ = 0;
     std::uint64_t checks_ = 0;
+    std::uint64_t covered_ = 0;
+    std::uint64_t covered_at_start_ = 0;
+    std::list<OpenSync> syncs_;
     std::array<Run*, 5> places_{};
     std::deque<Run> runs_;
 };
@@ -232,7 +304,7 @@ bool passes_seeds(std::uint64_t first, std::uint64_t last) {
     }
     for (const auto& [what, count] : totals) std::cout << count << ' ' << what << ", ";
     std::cout << failed << " seeds failed\n";
-    return failed == 0 && totals["checks"] > 0;
+    return failed == 0 && totals["checks"] > 0 && totals["writers covered by syncs"] > 0;
 }
 
 // All open the table at the same moment, so none finds a holder that knows the others.

@@ -12,7 +12,7 @@ foreach(module security api tools testing)
     unit_tests(${module} unit)
 endforeach()
 if(tests_one_thread)
-    foreach(module base msgpack wire frame golden core messaging endpoint)
+    foreach(module base msgpack wire frame golden core messaging tables endpoint)
         unit_tests(${module} unit)
     endforeach()
     # The simulator provides clusters of endpoints.

@@ -21,6 +21,8 @@ public:
 private:
     // --- asking the owner ---
     Reply ask(const char* topic, const std::string& key, const std::string& text) {
+        // Until it has joined, this node would own every key.
+        if (auto ready = node_.wait_until_ready(std::chrono::seconds(30)); !ready) return ready.error();
         const auto owner = node_.snapshot().owner(key);
         if (!owner) return memberlist::Errc::shutting_down;  // we have left, and know nobody
         return node_.request(owner->name, topic, text, std::chrono::seconds(30));

@@ -125,3 +125,51 @@ tests:
   - expr: ALERTS{alertstate="firing"}
     eval_time: 12m
     exp_samples: [{labels: 'ALERTS{alertname="MemberlistSplitView", alertstate="firing", job="cache"}', value: 1}]
+
+- name: a table does not catch up
+  interval: 1m
+  input_series:
+  - {series: 'memberlist_table_caught_up{job="cache", instance="a", table="t"}', values: 0x20}
+  - {series: 'memberlist_table_caught_up{job="cache", instance="b", table="t"}', values: 0 1x19}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 1m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 12m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistTableNotCaughtUp", alertstate="firing", instance="a", job="cache", table="t"}', value: 1}]
+
+- name: the pulls of a table keep failing
+  interval: 1m
+  input_series:
+  - {series: 'memberlist_table_failed_pulls{job="cache", instance="a", table="t"}', values: 0+2x20}
+  - {series: 'memberlist_table_failed_pulls{job="cache", instance="b", table="t"}', values: 0 3x19}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 5m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 12m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistTablePullsFail", alertstate="firing", instance="a", job="cache", table="t"}', value: 1}]
+
+- name: a table omits a member
+  interval: 1m
+  input_series:
+  - {series: 'memberlist_table_omitted_members{job="cache", instance="a", table="t"}', values: 0x5 1x14}
+  - {series: 'memberlist_table_omitted_members{job="cache", instance="b", table="t"}', values: 0x20}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 5m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 12m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistTableOmitsMembers", alertstate="firing", instance="a", job="cache", table="t"}', value: 1}]
+
+- name: services are not registered
+  interval: 1m
+  input_series:
+  - {series: 'serf_consul_registered{job="cache", instance="a"}', values: 0x20}
+  - {series: 'serf_consul_registered{job="cache", instance="b"}', values: 0 1x19}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 1m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 12m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistServicesNotRegistered", alertstate="firing", instance="a", job="cache"}', value: 1}]

@@ -148,6 +148,10 @@ def main():
         wait_until(lambda: 'node_state="alive"} 3' in get("127.0.0.1:8080/metrics"))
         metrics = get("127.0.0.1:8080/metrics")
         if options.part == "metrics":
+            processes.start([options.bin / "memberlist-agent", "--consul", "--name", "4", "--bind", "127.0.0.4", "--http", "127.0.0.4:8080",
+                             "--node-id-file", folder / "id", "--build", "1.14.11", "--service", "web:80"], folder / "agents.log")
+            wait_until(lambda: "serf_consul_registered" in get("127.0.0.4:8080/metrics"))
+            metrics += "".join(line for line in get("127.0.0.4:8080/metrics").splitlines(True) if "serf_consul_" in line)
             check_metrics(metrics, options.serf)
         else:
             check_with_promtool(metrics)

@@ -8,6 +8,7 @@ import pathlib
 import signal
 import sys
 import tempfile
+import urllib.error
 import urllib.request
 
 from nodes import CppNode, Failed, Node, run, wait_until
@@ -24,6 +25,13 @@ def call(path, body=None):
             return json.loads(answer.read() or "true")
     except OSError:
         return None
+
+
+def ask_agent(path):
+    try:
+        return HTTP.open(f"http://{CLIENT}:9000{path}", timeout=10).read().decode()
+    except urllib.error.HTTPError as error:
+        return error.read().decode()
 
 
 def dig(name, kind="A"):
@@ -53,18 +61,20 @@ def start_server(server, program, folder):
 def check(client, folder):
     def start(*options):
         client.start("--consul", "--build", "1.14.11", "--node-id-file", f"{folder}/id", "--join", SERVER,
-                     "--log-level", "debug", *options)
+                     "--log-level", "debug", "--http", f"{CLIENT}:9000", *options)
 
     start("--service", "db:5432", "--service", "web:8080", "--service-tag", "web:v1", "--service-meta", "lang=c++")
     wait_until("DNS has the service and its tag", lambda: dig("web") == dig("v1.web") == [CLIENT])
     wait_until("it has its port and metadata", lambda: "8080" in dig("web", "SRV") and entries()["web:8080"]["Meta"]["lang"] == "c++")
     wait_until("the missing permission is named", lambda: 'service:write on "db"' in client.log().replace("\\", ""))
+    wait_until("/readyz names it, too", lambda: "service:write" in ask_agent("/readyz"))
     call("catalog/register", {"Node": "cpp", "SkipNodeUpdate": True, "Address": CLIENT, "Service": {"ID": "theirs", "Service": "web"}})
     client.kill()
     wait_until("a crashed service leaves DNS", lambda: not dig("web"))
 
     start("--service", "web:9090")
     wait_until("only our outdated entry is removed", lambda: sorted(entries()) == ["theirs", "web:9090"])
+    wait_until("the agent is ready", lambda: '"ready"' in ask_agent("/readyz") and "serf_consul_registered 1" in ask_agent("/metrics"))
     client.process.send_signal(signal.SIGSTOP)
     wait_until("a stalled service leaves DNS", lambda: not dig("web"))
     wait_until("force-leave removes it", lambda: call("agent/force-leave/cpp", {"": ""}) and not entries())

@@ -57,7 +57,7 @@ struct BusyNode {
 };
 
 TEST_CASE("every number in Stats has one row, and the JSON has it under the row's name") {
-    constexpr std::size_t lists = 2;  // top_accusers, drops
+    constexpr std::size_t lists = 3;  // top_accusers, drops, tables
     CHECK(count_fields<Stats>() == std::size(counter_rows) + lists);
     Stats stats;
     std::uint32_t number = 0;

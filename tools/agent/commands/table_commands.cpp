@@ -9,7 +9,7 @@ namespace memberlist::agent {
 
 namespace {
 
-Result<Table> open_table(Controlled& node, const Json& arguments) {
+Result<AgentTables::Lease> open_table(Controlled& node, const Json& arguments) {
     if (node.tables == nullptr) return Error{Errc::invalid_argument, "an agent with --serf has no tables"};
     if (!arguments.contains("table")) return Error{Errc::invalid_argument, "argument 'table' is missing"};
     if (auto may = check_topics(node); !may) return may.error();
@@ -45,6 +45,7 @@ Result<Json> describe_tables(Controlled& node, const Json& /*arguments*/) {
                           {"entries", snapshot.size()},
                           {"bytes", snapshot.stored_bytes()},
                           {"omitted_members", snapshot.omitted_members().size()},
+                          {"caught_up", table.is_caught_up()},
                           {"first_entries", std::move(first)}});
     }
     return Json{{"tables", std::move(tables)}};
@@ -52,7 +53,10 @@ Result<Json> describe_tables(Controlled& node, const Json& /*arguments*/) {
 
 std::vector<std::string> print_tables(const Json& answer) {
     Json brief = answer;
-    for (Json& table : brief.at("tables")) table.erase("first_entries");
+    for (Json& table : brief.at("tables")) {
+        table.erase("first_entries");
+        table.erase("caught_up");  // scripts rely on the columns
+    }
     return answer_lines(brief);
 }
 
@@ -60,21 +64,27 @@ Result<Json> write_entry(Controlled& node, const Json& arguments) {
     auto table = open_table(node, arguments);
     if (!table) return table.error();
     const std::string key = text_in(arguments, "key");
-    if (!arguments.contains("value")) return when_done(table->erase(key), "erased");
-    return when_done(table->set(key, text_in(arguments, "value")), "set");
+    if (!arguments.contains("value")) return when_done((*table)->erase(key), "erased");
+    const std::string value = text_in(arguments, "value");
+    const Result<void> set = (*table)->set(key, value);
+    // Clients retry after `limit_exceeded`, which helps only if other entries can make room.
+    if (!set && set.error().code == Errc::limit_exceeded && !node.tables->can_ever_hold(key, value))
+        return Error{Errc::message_too_large, set.error().message()};
+    return when_done(set, "set");
 }
 
-// A table that this very command opens would always be empty.
+Result<void> prepare_read(Controlled& node, Table& table, const Json& arguments) {
+    constexpr std::chrono::seconds timeout{10};
+    if (!arguments.contains("sync")) return node.tables->await_catch_up(table, timeout);
+    return arguments.value("sync", false) ? table.sync(timeout) : Result<void>();
+}
+
 Result<Json> read_entries(Controlled& node, const Json& arguments) {
-    constexpr std::chrono::seconds sync_timeout{10};
-    const bool is_new = node.tables != nullptr && !node.tables->all().contains(text_in(arguments, "table"));
     auto table = open_table(node, arguments);
     if (!table) return table.error();
-    if (arguments.value("sync", is_new)) {
-        if (const auto synced = table->sync(sync_timeout); !synced)
-            return Error{synced.error().code, "the table is not in sync: " + synced.error().message()};
-    }
-    const TableSnapshot snapshot = table->snapshot();
+    if (const auto synced = prepare_read(node, **table, arguments); !synced)
+        return Error{synced.error().code, "the table is not in sync: " + synced.error().message()};
+    const TableSnapshot snapshot = (*table)->snapshot();
     Json answer{{"entries", Json::array()}};
     for (TableEntry& entry : arguments.contains("key")
                                  ? snapshot.entries(text_in(arguments, "key"))
@@ -97,9 +107,9 @@ std::vector<std::string> note_cut_values(const Json& answer) {
 // It compares snapshots when its client is ready for more, so a slow client loses nothing.
 class TableFollower {
 public:
-    TableFollower(const Table& table, std::string key, EventFeed& feed)
-        : table_(table), key_(std::move(key)) {
-        watch_ = table_.watch_prefix(key_, [this, &feed](const TableChange&) {
+    TableFollower(AgentTables::Lease table, std::string key, EventFeed& feed)
+        : table_(std::move(table)), key_(std::move(key)) {
+        watch_ = table_->watch_prefix(key_, [this, &feed](const TableChange&) {
             if (!has_news_.exchange(true)) feed.wake_followers();
         });
     }
@@ -107,7 +117,7 @@ public:
     std::string next() {
         constexpr std::size_t usual_bytes = std::size_t{16} * 1024;
         if (unsent_.empty() && has_news_.exchange(false)) {
-            const TableSnapshot earlier = std::exchange(seen_, table_.snapshot());
+            const TableSnapshot earlier = std::exchange(seen_, table_->snapshot());
             for (TableChange& change : seen_.changes_since(earlier)) {
                 if (key_.empty() || change.key == key_) unsent_.push_back(std::move(change));
             }
@@ -119,7 +129,7 @@ public:
     }
 
 private:
-    Table table_;
+    const AgentTables::Lease table_;
     const std::string key_;
     TableSnapshot seen_;
     std::deque<TableChange> unsent_;
@@ -137,7 +147,8 @@ Result<NextMessages> follow_table(Controlled& node, const Json& arguments) {
 constexpr Argument table_name{"table", Arg::required, "Name of the table, which is opened if need be"};
 constexpr Argument entry_key{"key", Arg::required, "Key, 1 to 1024 bytes"};
 constexpr Argument sync_first{
-    "sync", Arg::flag, "First fetch all that the other members have (default: only if this opens the table)"};
+    "sync", Arg::flag,
+    "First fetch all that the other members have (default: only until the table has caught up)"};
 
 }  // namespace
 

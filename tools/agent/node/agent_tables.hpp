@@ -1,7 +1,9 @@
 // AgentTables: the tables that --table and the commands have opened. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <map>
+#include <memory>
 #include <mutex>
 
 #include "memberlist/memberlist.hpp"
@@ -11,30 +13,37 @@ namespace memberlist::agent {
 class AgentTables {
 public:
     using Tables = std::map<std::string, Table>;
-    // Each costs a request per probe interval, and none is ever closed.
+    // Keeps a table from being closed to make room for another.
+    using Lease = std::shared_ptr<Table>;
+    // Each costs a request per probe interval.
     static constexpr std::size_t tables_max = 256;
+    // More would take the places of the clients of /healthz and /readyz.
+    static constexpr int waiting_readers_max = 32;
 
     explicit AgentTables(const TableLimits& limits) : limits_(limits) {}
 
     // Errors: those of Table::status(), and `limit_exceeded`.
-    Result<Table> open(Memberlist& node, const std::string& name) {
-        const std::lock_guard lock(mutex_);
-        if (tables_.size() == tables_max && !tables_.contains(name))
-            return Error{Errc::limit_exceeded,
-                         "an agent opens at most " + std::to_string(tables_max) + " tables"};
-        const Table table = node.table(name, limits_);
-        if (const auto status = table.status(); !status) return status.error();
-        return tables_.try_emplace(name, table).first->second;
-    }
-    Tables all() {
-        const std::lock_guard lock(mutex_);
-        return tables_;
-    }
+    Result<Lease> open(Memberlist& node, const std::string& name);
+    Tables all();
+    // Returns at once if the table is caught up. Errors: `timed_out`, `shutting_down`, and
+    // `limit_exceeded` if too many wait.
+    Result<void> await_catch_up(Table& table, Duration timeout);
+    // Whether the entry would fit if the table were empty.
+    bool can_ever_hold(std::string_view key, std::string_view value) const;
 
 private:
+    struct Open {
+        Lease table;
+        std::uint64_t last_use = 0;
+    };
+
+    bool close_one_unused();
+
     const TableLimits limits_;
-    std::mutex mutex_;
-    Tables tables_;
+    std::atomic<int> waiting_readers_ = 0;
+    std::mutex mutex_;  // guards the members below
+    std::map<std::string, Open> tables_;
+    std::uint64_t uses_ = 0;
 };
 
 }  // namespace memberlist::agent

@@ -14,9 +14,29 @@
 
 namespace memberlist::agent {
 
-std::string Readiness::obstacle() const {
+void Readiness::require(Requirement requirement) {
+    const std::lock_guard lock(mutex_);
+    requirements_.push_back(std::move(requirement));
+}
+
+void Readiness::on_leave() {
+    const std::lock_guard lock(mutex_);
+    is_leaving_ = true;
+    requirements_.clear();
+}
+
+std::string Readiness::obstacle() {
+    const std::lock_guard lock(mutex_);
     if (is_leaving_) return "the agent is leaving the cluster";
-    return has_joined_ ? "" : "the agent has not joined any of its seeds yet";
+    if (!has_joined_) return "the agent has not joined any of its seeds yet";
+    std::string all;
+    for (const Requirement& requirement : requirements_) {
+        if (const std::string missing = requirement(); !missing.empty())
+            all.append(all.empty() ? "" : "; ").append(missing);
+    }
+    // A later outage of a peer or of Consul would take all agents out of service together.
+    if (all.empty()) requirements_.clear();
+    return all;
 }
 
 bool has_found_only_itself(const JoinSummary& summary) {

@@ -3,8 +3,11 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
+#include <mutex>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "memberlist/event.hpp"
 
@@ -13,8 +16,10 @@ namespace memberlist::agent {
 // The first node of a cluster often finds only itself among the seeds.
 bool has_found_only_itself(const JoinSummary& summary);
 
-// Whether the node takes part in its cluster: from the start if it has no seeds, otherwise once it
-// has joined one or is its own only seed, and no longer while it leaves. Thread-safe.
+// The agent is ready once it has joined and meets each requirement, and no longer while it leaves.
+// It has joined from the start if it has no seeds, and otherwise once it lists another member or is
+// its own only seed. Unlike a node (Memberlist::is_ready()), it founds no cluster while other seeds
+// are down. Thread-safe.
 class Readiness {
 public:
     explicit Readiness(bool has_seeds) : has_joined_(!has_seeds) {}
@@ -25,10 +30,15 @@ public:
         const auto* const tried = std::get_if<SeedsTried>(&event);
         if (members > 1 || (tried != nullptr && is_complete(tried->summary))) has_joined_ = true;
     }
-    void on_leave() { is_leaving_ = true; }
+    void on_leave();
+
+    // Returns what is missing, or an empty text.
+    using Requirement = std::function<std::string()>;
+    // `requirement` is destroyed when the agent becomes ready or leaves.
+    void require(Requirement requirement);
 
     // Returns why the agent is not ready, or an empty text.
-    std::string obstacle() const;
+    std::string obstacle();
 
 private:
     static bool is_complete(const JoinSummary& summary) {
@@ -36,7 +46,9 @@ private:
     }
 
     std::atomic<bool> has_joined_;
-    std::atomic<bool> is_leaving_{false};
+    std::mutex mutex_;  // guards the members below
+    bool is_leaving_ = false;
+    std::vector<Requirement> requirements_;
 };
 
 // For Type=notify in memberlist-agent.service: sends READY=1 to the socket in $NOTIFY_SOCKET, as

@@ -76,8 +76,7 @@ public:
         list_ = Memberlist::create(std::move(config));
         if (!list_) return list_.error();
         for (const std::string& name : options_.tables) {
-            if (const auto table = tables_.open(*list_, name); !table)
-                return Error{table.error().code, "--table: " + table.error().message()};
+            if (auto opened = open_table(name); !opened) return opened.error();
         }
         Controlled node = process_.control(*list_, options_);
         node.tables = &tables_;
@@ -127,6 +126,18 @@ public:
     }
 
 private:
+    Result<void> open_table(const std::string& name) {
+        const auto opened = tables_.open(*list_, name);
+        if (!opened) return Error{opened.error().code, "--table: " + opened.error().message()};
+        configured_tables_.push_back(*opened);
+        process_.readiness.require([name, table = opened->get()] {
+            if (table->is_caught_up()) return std::string();
+            return "the table " + render_text(name, name_bytes_shown, TextForm::quoted) +
+                   " has not caught up yet";
+        });
+        return {};
+    }
+
     void on_event(const Memberlist& list, const Event& event) {
         guest_.on_event(list, event);
         hints_.on_event(event);
@@ -152,6 +163,7 @@ private:
     ConsulHints hints_{false, options_.config};
     SeedAdvice seed_advice_{options_};
     AgentTables tables_{options_.table_limits};
+    std::vector<AgentTables::Lease> configured_tables_;
     const std::shared_ptr<AgentDelegate> delegate_ = std::make_shared<AgentDelegate>(options_, guest_);
     Result<Memberlist> list_ = Errc::shutting_down;  // last, because it calls the others
 };

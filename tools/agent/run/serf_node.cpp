@@ -155,9 +155,19 @@ private:
             serf::register_services(*serf_, consul.services, serf::ConsulApi::from_environment(),
                                     is_wanted ? options_.config.log : nullptr);
         if (registered) services_ = std::move(*registered);
+        if (registered && is_wanted) process_.readiness.require([this] { return why_unregistered(); });
         if (registered || !is_wanted) return {};
         if (serf_->memberlist().member_count() > 1) std::ignore = serf_->leave();
         return Error{registered.error().code, "--service: " + registered.error().message()};
+    }
+
+    std::string why_unregistered() const {
+        const Result<void> status = services_->status();
+        if (status || services_->has_registered()) return {};
+        std::string names;
+        for (const serf::ConsulService& service : options_.serf.consul.services)
+            names.append(names.empty() ? "" : ", ").append(service.name);
+        return "Consul does not list all services yet (" + names + "): " + status.error().message();
     }
 
     serf::Tags with_consul_tags(serf::Tags tags) const {

@@ -1,0 +1,42 @@
+// OpenTables: the open tables of a node, by name.
+#pragma once
+
+#include <map>
+
+#include "api/running_table.hpp"
+
+namespace memberlist::api {
+
+class OpenTables {
+public:
+    // `node` owns this object.
+    OpenTables(RunningNode& node, const Config& config);
+
+    // --- for any thread ---
+    // See Memberlist::table(). The result keeps the RunningNode in memory.
+    std::shared_ptr<RunningTable> open(std::string_view name, const TableLimits& limits);
+    // See Table::close(). Ignores a table that is not open.
+    void close(RunningTable& table);
+    // See Stats::tables.
+    std::vector<TableStats> stats() const;
+    void wake_all() const;
+
+    // --- for the engine's thread ---
+    void on_event(const Event& event) const;
+    // See RunningTable::cancel_sync().
+    bool cancel_sync(OpId id) const;
+    void stop() const;
+
+private:
+    std::shared_ptr<RunningTable> make(std::string_view name, const TableLimits& limits, Result<void> status);
+    std::shared_ptr<RunningTable> handle_to(const std::shared_ptr<RunningTable>& table) const;
+    std::vector<std::shared_ptr<RunningTable>> all() const;
+
+    RunningNode& node_;
+    const tables::Timing timing_;
+    mutable std::mutex mutex_;  // guards the members below
+    std::map<std::string, std::shared_ptr<RunningTable>, std::less<>> tables_;
+    std::uint64_t closed_ = 0;
+};
+
+}  // namespace memberlist::api

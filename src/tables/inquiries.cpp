@@ -1,0 +1,85 @@
+#include "tables/inquiries.hpp"
+
+#include <algorithm>
+
+#include "tables/codec.hpp"
+
+namespace memberlist::tables {
+
+void Inquiries::on_asked(TimePoint now, const std::string& member) {
+    if (partners_.is_in_doubt(member)) inquiries_.try_emplace(member, Waiting{now + first_wait()});
+}
+
+void Inquiries::send_due(TimePoint now) {
+    for (auto next = inquiries_.begin(); next != inquiries_.end();) {
+        const auto entry = next++;
+        const auto* const waiting = std::get_if<Waiting>(&entry->second);
+        if (waiting == nullptr) continue;
+        if (!partners_.is_in_doubt(entry->first)) {
+            inquiries_.erase(entry);
+        } else if (now >= waiting->until) {
+            entry->second = FirstPing{.ping = send_ping(entry->first), .sent = now};
+        }
+    }
+}
+
+void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
+    const auto found = inquiries_.find(member);
+    if (found == inquiries_.end()) return;
+    Stage& stage = found->second;
+    if (const auto* const first = std::get_if<FirstPing>(&stage); first != nullptr && first->ping == ping) {
+        if (presence == Presence::acks) {
+            stage = Questioning{send_questions(member)};
+        } else {
+            stage = Waiting{first->sent + first_wait()};  // a ping can fail at once
+        }
+    } else if (const auto* const last = std::get_if<LastPing>(&stage);
+               last != nullptr && last->ping == ping) {
+        if (presence == Presence::acks) partners_.note_ignoring(member);
+        stage = Waiting{now};  // begins anew if the member is still in doubt
+    }
+}
+
+// Any end but a timeout means that the member has spoken, or that the question never left.
+void Inquiries::on_question_over(TimePoint now, const std::string& member, Ticket question,
+                                 bool has_timed_out) {
+    const auto found = inquiries_.find(member);
+    if (found == inquiries_.end()) return;
+    const auto* const questioning = std::get_if<Questioning>(&found->second);
+    if (questioning == nullptr || questioning->last_question != question) return;
+    if (has_timed_out) {
+        found->second = LastPing{send_ping(member)};
+    } else {
+        found->second = Waiting{now + first_wait()};
+    }
+}
+
+TimePoint Inquiries::next_deadline() const {
+    TimePoint next = TimePoint::max();
+    for (const auto& [member, stage] : inquiries_) {
+        if (const auto* const waiting = std::get_if<Waiting>(&stage)) next = std::min(next, waiting->until);
+    }
+    return next;
+}
+
+Ticket Inquiries::send_ping(const std::string& member) {
+    context_.out.sends.push_back(
+        {.kind = Outputs::Send::ping, .member = member, .request = ++context_.last_ticket});
+    return context_.last_ticket;
+}
+
+// A pull of nothing has an answer of two bytes, which passes wherever an ack does. The stream gets
+// through where packets are lost, and the packets where TCP is blocked.
+Ticket Inquiries::send_questions(const std::string& member) {
+    using Send = Outputs::Send;
+    for (const Send::Kind kind : {Send::stream_request, Send::plain_request, Send::plain_request}) {
+        context_.out.sends.push_back({.kind = kind,
+                                      .member = member,
+                                      .payload = begin_message(Message::pull),
+                                      .request = ++context_.last_ticket,
+                                      .timeout = context_.timing.answer_timeout - first_wait()});
+    }
+    return context_.last_ticket;
+}
+
+}  // namespace memberlist::tables

@@ -1,0 +1,63 @@
+// Inquiries: tell a member that reads no requests, as a plain Go member, from one that is cut off,
+// paused or unlucky with its packets. Both are silent, but only the first is sure to lack the table.
+//
+// An inquiry puts questions between two pings. If both pings are acked, the member was there to
+// hear the questions. A plain member pays for one inquiry per table and holder at most: two acks,
+// two packets and a stream. Not thread-safe.
+#pragma once
+
+#include "tables/partners.hpp"
+
+namespace memberlist::tables {
+
+// What a ping has shown of a member.
+enum class Presence : std::uint8_t {
+    silent,
+    acks,
+    reads_requests,  // it has greeted a connection, so its silence has another cause
+};
+
+class Inquiries {
+public:
+    // Both outlive this object.
+    Inquiries(Context& context, Partners& partners) : context_(context), partners_(partners) {}
+
+    // A compare has gone to the member. Begins an inquiry if the member is unknown and has none.
+    void on_asked(TimePoint now, const std::string& member);
+    void forget(const std::string& member) { inquiries_.erase(member); }
+    void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence);
+    void on_question_over(TimePoint now, const std::string& member, Ticket question, bool has_timed_out);
+
+    void send_due(TimePoint now);
+    TimePoint next_deadline() const;
+
+private:
+    // Most members answer the compare, and need no inquiry.
+    struct Waiting {
+        TimePoint until;
+    };
+    // Is the member there at all?
+    struct FirstPing {
+        Ticket ping = 0;
+        TimePoint sent;
+    };
+    // It is there, and has its time to answer.
+    struct Questioning {
+        Ticket last_question = 0;
+    };
+    // Was it still there while it said nothing?
+    struct LastPing {
+        Ticket ping = 0;
+    };
+    using Stage = std::variant<Waiting, FirstPing, Questioning, LastPing>;
+
+    Duration first_wait() const { return context_.timing.answer_timeout / 3; }
+    Ticket send_ping(const std::string& member);
+    Ticket send_questions(const std::string& member);
+
+    Context& context_;
+    Partners& partners_;
+    std::map<std::string, Stage> inquiries_;
+};
+
+}  // namespace memberlist::tables

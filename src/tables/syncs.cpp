@@ -1,0 +1,150 @@
+#include "tables/syncs.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/backoff.hpp"
+#include "base/deadline.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::tables {
+
+namespace {
+
+std::string list_of(const std::vector<std::string>& members) {
+    constexpr std::size_t named_max = 5;
+    std::string text;
+    for (std::size_t i = 0; i < std::min(members.size(), named_max); ++i)
+        text.append(i == 0 ? "" : ", ").append(render_text(members[i], name_bytes_shown, TextForm::quoted));
+    if (members.size() > named_max) text += " and " + std::to_string(members.size() - named_max) + " more";
+    return text;
+}
+
+std::string entries_missing_from(const std::vector<std::string>& sources) {
+    return "entries have not arrived from " + list_of(sources) +
+           "; large answers need a TCP connection from there to this node";
+}
+
+}  // namespace
+
+void Syncs::begin(TimePoint now, OpId id, Duration timeout) {
+    syncs_[id] = {.deadline = deadline_after(now, timeout)};
+}
+
+void Syncs::fail_all(const Error& why) {
+    std::erase_if(syncs_, [&](const auto& entry) {
+        if (entry.first) context_.out.ended_syncs.push_back({*entry.first, why});
+        return entry.first.has_value();
+    });
+}
+
+// What the table has found while its node was alone says nothing about the cluster.
+void Syncs::on_joined() {
+    if (!std::exchange(has_met_a_member_, true)) syncs_[the_table] = {};
+}
+
+// Only new compares show what is missing, and who else has it.
+void Syncs::on_pull_failed(TimePoint now) {
+    for (auto& [caller, sync] : syncs_) restart(now, sync);
+}
+
+// Gossip is about to tell us of that member, or the holder of its end. If neither happens soon, the
+// writer is outside the cluster as we know it.
+void Syncs::on_unlisted_writer(TimePoint now) {
+    for (auto& [caller, sync] : syncs_) {
+        if (now < sync.first_poll + context_.timing.answer_timeout) restart(now, sync);
+    }
+}
+
+void Syncs::restart(TimePoint now, Sync& sync) const {
+    if (std::holds_alternative<AwaitingJoin>(sync.stage) || std::holds_alternative<Resting>(sync.stage))
+        return;
+    const Backoff pauses{context_.timing.round, context_.timing.answer_timeout};
+    sync.stage = Resting{sync.restarts == 0 ? now : now + pauses.after(sync.restarts)};
+    ++sync.restarts;
+}
+
+void Syncs::advance(TimePoint now) {
+    bool has_synced = false;
+    for (auto next = syncs_.begin(); next != syncs_.end();) {
+        const auto entry = next++;
+        const Caller& caller = entry->first;
+        Sync& sync = entry->second;
+        const bool is_done = advance(now, sync);
+        if (!is_done && (!sync.deadline || now < *sync.deadline)) continue;
+        if (caller)
+            context_.out.ended_syncs.push_back(
+                {*caller, is_done ? result() : Error{Errc::timed_out, "timed out: " + obstacle(now, sync)}});
+        has_synced = has_synced || is_done;
+        syncs_.erase(entry);
+    }
+    if (has_synced) syncs_.erase(the_table);
+}
+
+bool Syncs::advance(TimePoint now, Sync& sync) {
+    const auto begin_poll = [&] {
+        sync.stage =
+            Poll{.begun = ++context_.last_ticket, .skips_from = now + context_.timing.answer_timeout};
+    };
+    if (std::holds_alternative<AwaitingJoin>(sync.stage) && is_node_ready_) {
+        sync.first_poll = now;
+        begin_poll();
+    }
+    if (const auto* rest = std::get_if<Resting>(&sync.stage); rest != nullptr && now >= rest->until)
+        begin_poll();
+    if (const auto* poll = std::get_if<Poll>(&sync.stage);
+        poll != nullptr && partners_.has_heard_enough(now, *poll))
+        sync.stage = Pulling{context_.last_ticket};
+    const auto* const pulling = std::get_if<Pulling>(&sync.stage);
+    return pulling != nullptr && !pulls_.lacks_any_up_to(now, pulling->up_to);
+}
+
+TimePoint Syncs::next_deadline(TimePoint now) const {
+    TimePoint next = TimePoint::max();
+    for (const auto& [caller, sync] : syncs_) {
+        if (sync.deadline) next = std::min(next, *sync.deadline);
+        if (const auto* rest = std::get_if<Resting>(&sync.stage)) next = std::min(next, rest->until);
+        if (const auto* poll = std::get_if<Poll>(&sync.stage); poll != nullptr && now < poll->skips_from)
+            next = std::min(next, poll->skips_from);
+    }
+    return next;
+}
+
+std::vector<Poll> Syncs::polls() const {
+    std::vector<Poll> polls;
+    for (const auto& [caller, sync] : syncs_) {
+        if (const auto* poll = std::get_if<Poll>(&sync.stage)) polls.push_back(*poll);
+    }
+    return polls;
+}
+
+Error Syncs::result() const {
+    const std::vector<std::string>& omitted = replicas_.view()->omitted;
+    if (omitted.empty()) return Errc::ok;
+    return {Errc::limit_exceeded,
+            list_of({omitted.front()}) + " has entries that do not fit the table's limit total_bytes"};
+}
+
+std::string Syncs::obstacle(TimePoint now, const Sync& sync) const {
+    if (std::holds_alternative<AwaitingJoin>(sync.stage)) return "this node has not joined its seeds yet";
+    if (const auto* poll = std::get_if<Poll>(&sync.stage)) {
+        if (const auto awaited = partners_.awaited(now, *poll); !awaited.empty())
+            return "no answer has come from " + list_of(awaited);
+    }
+    if (const auto sources = pulls_.sources(); !sources.empty()) return entries_missing_from(sources);
+    return "the holders do not agree yet on who is a member";
+}
+
+// A member that has crashed holds a sync up until it is declared failed, which is worth no warning.
+// While the node joins, its seeds have a warning of their own.
+std::optional<std::string> Syncs::lasting_obstacle(TimePoint now) const {
+    constexpr int timeouts_max = 10;
+    if (const auto own = syncs_.find(the_table);
+        own != syncs_.end() && !std::holds_alternative<AwaitingJoin>(own->second.stage) &&
+        now - own->second.first_poll >= timeouts_max * context_.timing.answer_timeout)
+        return obstacle(now, own->second);
+    if (pulls_.keeps_failing()) return entries_missing_from(pulls_.sources());
+    return std::nullopt;
+}
+
+}  // namespace memberlist::tables

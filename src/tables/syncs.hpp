@@ -1,0 +1,76 @@
+// Syncs: the syncs under way, and whether the table is caught up.
+//
+// The table has a sync of its own until it is caught up, so that it gets there whether or not the
+// application asks. Not thread-safe.
+#pragma once
+
+#include "tables/partners.hpp"
+#include "tables/pulls.hpp"
+
+namespace memberlist::tables {
+
+class Syncs {
+public:
+    // All outlive this object.
+    Syncs(Context& context, const Partners& partners, const Pulls& pulls, Replicas& replicas)
+        : context_(context), partners_(partners), pulls_(pulls), replicas_(replicas) {}
+
+    // Outputs::ended_syncs reports its end.
+    void begin(TimePoint now, OpId id, Duration timeout);
+    // Returns false if there is no such sync.
+    bool cancel(OpId id) { return syncs_.erase(id) > 0; }
+    // Ends those of the application.
+    void fail_all(const Error& why);
+
+    void on_node_ready() { is_node_ready_ = true; }
+    void on_joined();
+    // A pull has not brought what a sync may be waiting for.
+    void on_pull_failed(TimePoint now);
+    // An answer has named the entries of a writer that we do not list.
+    void on_unlisted_writer(TimePoint now);
+
+    void advance(TimePoint now);
+    TimePoint next_deadline(TimePoint now) const;
+
+    std::vector<Poll> polls() const;
+    bool is_node_ready() const { return is_node_ready_; }
+    bool is_caught_up() const { return !syncs_.contains(the_table); }
+    // What keeps the table from catching up, if that has lasted too long to be chance.
+    std::optional<std::string> lasting_obstacle(TimePoint now) const;
+
+private:
+    // The node has no member list yet, so nobody's silence or absence means anything.
+    struct AwaitingJoin {};
+    // The members have said what they have. We fetch what we knew to lack at `up_to`.
+    struct Pulling {
+        Ticket up_to = 0;
+    };
+    // The pause before the next poll, so that a lasting fault causes no flood of compares.
+    struct Resting {
+        TimePoint until;
+    };
+    struct Sync {
+        std::variant<AwaitingJoin, Poll, Pulling, Resting> stage = AwaitingJoin{};
+        std::optional<TimePoint> deadline{};
+        TimePoint first_poll{};
+        std::size_t restarts = 0;
+    };
+    using Caller = std::optional<OpId>;
+    static constexpr Caller the_table = std::nullopt;
+
+    // Returns whether the sync is done.
+    bool advance(TimePoint now, Sync& sync);
+    void restart(TimePoint now, Sync& sync) const;
+    Error result() const;
+    std::string obstacle(TimePoint now, const Sync& sync) const;
+
+    Context& context_;
+    const Partners& partners_;
+    const Pulls& pulls_;
+    Replicas& replicas_;
+    std::map<Caller, Sync> syncs_{{the_table, Sync{}}};
+    bool is_node_ready_ = false;
+    bool has_met_a_member_ = false;
+};
+
+}  // namespace memberlist::tables

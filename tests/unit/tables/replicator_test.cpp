@@ -1,0 +1,239 @@
+// One Replicator, whose members are played by the test. A cluster would repair many faults unseen.
+#include "tables/replicator.hpp"
+
+#include "support/catch.hpp"
+
+namespace memberlist::tables {
+namespace {
+
+using namespace std::chrono_literals;
+using Send = Outputs::Send;
+
+// A map of one entry, or only its head.
+Bytes message_of(Message::Type type, std::string_view writer = {}, Section::Kind kind = Section::snapshot,
+                 std::uint64_t version = 1) {
+    Bytes message = begin_message(type);
+    Bytes record;
+    append_record({version, "key", std::string(600, 'v')}, record);
+    if (!writer.empty())
+        append_section({.kind = kind,
+                        .writer = writer,
+                        .run = 7,
+                        .version = version,
+                        .map_bytes = record.size(),
+                        .records = kind == Section::head ? BytesView() : BytesView(record)},
+                       message);
+    return message;
+}
+
+struct Member {
+    std::function<Result<Bytes>(const Send&)> reply = [](const Send&) { return Errc::timed_out; };
+    std::function<Presence()> presence = [] { return Presence::silent; };
+    Duration round_trip = 2ms;
+    std::size_t requests = 0;
+
+    void answers(const Result<Bytes>& answer) {
+        reply = [answer](const Send&) { return answer; };
+    }
+};
+
+struct Bench {
+    explicit Bench(TableLimits limits = {}) : node({"us", limits, {50ms, 1s, 1'500ms, 30s}, 1'000, Rng(1)}) {
+        node.syncs().on_node_ready();
+    }
+
+    Member& add(const std::string& name) {
+        node.on_joined(now, name);
+        return members[name];
+    }
+    void perform(const Send& send) {
+        Member& member = members.at(send.member);
+        if (send.kind == Send::ping) {
+            const Presence presence = member.presence();
+            due.emplace(now + member.round_trip,
+                        [=, this] { node.on_ping_over(now, send.member, send.request, presence); });
+        } else if (send.kind != Send::news) {
+            ++member.requests;
+            const Result<Bytes> reply = member.reply(send);
+            const std::error_code error = reply ? std::error_code() : reply.error().code;
+            due.emplace(now + (error == Errc::timed_out ? send.timeout : member.round_trip), [=, this] {
+                node.on_reply(now, send.member, send.request, error, reply ? *reply : Bytes());
+            });
+        }
+    }
+    // Returns early, with true, if a sync succeeds.
+    bool run_for(Duration duration) {
+        for (const TimePoint end = now + duration;;) {
+            const Outputs out = node.advance(now);
+            for (const Send& send : out.sends) perform(send);
+            if (!out.ended_syncs.empty()) return !out.ended_syncs.front().result.code;
+            if (now == end) return false;
+            const TimePoint next = node.next_deadline(now);
+            REQUIRE(next > now);
+            now = std::min({end, next, due.empty() ? end : due.begin()->first});
+            if (!due.empty() && due.begin()->first == now) due.extract(due.begin()).mapped()();
+        }
+    }
+    bool sync(Duration timeout) {
+        node.syncs().begin(now, OpId{1}, timeout);
+        return run_for(timeout);
+    }
+    bool is_settled_for(const std::string& asker) {
+        return node.on_request(now, asker, begin_message(Message::pull)) ==
+               message_of(Message::settled_answer);
+    }
+
+    TimePoint now{1h};
+    Replicator node;
+    std::map<std::string, Member> members;
+    std::multimap<TimePoint, std::function<void()>> due;
+};
+
+TEST_CASE("a member lacks the table only if it acks before and after the questions that it ignores") {
+    Bench bench;
+    Member& member = bench.add("a");
+    member.presence = [] { return Presence::acks; };
+    SECTION("a plain Go member") { CHECK(bench.sync(1'510ms)); }
+    SECTION("it has greeted a connection") {
+        member.presence = [] { return Presence::reads_requests; };
+        CHECK_FALSE(bench.sync(1min));
+    }
+    SECTION("it pauses after each ack") {
+        member.presence = [pings = 0]() mutable {
+            return ++pings % 2 == 1 ? Presence::acks : Presence::silent;
+        };
+        CHECK_FALSE(bench.sync(1min));
+    }
+    SECTION("only a stream gets through") {
+        member.reply = [](const Send& send) {
+            return send.kind == Send::stream_request ? message_of(Message::answer)
+                                                     : Result<Bytes>(Errc::timed_out);
+        };
+        CHECK_FALSE(bench.sync(1min));
+    }
+    SECTION("our questions fail before they leave") {
+        member.reply = [](const Send& send) {
+            return send.payload.front() == Message::pull ? Errc::limit_exceeded : Errc::timed_out;
+        };
+        CHECK_FALSE(bench.sync(1min));
+    }
+}
+
+TEST_CASE("compares and pulls that fail at once are repeated with pauses") {
+    Bench bench;
+    const Message::Type failing = GENERATE(Message::compare, Message::pull);
+    bench.add("a").reply = [&](const Send& send) -> Result<Bytes> {
+        if (send.payload.front() == failing) return Errc::remote_error;
+        return message_of(Message::settled_answer, "a", Section::head);
+    };
+    CHECK_FALSE(bench.sync(1min));
+    CHECK(bench.members["a"].requests < 300);
+}
+
+TEST_CASE("an unnamed member is skipped only while a holder speaks for it") {
+    Bench bench;
+    bench.add("holder").answers(message_of(Message::settled_answer));
+    bench.add("silent");
+    CHECK(bench.sync(10ms));
+    bench.node.on_gone(bench.now, "holder");
+    CHECK_FALSE(bench.sync(10s));
+    bench.members["silent"].presence = [] { return Presence::acks; };
+    CHECK(bench.sync(3s));
+}
+
+TEST_CASE("a sync takes an answer that comes just after a settled one") {
+    Bench bench;
+    bench.add("a").answers(message_of(Message::settled_answer));
+    bench.add("b").answers(message_of(Message::answer, "b"));
+    bench.members["b"].round_trip = 3ms;
+    REQUIRE(bench.sync(10ms));
+    CHECK(bench.node.view()->entries() == 1);
+}
+
+TEST_CASE("a holder that was unsettled for a moment is soon asked again") {
+    Bench bench;
+    bench.add("silent");
+    Member& holder = bench.add("holder");
+    holder.reply = [&](const Send&) {
+        return message_of(holder.requests == 1 ? Message::answer : Message::settled_answer);
+    };
+    CHECK(bench.sync(100ms));
+}
+
+TEST_CASE("a sync ends although silent members keep joining") {
+    Bench bench;
+    bench.node.syncs().begin(bench.now, OpId{1}, no_timeout);
+    bool has_synced = false;
+    for (int i = 0; i < 5 && !has_synced; ++i) {
+        bench.add("go" + std::to_string(i)).presence = [] { return Presence::acks; };
+        has_synced = bench.run_for(1s);
+    }
+    CHECK(has_synced);
+}
+
+TEST_CASE("a sync gives gossip some time to bring a writer that a holder has named") {
+    Bench bench;
+    bench.add("a").answers(message_of(Message::settled_answer, "unlisted", Section::head));
+    CHECK_FALSE(bench.sync(1s));
+    CHECK(bench.sync(3s));
+}
+
+TEST_CASE("a refusal does not count if the member has opened the table since") {
+    Bench bench;
+    bench.add("a").answers(Errc::unhandled_topic);
+    bench.run_for(1ms);
+    bench.members["a"].answers(Errc::timed_out);
+    bench.node.on_news(bench.now, "a", message_of(Message::news));
+    CHECK_FALSE(bench.sync(5s));
+}
+
+TEST_CASE("a holder speaks for the others only while it knows of nothing that it lacks") {
+    Bench bench({.total_bytes = 1'024});
+    for (const char* name : {"asker", "a", "b"}) bench.add(name).answers(message_of(Message::answer));
+    CHECK_FALSE(bench.is_settled_for("asker"));
+    REQUIRE(bench.sync(1s));
+    REQUIRE(bench.is_settled_for("asker"));
+    const auto tell = [&](const char* writer, Section::Kind kind, std::uint64_t version) {
+        bench.node.on_news(bench.now, writer, message_of(Message::news, writer, kind, version));
+    };
+    SECTION("a map that it has yet to fetch") {
+        tell("a", Section::head, 1);
+        CHECK_FALSE(bench.is_settled_for("asker"));
+        CHECK(bench.is_settled_for("a"));
+    }
+    SECTION("a change that it has failed to fetch") {
+        tell("a", Section::snapshot, 1);
+        tell("a", Section::head, 2);
+        CHECK(bench.is_settled_for("asker"));
+        bench.members["a"].answers(Errc::timed_out);
+        bench.run_for(5s);
+        CHECK_FALSE(bench.is_settled_for("asker"));
+        tell("a", Section::snapshot, 2);
+        CHECK(bench.is_settled_for("asker"));
+    }
+    SECTION("a map that does not fit") {
+        for (const char* writer : {"a", "b"}) tell(writer, Section::snapshot, 1);
+        CHECK_FALSE(bench.is_settled_for("asker"));
+    }
+    SECTION("the members of another cluster") {
+        for (const char* name : {"w", "x", "y", "z"}) bench.add(name).answers(Errc::unhandled_topic);
+        CHECK_FALSE(bench.is_settled_for("asker"));
+        bench.run_for(10ms);
+        CHECK(bench.is_settled_for("asker"));
+    }
+}
+
+TEST_CASE("the entries of a failed member are freed after the retention, and not before") {
+    Bench bench({.retention = 1min});
+    bench.add("a");
+    bench.node.on_news(bench.now, "a", message_of(Message::news, "a"));
+    const std::weak_ptr<const WriterMap> map = bench.node.view()->maps.at(0);
+    bench.node.on_gone(bench.now, "a");
+    bench.run_for(59s);
+    CHECK_FALSE(map.expired());
+    bench.run_for(2s);
+    CHECK(map.expired());
+}
+
+}  // namespace
+}  // namespace memberlist::tables
