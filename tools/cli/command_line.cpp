@@ -1,11 +1,26 @@
 #include "cli/command_line.hpp"
 
+#include <cstdlib>
 #include <sstream>
 
 #include "cli/arguments.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::tools {
+
+namespace {
+
+// CLI11 takes an empty variable for one that is not set, but it usually means a missing secret.
+void warn_of_empty_key(const std::string& program, const CLI::App& command) {
+    for (const CLI::App* chosen : command.get_subcommands()) warn_of_empty_key(program, *chosen);
+    const CLI::Option* const key = command.get_option_no_throw("--encrypt");
+    if (key == nullptr || key->count() + command.count("--keys-file") + command.count("--keyring-file") > 0)
+        return;
+    if (std::getenv(key->get_envname().c_str()) != nullptr)
+        complain(program, key->get_envname() + " is empty, so no key is used");
+}
+
+}  // namespace
 
 int run_tool(const std::string& program, const std::function<ExitCode()>& run) {
     prepare_standard_streams();
@@ -30,6 +45,7 @@ std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* con
         complain(app.get_name(), text.ends_with('?') ? text : text + "; see --help");
         return ExitCode::usage;
     }
+    warn_of_empty_key(app.get_name(), app);
     return std::nullopt;
 }
 

@@ -58,12 +58,18 @@ void add_route_options(CLI::App& app, RouteOptions& options) {
         app.add_option(option.name, options.tls.*option.field, option.help + std::string(" (default: none)"))
             ->type_name(option.value)
             ->check([&option](const std::string& text) { return option.check(text); });
+    // CLI11 would take an empty value for false.
+    const auto has_value = [](const std::string& text) -> std::string {
+        return text.empty() ? "must be true or false" : "";
+    };
     app.add_option("--tls-verify-clients", options.tls.verifies_clients,
                    verify_clients_help + std::string(" (default true)"))
-        ->type_name("BOOL");
+        ->type_name("BOOL")
+        ->check(has_value);
     app.add_option("--tls-verify-names", options.tls.verifies_names,
                    verify_names_help + std::string(" (default true)"))
-        ->type_name("BOOL");
+        ->type_name("BOOL")
+        ->check(has_value);
 }
 
 }  // namespace memberlist::tools

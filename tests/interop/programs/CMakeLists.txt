@@ -37,6 +37,7 @@ interop_test(mixed "debug tools, members" ${here}/debug_members.sh ${bin})
 
 interop_test(loopback "doctor starts at the running agent, and knows other programs" ${here}/doctor_targets.sh ${bin})
 interop_test(loopback "the options for keys have the same names everywhere" ${here}/key_options.sh ${bin})
+interop_test(loopback "an empty secret is refused or reported" ${here}/empty_secrets.py ${bin})
 interop_test(loopback "the options for transports and TLS" ${here}/transport_options.sh ${bin})
 foreach(part members network)
     interop_test(live "doctor finds faults of ${part}" ${here}/doctor.sh ${bin} ${part})

@@ -124,7 +124,9 @@ TEST_CASE("a template that lists every key with its zero value gives Serf's defa
         CHECK(options.config.compression == CompressionMethod::lzw);
         CHECK_FALSE(options.leaves_on_terminate);
         CHECK(options.leaves_on_interrupt);
-        CHECK(options.sources.warnings.empty());
+        const Words warning{"'encrypt_key' in " + folder.path("zeros.json") +
+                            " is empty, so this node does not encrypt"};
+        CHECK(options.sources.warnings == (words == Words{"agent"} ? Words() : warning));
     }
     CHECK(started({"--serf"}).serf.rpc.empty());
     CHECK(started({"--serf"}).leaves_on_terminate);
@@ -277,7 +279,7 @@ TEST_CASE("Serf's flags become ours, and ours keep their meaning", "[tools]") {
     CHECK(translated({"agent", "-node", "a", "--rpc-addr=:1", "--retry-join", "b", "-protocol=4"}) ==
           Words{"--serf-defaults", "--name=a", "--rpc=:1", "--join=b", "--serf-protocol=4"});
     CHECK(translated({"-role=db", "-tag", "role=x", "-node=a", "-node=b", "-encrypt=", "-advertise", ""}) ==
-          Words{"--tag=role=x", "--name=b", "--tag=role=db"});
+          Words{"--tag=role=x", "--name=b", "--serf-unsupported=encrypt", "--tag=role=db"});
     CHECK(translated({"-replay", "-rejoin=0", "-disable-compression=T", "-events", "json", "-help"}) ==
           Words{"--replay=true", "--compression=none", "--events", "json", "--help"});
     for (const Words& same :

@@ -171,7 +171,11 @@ Result<void> complete_from_agent(DoctorOptions& options) {
 
 Result<void> complete_from_environment(DoctorOptions& options) {
     const char* const text = std::getenv(tools::key_variable);
-    if (options.observe.frame.keyring || text == nullptr || *text == '\0') return {};
+    if (options.observe.frame.keyring || text == nullptr) return {};
+    if (*text == '\0') {
+        tools::complain(program, tools::key_variable + std::string(" is empty, so no key is used"));
+        return {};
+    }
     const auto key = parse_key(text);
     const auto ring = key ? Keyring::create(*key) : key.error();
     const auto usable = ring ? security::check_cipher() : ring.error();

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "agent/system/error_output.hpp"
 #include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
 #include "text/text_codec.hpp"
@@ -97,6 +98,14 @@ std::vector<std::string> values_for(const CLI::Option& option, const toml::key& 
     return std::vector<std::string>(is_set ? 1 : 0, "true");
 }
 
+// Whether the agent is less protected without this option.
+bool is_protection(const std::string& option) {
+    constexpr std::string_view names[] = {"--encrypt",         "--keys-file",   "--keyring-file",
+                                          "--http-token-file", "--rpc-auth",    "--rpc-auth-file",
+                                          "--allow-network",   "--allow-source"};
+    return option.starts_with("--tls-") || std::ranges::count(names, option) > 0;
+}
+
 ConfigEntries toml_entries(const CLI::App& app, const std::string& text, const std::string& path) {
     check_nesting(text);
     ConfigEntries entries;
@@ -109,6 +118,8 @@ ConfigEntries toml_entries(const CLI::App& app, const std::string& text, const s
                                "'" + other->second + "' sets the same option; remove one of them");
             if (auto values = values_for(option, key, value); !values.empty())
                 entries.push_back({option.get_name(), std::move(values), key_in_file(key.str(), path)});
+            else if (is_protection(option.get_name()))
+                complain(key_in_file(key.str(), path) + " is empty, so it is ignored and protects nothing");
         }
     } catch (const toml::parse_error& error) {
         const bool is_bare = has_bare_value(text, error.source().begin.line);

@@ -1,6 +1,7 @@
 #include "agent/options/option_sources.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <set>
 #include <span>
@@ -217,11 +218,40 @@ Result<void> bind_to_interface(const std::string& name, Options& options) {
     return {};
 }
 
+// An empty key usually comes from a secret that is missing. It does no harm if another source has
+// supplied the key. `origin` should have set `option`.
+void note_empty_key(std::string_view option, const std::string& origin, Options& options) {
+    if (option == "--rpc-auth") {
+        if (!options.serf.rpc.empty() && options.serf.rpc_key.empty())
+            options.sources.warnings.push_back(origin + " is empty, so the RPC needs no key");
+    } else if (!options.config.keyring && !options.route.tls) {
+        options.sources.warnings.push_back(origin + " is empty, so this node does not encrypt");
+    }
+}
+
+bool is_set_but_empty(const std::string& variable) {
+    const char* const value = std::getenv(variable.c_str());
+    return value != nullptr && trimmed(value).empty();
+}
+
+void note_empty_variables(Options& options) {
+    if (is_set_but_empty("MEMBERLIST_ENCRYPT")) note_empty_key("--encrypt", "MEMBERLIST_ENCRYPT", options);
+    if (is_set_but_empty("SERF_RPC_AUTH")) note_empty_key("--rpc-auth", "SERF_RPC_AUTH", options);
+    if (options.serf.consul.services.empty()) return;
+    for (const std::string variable :
+         {"CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_AUTH", "CONSUL_HTTP_SSL",
+          "CONSUL_CACERT", "CONSUL_CAPATH", "CONSUL_CLIENT_CERT", "CONSUL_CLIENT_KEY"}) {
+        if (is_set_but_empty(variable)) options.sources.warnings.push_back(variable + " is empty");
+    }
+}
+
 // Only an agent that depends on mDNS to find its cluster cannot do its job.
 Result<void> note_unsupported(const ConfigEntry& entry, Options& options) {
     const std::string& name = entry.values.front();
     for (const SerfSetting& setting : serf_settings()) {
-        if (!setting.option.empty() || (setting.key != name && setting.flag != name)) continue;
+        if (setting.key != name && setting.flag != name) continue;
+        if (setting.supplies_key()) note_empty_key(setting.option, entry.origin, options);
+        if (!setting.option.empty()) continue;
         const std::string advice(setting.text);
         if (name == "discover" && options.config.seeds.empty() && options.serf.snapshot.empty())
             return Error{Errc::invalid_argument, entry.origin + " cannot be used: " + advice};
@@ -301,6 +331,7 @@ Result<void> complete_sources(const CLI::App& app, Options& options) {
     for (const ConfigEntry& entry : unsupported) {
         if (auto noted = note_unsupported(entry, options); !noted) return noted;
     }
+    note_empty_variables(options);
     if (app.count("--iface") == 0) return {};
     return bind_to_interface(app.get_option("--iface")->results().back(), options);
 }

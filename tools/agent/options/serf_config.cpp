@@ -106,6 +106,10 @@ bool SerfSetting::is_unset_by(std::string_view value) const {
     return value.empty();
 }
 
+bool SerfSetting::supplies_key() const {
+    return option == "--encrypt" || option == "--keyring-file" || option == "--rpc-auth";
+}
+
 std::span<const SerfSetting> serf_settings() { return serf_setting_rows; }
 
 void use_serf_defaults(CLI::App& app) {

@@ -23,11 +23,15 @@ struct SerfSetting {
 
     // Serf takes an empty text, zero and false for "not set", so they replace no earlier value.
     bool is_unset_by(std::string_view value) const;
+
+    // Whether it supplies a key. An empty value then leaves the gossip or the RPC unprotected.
+    bool supplies_key() const;
 };
 
 std::span<const SerfSetting> serf_settings();
 
-// Stands for all settings that we do not have. Its values are their keys or flags.
+// Stands for the settings that have no effect, and may deserve a warning: those that we do not
+// have, and empty ones that should supply a key. Its values are their JSON keys or flags.
 inline constexpr const char* unsupported_option = "--serf-unsupported";
 inline constexpr const char* serf_defaults_option = "--serf-defaults";
 

@@ -148,6 +148,9 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
         const std::string origin = key_in_file(key, path);
         auto values = values_in(*setting, value);
         if (!values) return bad_json(origin + ": " + values.error().message());
+        if (values->empty() && setting->supplies_key())
+            entries.push_back(
+                {.option = unsupported_option, .values = {std::string(setting->key)}, .origin = origin});
         if (values->empty()) continue;
         lower_to_our_bound(*setting, origin, values->front());
         entries.push_back(

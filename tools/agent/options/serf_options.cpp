@@ -134,6 +134,8 @@ Result<void> complete_serf(Options& options) {
         serf.rpc_key = trimmed(key);
     if (options.is_given("rpc-auth") && serf.rpc_key.empty())
         complain("--rpc-auth is empty, so the RPC needs no key");
+    if (!serf.rpc_key_file.empty() && serf.rpc_key.empty())
+        complain("the key in --rpc-auth-file is empty, so the RPC needs no key");
     if (options.is_given("delegate-versions")) return use_delegate_versions(options);
     return {};
 }

@@ -53,8 +53,9 @@ public:
     std::vector<std::string> arguments;
 
     // An absent value is left for the parser to complain about.
-    void add(const SerfSetting& setting, const std::optional<std::string>& given) {
+    void add(const SerfSetting& setting, const SpelledFlag& flag) {
         using Kind = SerfSetting::Kind;
+        const std::optional<std::string>& given = flag.value;
         const std::string option = setting.option.empty() ? unsupported_option : std::string(setting.option);
         const bool is_flag = setting.kind == Kind::flag;
         if (!given && !is_flag)
@@ -67,10 +68,15 @@ public:
             if (!value.empty() || setting.key.empty()) arguments.push_back(option + '=' + value);
         } else if (setting.option.empty()) {
             if (!setting.is_unset_by(value)) arguments.push_back(option + '=' + std::string(setting.flag));
+        } else if (flag.has_two_dashes && value.empty() && setting.supplies_key()) {
+            // Our own option refuses an empty value. As two words, no later flag replaces it.
+            arguments.insert(arguments.end(), {option, value});
         } else {
             // The last one counts.
             std::erase_if(arguments,
                           [&](const std::string& other) { return other.starts_with(option + '='); });
+            if (value.empty() && setting.supplies_key())
+                arguments.push_back(unsupported_option + ('=' + std::string(setting.flag)));
             if (setting.is_unset_by(value)) return;
             arguments.push_back(option + '=' +
                                 (is_flag && value == "true" ? std::string(setting.text) : value));
@@ -115,7 +121,7 @@ std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
             if (has_next &&
                 (setting->kind != SerfSetting::Kind::flag || (is_ours && option->get_expected_min() > 0)))
                 flag.value = *next++;
-            translated.add(*setting, flag.value);
+            translated.add(*setting, flag);
             continue;
         }
         const bool needs_dash = !flag.has_two_dashes && (is_agent || option != nullptr);
