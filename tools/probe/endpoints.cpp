@@ -8,6 +8,19 @@
 
 namespace memberlist::tools {
 
+namespace {
+
+// Whether `text`, which precedes a slash, is a node's name without any seeds before it.
+bool is_one_node_name(std::string_view text, bool requires_names) {
+    const std::string_view first = trimmed(text.substr(0, text.find(',')));
+    // An IP address or a port shows that a seed is meant, even one that will be refused.
+    if (first.empty() || IpAddress::parse(first) || text.substr(0, text.rfind(',')).find(':') != text.npos)
+        return false;
+    return requires_names || !endpoint::Seed::parse(first, 0);
+}
+
+}  // namespace
+
 asio::ip::udp::endpoint udp_endpoint(const SocketAddress& address) {
     return {tcp_endpoint(address).address(), address.port};
 }
@@ -39,11 +52,13 @@ Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::stri
     return addresses;
 }
 
-std::vector<std::string> split_seeds(std::string_view text) {
+std::vector<std::string> split_seeds(std::string_view text, bool requires_names) {
     std::vector<std::string> seeds;
     for (std::string_view rest = text; !rest.empty();) {
         const std::size_t slash = rest.find('/');
-        const std::size_t comma = rest.find(',', slash == rest.npos ? 0 : slash);
+        const bool begins_with_name =
+            slash != rest.npos && is_one_node_name(rest.substr(0, slash), requires_names);
+        const std::size_t comma = rest.find(',', begins_with_name ? slash : 0);
         if (comma == rest.npos && rest == text) break;
         if (const auto seed = trimmed(rest.substr(0, comma)); !seed.empty()) seeds.emplace_back(seed);
         rest.remove_prefix(comma == rest.npos ? rest.size() : comma + 1);

@@ -21,8 +21,9 @@ SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port);
 Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
                                            std::uint16_t default_port = 7946);
 
-// Splits seeds at their commas, except in the name of "NAME/HOST".
-std::vector<std::string> split_seeds(std::string_view text);
+// Splits seeds at their commas. A node's name may have commas, too, so "a,b/host" is ambiguous. It
+// stays one seed only if "a" cannot be a seed: it is no host, or the node `requires_names`.
+std::vector<std::string> split_seeds(std::string_view text, bool requires_names = false);
 
 // As resolve(), for all spellings of seeds, also several with commas. Fails if none has an address.
 Result<std::vector<SocketAddress>> resolve_nodes(const std::string& text, std::uint16_t default_port);

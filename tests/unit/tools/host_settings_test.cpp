@@ -19,11 +19,21 @@ using Texts = std::vector<std::string>;
 TEST_CASE("seeds may have dskit's prefixes, and commas outside of a node's name", "[tools]") {
     CHECK(agent::parse_seeds("dns+a:1, dnssrvnoa+b,::1,").value() ==
           Texts{"dns+a:1", "dnssrvnoa+b", "[::1]:7946"});
-    CHECK(agent::parse_seeds("x,y/a,z/b").value() == Texts{"x,y/a:7946", "z/b:7946"});
+    CHECK(agent::parse_seeds("x,y/a,z/b", 7946, true).value() == Texts{"x,y/a:7946", "z/b:7946"});
     CHECK_FALSE(agent::parse_seeds(","));
     CHECK_FALSE(endpoint::Seed::parse("dns+a", 1).value().is_service());
     const auto service = endpoint::Seed::parse("dnssrv+a", 1).value();
     CHECK((service.is_service() && service.host == "a"));
+}
+
+TEST_CASE("a list keeps the seeds before one with a name", "[tools]") {
+    CHECK(agent::parse_seeds("10.0.0.1:2,c/h", 1).value() == Texts{"10.0.0.1:2", "c/h:1"});
+    CHECK(agent::parse_seeds(",a, b ,c/h,::1,d/h", 1).value() ==
+          Texts{"a:1", "b:1", "c/h:1", "[::1]:1", "d/h:1"});
+    CHECK(agent::parse_seeds("dnssrv+a,c/h", 1).value() == Texts{"dnssrv+a", "c/h:1"});
+    CHECK(agent::parse_seeds("a,rack 1,c:2/h", 1).value() == Texts{"a:1", "rack 1,c:2/h:1"});
+    CHECK(agent::parse_seeds("10.0.0.1,c/h", 1, true).value() == Texts{"10.0.0.1:1", "c/h:1"});
+    CHECK_FALSE(agent::parse_seeds("a:99999,c/h"));
 }
 
 TEST_CASE("Serf's flags mean the same with two dashes", "[tools]") {

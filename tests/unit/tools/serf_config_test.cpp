@@ -298,6 +298,15 @@ TEST_CASE("with Serf's defaults, an address may be an interface, a host name or 
           SocketAddress::parse("127.0.0.1:0").value());
 }
 
+TEST_CASE("a host before a named seed is a seed, unless names are required", "[tools][loopback]") {
+    CHECK(started({"--join", "a,b/c"}).config.seeds == Words{"a:7946", "b/c:7946"});
+    CHECK(started({"--join", "a,b/c", "--require-node-names"}).config.seeds == Words{"a,b/c:7946"});
+    CHECK(started({"agent", "-bind=:7", "-join=a,b/c"}).config.seeds == Words{"a:7", "b/c:7"});
+    CHECK(started({"agent", "-bind=:7", "-join=a,b/c", "--require-node-names"}).config.seeds ==
+          Words{"a,b/c:7"});
+    CHECK_THAT(refusal({"--join", "a:1,b/c", "--require-node-names"}), Contains("requires NAME/HOST"));
+}
+
 TEST_CASE("a key in TOML may have underscores, but not both spellings", "[tools][loopback]") {
     const ScratchFolder folder;
     CHECK(started({"--config", folder.write("log_level = \"warn\"")}).config.log_level == LogLevel::warn);

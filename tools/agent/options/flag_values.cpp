@@ -140,8 +140,9 @@ Result<std::string> parse_seed(const std::string& text, std::uint16_t default_po
     return (seed->name.empty() ? "" : seed->name + '/') + with_port(seed->host, default_port);
 }
 
-Result<std::vector<std::string>> parse_seeds(const std::string& text, std::uint16_t default_port) {
-    std::vector<std::string> seeds = tools::split_seeds(text);
+Result<std::vector<std::string>> parse_seeds(const std::string& text, std::uint16_t default_port,
+                                             bool requires_names) {
+    std::vector<std::string> seeds = tools::split_seeds(text, requires_names);
     for (std::string& seed : seeds) {
         auto complete = parse_seed(seed, default_port);
         if (!complete) return complete.error();

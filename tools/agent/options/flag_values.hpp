@@ -50,9 +50,10 @@ Result<BindAddress> parse_bind_address(const std::string& text,
 Result<SocketAddress> parse_advertised_address(const std::string& text);
 // Accepts "HOST:PORT" and "NAME/HOST:PORT". A host name is resolved at each join attempt.
 Result<std::string> parse_seed(const std::string& text, std::uint16_t default_port = Config().bind_port);
-// The same for several, with commas between them.
+// The same for several, with commas between them; see tools::split_seeds().
 Result<std::vector<std::string>> parse_seeds(const std::string& text,
-                                             std::uint16_t default_port = Config().bind_port);
+                                             std::uint16_t default_port = Config().bind_port,
+                                             bool requires_names = false);
 Result<Config> parse_profile(const std::string& text);
 Result<std::shared_ptr<Keyring>> parse_keyring(const std::string& text);
 Result<std::string> parse_label(const std::string& text);

@@ -40,9 +40,12 @@ Result<std::uint64_t> parse_random_seed(const std::string& text) {
 }  // namespace
 
 // clang-format off
-OptionRows address_options(const std::function<std::uint16_t()>& port) {
+OptionRows address_options(const std::function<std::uint16_t()>& port,
+                           const std::function<bool()>& requires_names) {
     const auto parse_bind = [port](const std::string& text) { return parse_bind_address(text, port()); };
-    const auto parse_join = [port](const std::string& text) { return parse_seeds(text, port()); };
+    const auto parse_join = [port, requires_names](const std::string& text) {
+        return parse_seeds(text, port(), requires_names());
+    };
     const auto add_seed = [](Options& to, const std::vector<std::string>& seeds) {
         to.config.seeds.insert(to.config.seeds.end(), seeds.begin(), seeds.end());
     };

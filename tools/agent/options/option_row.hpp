@@ -41,7 +41,8 @@ struct OptionRow {
 using OptionRows = std::vector<OptionRow>;
 
 // The rows of each subject.
-OptionRows address_options(const std::function<std::uint16_t()>& port);  // returns the default port
+OptionRows address_options(const std::function<std::uint16_t()>& port,  // returns the default port
+                           const std::function<bool()>& requires_names);
 OptionRows node_options();
 OptionRows transport_options();
 OptionRows output_options();

@@ -322,6 +322,11 @@ void add_config_file(CLI::App& app) {
         ->group("Addresses");
 }
 
+bool requires_node_names(const CLI::App& app) {
+    const CLI::Option* const option = app.get_option("--require-node-names");
+    return !option->empty() && option->as<bool>();
+}
+
 Result<void> complete_sources(const CLI::App& app, Options& options) {
     const ParserSources& kept = sources_of(app);
     options.sources = kept.sources;

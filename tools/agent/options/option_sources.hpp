@@ -13,6 +13,9 @@ namespace memberlist::agent {
 // CLI11 runs the callbacks in that order, and these give the others their values.
 void add_config_file(CLI::App& app);
 
+// Whether --require-node-names is on, for the options that are read before it.
+bool requires_node_names(const CLI::App& app);
+
 // Sets `options.sources`, and applies --iface. Call it when the other options are complete.
 // Error: `invalid_argument`.
 Result<void> complete_sources(const CLI::App& app, Options& options);

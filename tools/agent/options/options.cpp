@@ -122,9 +122,16 @@ std::function<Result<Options>()> add_agent_options(CLI::App& app) {
         }
         return gossip_port(app.count("--consul") > 0 && app["--consul"]->as<bool>());
     };
-    const OptionRows subjects[] = {address_options(port), transport_options(), node_options(),
-                                   output_options(),      http_options(),      serf_options(),
-                                   setting_options(),     consul_options(),    test_options()};
+    const auto requires_names = [&app] { return requires_node_names(app); };
+    const OptionRows subjects[] = {address_options(port, requires_names),
+                                   transport_options(),
+                                   node_options(),
+                                   output_options(),
+                                   http_options(),
+                                   serf_options(),
+                                   setting_options(),
+                                   consul_options(),
+                                   test_options()};
     const auto parsed = std::make_shared<ParsedOptions>();
     add_config_file(app);  // first, because it sets the others
     for (const OptionRows& rows : subjects) {

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include "agent/options/flag_values.hpp"
+#include "agent/options/option_sources.hpp"
 #include "base/go_duration.hpp"
 #include "probe/endpoints.hpp"
 #include "text/text_codec.hpp"
@@ -138,7 +139,7 @@ void use_serf_defaults(CLI::App& app) {
     if (port == 0) return;
     change_values(*app.get_option("--join"), [&](const std::string& list) {
         std::string complete;
-        for (const std::string& seed : tools::split_seeds(list))
+        for (const std::string& seed : tools::split_seeds(list, requires_node_names(app)))
             complete += (complete.empty() ? "" : ",") + parse_seed(seed, port).value_or(seed);
         return complete;
     });
