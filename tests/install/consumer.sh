@@ -5,8 +5,8 @@
 #   stage             installs the library of BUILD to PREFIX, for use by the other kinds
 #   find_package      CMake, static and shared; an incompatible version is refused
 #   targets           CMake, an example for each of the package's other targets
-#   pkg_config        without CMake: static, shared, and with the in-memory network, after moving
-#                     the installed folder
+#   pkg_config        without CMake: each row of the table in docs/install.md, static and shared,
+#                     after moving the installed folder
 #   add_subdirectory  CMake, from the sources, with all targets; takes long without ccache
 #   fetch_content     CMake, from a clone of SOURCE; compiles the last release and the last commit
 #   headers           compiles each header except asio.hpp alone, with Asio and msgpack hidden from
@@ -113,6 +113,42 @@ check_targets() {
     echo "ok      the component asio is refused with another version of Asio"
 }
 
+# link_and_run EXAMPLE MODULE...: only the module `memberlist` may bring in the shared library.
+link_and_run() {
+    local example=$1 modules=("${@:2}")
+    "$compiler" "$example.o" $(pkg-config --libs "${modules[@]}") -o "$example" || fail "${modules[*]} do not link $example"
+    if [[ "${modules[-1]}" == memberlist ]]; then
+        links_dynamically "$example" || fail "${modules[*]} link the static library"
+    else
+        ! links_dynamically "$example" || fail "${modules[*]} link the shared library"
+    fi
+    if [[ "$example" == consul_service ]]; then  # it needs a server to do more
+        [[ "$(LD_LIBRARY_PATH=moved/lib "./$example" 2>&1)" == usage:* ]] || fail "$example does not start"
+    else
+        LD_LIBRARY_PATH=moved/lib "./$example" >output || fail "$example ends with code $?"
+    fi
+    echo "ok      $example with ${modules[*]}"
+}
+
+# Builds an example for each further installed module, with what its row in docs/install.md names.
+check_documented_modules() {
+    local -A examples=([testing]=virtual_network [asio]=coroutine [status]=status [transports]=dskit_guest
+        [serf]=serf_events [consul]=consul_service)
+    local file name example modules
+    for file in "$PKG_CONFIG_PATH"/memberlist-*.pc; do
+        name=$(basename "${file##*/memberlist-}" .pc)
+        [[ "$name" != static ]] || continue
+        example=${examples[$name]}
+        mapfile -t modules < <(grep "^| .memberlist::$name\b" "$source/docs/install.md" | cut -d '|' -f 4 |
+            grep -o 'memberlist[-a-z]*')
+        ((${#modules[@]})) || fail "docs/install.md names no module for $name"
+        $launcher "$compiler" -std=c++20 $flags $(pkg-config --cflags "${modules[@]}") -c "$source/tests/examples/$example.cpp" ||
+            fail "${modules[*]} do not compile $example"
+        link_and_run "$example" "${modules[@]}"
+        [[ "$name" == testing ]] || link_and_run "$example" "${modules[@]/%memberlist/memberlist-static}"
+    done
+}
+
 check_pkg_config() {
     cp -r "$prefix" moved
     export PKG_CONFIG_PATH="$work/moved/lib/pkgconfig"
@@ -128,40 +164,17 @@ check_pkg_config() {
     ! links_dynamically quickstart || fail "the static one is shared"
     run_program ./quickstart
 
-    $launcher "$compiler" -std=c++20 $(pkg-config --cflags memberlist-testing) "$source/tests/examples/virtual_network.cpp" \
-        $(pkg-config --libs memberlist-testing) -o virtual_network
-    ./virtual_network >output || fail "virtual_network ends with code $?"
-    echo "ok      virtual_network with memberlist-testing"
+    check_documented_modules
 
-    "$compiler" -std=c++20 $(pkg-config --cflags memberlist) "$source/tests/examples/status.cpp" \
-        $(pkg-config --libs memberlist-status memberlist-static) -o status
-    ./status >output || fail "status ends with code $?"
-    echo "ok      status with memberlist-status"
-    # shellcheck disable=SC2046
-    "$compiler" -std=c++20 $(pkg-config --cflags memberlist) "$source/tests/examples/dskit_guest.cpp" \
-        $(pkg-config --libs memberlist-transports memberlist-static) -o dskit_guest
-    ./dskit_guest >output || fail "dskit_guest ends with code $?"
-    echo "ok      dskit_guest with memberlist-transports"
     # With hidden symbols, the transport and the shared library each have their own copy of Asio.
-    local hidden
-    "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -c "$source/tests/examples/dskit_guest.cpp"
-    for hidden in none ALL; do
-        "$compiler" dskit_guest.o $(pkg-config --libs memberlist-transports memberlist) -Wl,--exclude-libs,$hidden -o dskit_guest
-        LD_LIBRARY_PATH=$(pkg-config --variable=libdir memberlist) ./dskit_guest >output ||
-            fail "dskit_guest ends with code $? if it hides $hidden of its libraries"
-    done
-    echo "ok      dskit_guest with the shared library"
-
-    "$compiler" -std=c++20 $(pkg-config --cflags memberlist) "$source/tests/examples/serf_events.cpp" \
-        $(pkg-config --libs memberlist-serf memberlist-static) -o serf_events
-    ./serf_events >output || fail "serf_events ends with code $?"
-    echo "ok      serf_events with memberlist-serf"
+    "$compiler" dskit_guest.o $(pkg-config --libs memberlist-transports memberlist) -Wl,--exclude-libs,ALL -o dskit_guest
+    LD_LIBRARY_PATH=moved/lib ./dskit_guest >output || fail "dskit_guest ends with code $? if it hides its libraries"
+    echo "ok      dskit_guest with hidden symbols"
 
     local coroutine=$source/tests/examples/coroutine.cpp
     ! "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -fsyntax-only "$coroutine" 2>log ||
         fail "Asio is accepted as the library does not use it"
     grep -m 1 error: log | grep -q 'pkg-config: memberlist-asio' || fail "Asio is refused with: $(head -n 3 log)"
-    "$compiler" -std=c++20 $flags $(pkg-config --cflags memberlist memberlist-asio) -fsyntax-only "$coroutine"
     echo "ok      coroutines with what memberlist-asio says, and not without"
 
     ! "$compiler" -std=c++17 $(pkg-config --cflags memberlist) -fsyntax-only "$source/tests/examples/quickstart.cpp" 2>log ||
