@@ -1,12 +1,14 @@
-# Checks two promises: a program written against commit ebb2364, de70a766 or 16715577 works with
-# every later release, and so do the files that they stored. Add to these tests, lists and files
-# when a release adds something. If one of them fails, change the product, not the test.
+# Checks two promises: a program written against commit ebb2364, de70a766, 16715577 or 509b388a
+# works with every later release, and so do the files that they stored. Add to these tests, lists
+# and files when a release adds something. If one of them fails, change the product, not the test.
+# interop/go/released_test.go does the same for the Go package.
 #
 # The *_api.cpp files use every released name. They only have to compile and link.
 memberlist_test_program(released_tests
-    asio_api.cpp node_api.cpp serf_api.cpp transports_api.cpp value_api.cpp
+    asio_api.cpp node_api.cpp serf_api.cpp table_api.cpp transports_api.cpp value_api.cpp
     defaults_test.cpp ebb2364_test.cpp metrics_test.cpp numbers_test.cpp snapshot_test.cpp)
-target_link_libraries(released_tests PRIVATE memberlist::serf_testing memberlist::status memberlist::transports Asio::Asio)
+target_link_libraries(released_tests PRIVATE
+    memberlist::consul memberlist::serf_testing memberlist::status memberlist::transports Asio::Asio)
 target_compile_definitions(released_tests PRIVATE RELEASED_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_options(released_tests PRIVATE -Wno-deprecated-declarations)
 
@@ -19,7 +21,7 @@ foreach(tag defaults ebb2364 metrics numbers snapshot)
 endforeach()
 released_test(loopback "references into Members, from several threads" released_tests ${fail_without_match} [threads])
 
-foreach(part flags agent serf tools stored notes)
+foreach(part flags agent serf tools stored notes tables guests wire)
     released_test(loopback "programs, ${part}" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})
 endforeach()
 

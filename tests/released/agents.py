@@ -24,6 +24,12 @@ def wait_until(missing: Callable[[], set[str]]) -> None:
         time.sleep(0.1)
 
 
+def expect(what: str, found: Any, wanted: Any) -> None:
+    if found != wanted:
+        raise SystemExit(f"FAIL: {what}: {found!r}, not {wanted!r}")
+    print(f"ok: {what}")
+
+
 def output_of(*command: str | pathlib.Path) -> str:
     return subprocess.run(command, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True, check=False,
                           timeout=PATIENCE_SECONDS).stdout
@@ -32,7 +38,8 @@ def output_of(*command: str | pathlib.Path) -> str:
 class Agent:
     """An agent that has `folder` as its working directory, and a free port."""
 
-    def __init__(self, program: pathlib.Path, folder: pathlib.Path, name: str, options: list[str]) -> None:
+    def __init__(self, program: pathlib.Path, folder: pathlib.Path, name: str, options: list[str],
+                 variables: dict[str, str]) -> None:
         self.program = program
         self.output = folder / f"{name}.events"
         self.control = folder / f"{name}.sock"
@@ -40,7 +47,7 @@ class Agent:
         with self.output.open("w") as output:
             self.process = subprocess.Popen(
                 [program, "--bind", "127.0.0.1:0", "--events", "json", "--control", self.control, *options],
-                cwd=folder, env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=output)
+                cwd=folder, env=ENVIRONMENT | variables, stdin=subprocess.DEVNULL, stdout=output)
 
     def events(self) -> list[dict[str, Any]]:
         return [json.loads(line) for line in self.output.read_text().split("\n")[:-1]]
@@ -103,9 +110,9 @@ class Cluster(contextlib.ExitStack):
         self.callback(process.kill)
         return process
 
-    def start(self, name: str, *options: str, named: bool = True) -> Agent:
+    def start(self, name: str, *options: str, named: bool = True, **variables: str) -> Agent:
         agent = Agent(self.programs / "memberlist-agent", self.folder, name,
-                      ["--name", name, *options] if named else list(options))
+                      ["--name", name, *options] if named else list(options), variables)
         self.callback(agent.process.wait)
         self.callback(agent.process.kill)
         agent.wait_until_ready()

@@ -1,10 +1,13 @@
 // The fields of the released structs, with their types and default values.
+#include <cstdlib>
+
 #include "memberlist/broadcast_queue.hpp"
 #include "memberlist/memberlist.hpp"
 #include "memberlist/testing.hpp"
 #include "memberlist/transports.hpp"
 #include "released/types.hpp"
 #include "serf/consul.hpp"
+#include "serf/consul_services.hpp"
 #include "serf/rpc_client.hpp"
 #include "serf/serf.hpp"
 #include "support/catch.hpp"
@@ -424,12 +427,75 @@ TEST_CASE("a Consul client keeps its defaults", "[defaults]") {
         serf::consul_config({.node_id = "5f0c2b1e-7d43-4a96-8b2f-0e6d9c31a7b4", .build = "1.20.0"}).value();
     pin<bool>(config.is_consul_client, true);
     pin<std::uint16_t>(config.node.bind_port, 8301);
+    pin_empty<Duration>(config.node.seed_rejoin_interval);
     pin<std::string>(config.tags.at("dc"), "dc1");
     pin<std::string>(config.tags.at("role"), "node");
 
     const serf::ConsulEvent event{};
     pin_empty<std::string>(event.id, event.name, event.node_filter, event.service_filter, event.tag_filter);
     pin_empty<Bytes>(event.payload);
+}
+
+TEST_CASE("tables keep their limits", "[defaults]") {
+    const TableLimits limits;
+    pin<std::size_t>(limits.value_bytes, 64 << 10);
+    pin<std::size_t>(limits.own_entries, 10'000);
+    pin<std::size_t>(limits.own_bytes, 8 << 20);
+    pin<std::size_t>(limits.total_bytes, 256 << 20);
+    pin<Duration>(limits.retention, 10min);
+
+    testing::Network network;
+    Config config;
+    config.name = "a";
+    Memberlist node = network.create(config).value();
+    Table table = node.table(std::string(128, 'n'));
+    CHECK(table.set(std::string(1'024, 'k'), std::string(limits.value_bytes, 'v')));
+    CHECK(table.set("k", std::string(limits.value_bytes + 1, 'v')).error().code == Errc::limit_exceeded);
+    CHECK(table.set("", "v").error().code == Errc::invalid_argument);
+    CHECK(node.table("").status().error().code == Errc::invalid_argument);
+}
+
+TEST_CASE("the settings and counters of 509b388a keep their defaults", "[defaults]") {
+    for (const Config& config : {Config::lan(), Config::production()}) {
+        pin_empty<bool>(config.accept_any_label, config.detect_closed_ports);
+        pin_empty<std::function<bool()>>(config.relay_state);
+        pin<std::size_t>(config.limits.state_bytes, 32 << 20);
+    }
+    const Stats stats{};
+    pin_empty<std::uint64_t>(stats.requests, stats.requests_failed, stats.requests_repeated);
+
+    const Config dskit = transports::dskit_config();
+    pin_empty<Duration>(dskit.seed_rejoin_interval, dskit.heal_interval);
+    CHECK((dskit.relay_state && transports::alertmanager_config(nullptr).relay_state));
+    const transports::TlsOptions tls{};
+    pin_empty<std::string>(tls.client_certificate_file, tls.client_key_file);
+    pin<bool>(tls.verifies_names, true);
+
+    const serf::ConsulApi api;
+    pin<std::string>(api.address, "127.0.0.1:8500");
+    pin_empty<std::string>(api.token, api.token_file, api.basic_auth, api.tls.ca_file);
+    pin<bool>(api.verifies_server, true);
+    const serf::ConsulService service{};
+    pin_empty<std::string>(service.name);
+    pin_empty<std::uint16_t>(service.port);
+    pin_empty<Strings>(service.tags);
+    pin_empty<std::map<std::string, std::string>>(service.meta);
+}
+
+TEST_CASE("Consul's environment variables keep their meaning", "[defaults]") {
+    const Strings names{"CONSUL_HTTP_TOKEN",     "CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_AUTH",
+                        "CONSUL_CACERT",         "CONSUL_CLIENT_CERT",     "CONSUL_CLIENT_KEY",
+                        "CONSUL_TLS_SERVER_NAME"};
+    std::map<std::string, std::string> variables{
+        {"CONSUL_HTTP_ADDR", "host:1"}, {"CONSUL_HTTP_SSL", "1"}, {"CONSUL_HTTP_SSL_VERIFY", "0"}};
+    for (const std::string& name : names) variables[name] = name;
+    for (const auto& [name, value] : variables) ::setenv(name.c_str(), value.c_str(), 1);
+    const auto api = serf::ConsulApi::from_environment();
+    for (const auto& [name, value] : variables) ::unsetenv(name.c_str());
+    CHECK(names == Strings{api.token, api.token_file, api.basic_auth, api.tls.ca_file,
+                           api.tls.certificate_file, api.tls.key_file, api.tls.server_name});
+    CHECK(api.address == "https://host:1");
+    CHECK_FALSE(api.verifies_server);
 }
 
 }  // namespace memberlist::released

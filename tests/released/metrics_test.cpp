@@ -48,7 +48,10 @@ TEST_CASE("a cluster in trouble reports the released metrics", "[metrics]") {
         for (Memberlist& node : nodes) REQUIRE(node.broadcast("without a handler", "text"));
     }
     network.run_for(1min);
+    CHECK_FALSE(nodes.front().request("b", "without a handler", "text", 1s, SendMode::stream));
+    network.run_for(5s);
     network.partition({"a"});
+    CHECK_FALSE(nodes.front().request("b", "lost and repeated", "text", 500ms));
     REQUIRE(network.run_until([&] { return !nodes.back().is_alive("a"); }, 1min));
     network.heal();
     REQUIRE(network.run_until([&] { return nodes.front().stats().refutations > 0; }, 1min));

@@ -191,4 +191,15 @@ void use_node_of_16715577(Memberlist& node, const Members& members, const Event&
     have_type<Node>(*copies.begin());
 }
 
+void use_node_of_509b388a(Memberlist& node, const Members& members, const TopicRequest& request) {
+    node.on_restart(RestartHandler([](const Node&) {}));
+    node.on_restart([](Memberlist&, const Node&) {});
+    node.defer([](std::error_code) {});
+    have_type<OpId>(node.start_timer_at(node.now(), Completion<>()),
+                    node.start_timer_at(node.now(), Completion<>(), OpId()));
+    have_type<std::vector<Node>>(members.owners("key", 2),
+                                 members.owners("key", 2, [](const Node&) { return true; }));
+    have_type<Result<void>>(request.fail("why"), request.failer("why"));
+}
+
 }  // namespace memberlist::released

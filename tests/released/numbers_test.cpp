@@ -146,6 +146,9 @@ TEST_CASE("keys keep their owners, so that releases in one cluster agree", "[num
     for (int i = 0; i < 30; ++i)
         owners += nodes.front().snapshot().owner("clé " + std::to_string(i)).value().name;
     CHECK(owners == "ccedeeabdccaecccecccacbcceacdd");
+    std::string ranking;
+    for (const Node& owner : nodes.front().snapshot().owners("clé 0", 9)) ranking += owner.name;
+    CHECK(ranking == "cebad");
 }
 
 }  // namespace memberlist::released

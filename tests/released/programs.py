@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""programs.py BIN flags|agent|serf|tools|stored|notes [--extend]
+"""programs.py BIN flags|agent|serf|tools|stored|notes|tables|guests|wire [--extend]
 
 Checks the programs in BIN against the lists of what has been released, in lists/. A program may offer more.
 
@@ -9,6 +9,9 @@ Checks the programs in BIN against the lists of what has been released, in lists
   tools    JSON fields that the debug tools and commands print
   stored   the files in stored/ open whole
   notes    a pipe gets only a command's answer
+  tables   routes, JSON fields and stored options of tables
+  guests   the same for TLS, dskit's partitions and Consul's services
+  wire     the bytes of tables and connections
 
 --extend adds what the programs offer now to the lists. Before you commit them, delete the lines that depend on timing.
 """
@@ -28,7 +31,9 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from agents import PATIENCE_SECONDS, Agent, Cluster, output_of, wait_until
+from agents import PATIENCE_SECONDS, Agent, Cluster, expect, output_of, wait_until
+from hosts import serve_catalog, serve_partitions
+from peer import Peer, check_wire
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXTENDS = sys.argv[3:] == ["--extend"]
@@ -263,12 +268,6 @@ def check_serf(cluster: Cluster) -> None:
     released.finish()
 
 
-def expect(what: str, found: Any, wanted: Any) -> None:
-    if found != wanted:
-        raise SystemExit(f"FAIL: {what}: {found!r}, not {wanted!r}")
-    print(f"ok: {what}")
-
-
 def check_stored(cluster: Cluster) -> None:
     shutil.copytree(HERE / "stored", cluster.folder, dirs_exist_ok=True)
     plain = cluster.start("plain", "--config", "agent.toml", named=False)
@@ -333,9 +332,71 @@ def check_notes(cluster: Cluster) -> None:
         expect(command, (done.returncode, len(done.stdout.splitlines()), note in done.stderr), (0, lines, True))
 
 
+def check_tables(cluster: Cluster) -> None:
+    released = Released("tables")
+    agent = cluster.start("a", "--config", str(HERE / "stored/tables.toml"), *Peer.AGENT_OPTIONS)
+    expect("the stored tables", [table["name"] for table in agent.get("/v1/table")["tables"]], ["t", "zones, früher"])
+    accepted = [agent.command("table", "set", "t", key, "v" * size).returncode == 0
+                for key, size in [("k", 9), ("k", 8), ("l", 1), ("m", 1)]]
+    expect("their stored limits", accepted, [False, True, True, False])
+    check_route(released, agent, "POST /v1/table/erase", table="t", key="l")
+    check_route(released, agent, "POST /v1/table/set", table="t", key="k", value="v")
+    for path in ["", "/get?table=t&key=k", "/get?table=t&key=k&sync=true", "/list?table=t", "/watch?table=t&key=k"]:
+        check_route(released, agent, f"GET /v1/table{path}")
+    for command in ["table", "table get t k", "table list t", "table set t l v", "table erase t l"]:
+        released.see(command, set(fields_of(json.loads(agent.command(*command.split(), "--json").stdout))))
+    with agent.response("GET", "/v1/table/watch?table=t") as stream:
+        changes = (json.loads(line.removeprefix(b"data:")) for line in stream if line.startswith(b"data:"))
+        released.see("a change", set(fields_of(next(changes))))
+        agent.command("table", "erase", "t", "k")
+        expect("an erased entry", next(changes)["value"], None)
+
+    peer = Peer(cluster, agent)
+    peer.publish(1, b"b\xfe", b"\xfd")
+    wait_until(lambda: set() if peer.entries_at_agent() else {"the binary entry"})
+    check_route(released, agent, "GET /v1/table/list?table=t&prefix=b&sync=false")
+    peer.publish(2, b"above table-total-bytes", bytes(1200))
+    wait_until(lambda: {"the omitted member"} if peer.entries_at_agent() else set())
+    check_route(released, agent, "GET /v1/table/list?table=t&sync=false")
+    released.finish()
+
+
+def check_guests(cluster: Cluster) -> None:
+    released = Released("guests")
+    shutil.copytree(HERE / "stored", cluster.folder, dirs_exist_ok=True)
+    output_of("openssl", "req", "-x509", "-nodes", "-newkey", "ed25519", "-subj", "/CN=another name",
+              "-keyout", cluster.folder / "tls.key", "-out", cluster.folder / "tls.pem")
+    first = cluster.start("first", "--config", "tls.toml")
+    cluster.start("second", "--config", "tls.toml", "--join", f"{own_address(1)}, dns+{first.address}")
+    first.wait_for("join", node="second")
+    released.wait_for("TLS", lambda: {fact for fact in metrics_in(first.request("GET", "/metrics")[2]) if "_tls_" in fact})
+
+    def check(subject: str, *arguments: str) -> None:
+        program, *words = subject.split()
+        released.wait_for(subject, lambda: {
+            field for line in output_of(cluster.programs / program, *words, *arguments, "--json").splitlines()
+            for field in fields_of(json.loads(line))})
+
+    dskit = [serve_partitions(cluster), "--transport", "dskit"]
+    check("memberlist-debug-members --rings", *dskit)
+    check("memberlist-agent doctor", *dskit, "--watch", "1ms")
+
+    seed = cluster.start("seed", "--consul", "--build", "1.20.0", "--node-id-file", "seed-id")
+    check("memberlist-debug-members", seed.address)
+    address, writes = serve_catalog(cluster, token="stored-consul-token")
+    cluster.start("client", "--config", "services.toml", "--join", seed.address,
+                  CONSUL_HTTP_ADDR=address, CONSUL_HTTP_TOKEN_FILE="consul-token")
+    wait_until(lambda: {"api:81", "cache:82", "former:80"} - set(writes))
+    expect("only our former entry is removed", [name for name, entry in writes.items() if entry is None], ["former:80"])
+    expect("the tags of services", [writes[name]["Tags"] for name in ("api:81", "cache:82")], [["all", "x,y"], ["all"]])
+    expect("their metadata", [writes["cache:82"]["Meta"][key] for key in ("registered-by", "rule")], ["memberlist", "a=b"])
+    released.finish()
+
+
 def main() -> None:
     checks = {"flags": check_flags, "agent": check_agent, "serf": check_serf, "tools": check_tools,
-              "stored": check_stored, "notes": check_notes}
+              "stored": check_stored, "notes": check_notes, "tables": check_tables, "guests": check_guests,
+              "wire": check_wire}
     if len(sys.argv) != 3 + EXTENDS or sys.argv[2] not in checks:
         raise SystemExit(__doc__)
     programs = pathlib.Path(sys.argv[1]).resolve()

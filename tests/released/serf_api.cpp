@@ -1,6 +1,7 @@
 // The released functions of Serf.
 #include "released/types.hpp"
 #include "serf/consul.hpp"
+#include "serf/consul_services.hpp"
 #include "serf/rpc_client.hpp"
 #include "serf/serf.hpp"
 #include "serf/testing.hpp"
@@ -81,6 +82,15 @@ void use_rpc_client(serf::RpcClient& client, const serf::Query& query, const Byt
 void use_consul(const serf::UserEvent& event) {
     have_type<Result<serf::Config>>(serf::consul_config({"datacenter", "id", "build"}));
     have_type<std::optional<serf::ConsulEvent>>(serf::decode_consul_event(event));
+}
+
+void use_consul_services(const serf::Serf& node, const serf::ConsulRegistration& registration) {
+    const serf::ConsulService service{"web", 80, {"tag"}, {{"key", "value"}}};
+    const serf::ConsulApi api{"address", "token", "file", "user:password", transports::TlsOptions(), false};
+    have_type<Result<std::unique_ptr<serf::ConsulRegistration>>>(
+        serf::register_services(node, {service}), serf::register_services(node, {service}, api),
+        serf::register_services(node, {}, serf::ConsulApi::from_environment(), stderr_sink()));
+    have_type<Result<void>>(registration.status());
 }
 
 }  // namespace memberlist::released

@@ -62,4 +62,13 @@ TEST_CASE("a node with a stored snapshot continues its clocks and joins its memb
     std::filesystem::remove(config.snapshot);
 }
 
+TEST_CASE("a stored snapshot keeps the members that were met after a leave", "[snapshot]") {
+    std::ostringstream text;
+    text << std::ifstream(RELEASED_FOLDER "/stored/returned.snapshot").rdbuf();
+    const serf::Snapshot snapshot = serf::parse_snapshot(text.str(), false);
+    CHECK(snapshot.unknown_lines == 0);
+    CHECK(snapshot.nodes == decltype(snapshot.nodes){{"dora", "10.0.0.4:7946"}});
+    CHECK(snapshot.clocks.event_clock == 4);
+}
+
 }  // namespace memberlist::released

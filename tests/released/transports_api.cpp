@@ -9,6 +9,8 @@ void use_transports(const std::shared_ptr<transports::Tls>& tls, const transport
     using namespace transports;
     have_type<Result<std::shared_ptr<Tls>>>(Tls::create({"certificate", "key", "ca", "name", false}));
     have_type<Result<void>>(tls->reload());
+    have_type<std::chrono::sys_seconds>(tls->expiry());
+    have_type<TlsOptions>(TlsOptions{"certificate", "key", "ca", "name", false, "client", "its key", false});
     have_type<std::shared_ptr<Transport>>(make_transport(Framing::dskit), make_transport(Framing::dskit, tls),
                                           make_transport(Framing::alertmanager, tls, limits));
     have_type<Config>(dskit_config(), dskit_config(tls), dskit_config(tls, limits), alertmanager_config(tls),
