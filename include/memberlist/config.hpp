@@ -75,10 +75,21 @@ struct MEMBERLIST_API Config {
     static Config wan();
     /// Settings for a single machine: faster. Go: DefaultLocalConfig.
     static Config local();
+    /// Settings for one data center in which a lost host must be known within a second or two. The
+    /// price: a process that pauses for 1.5 s is declared dead, and an idle node sends four times
+    /// as much as with lan(). Use it on all members, with round trips of at most 50 ms. It includes
+    /// `doubt_early_verdicts`. Go has no counterpart.
+    static Config fast();
     /// Returns `base` with what a service needs in production: the host's name, unless `base` has a
     /// name, and a `first_incarnation` from the clock (incarnation_from_clock()). Call it again for
     /// each node that you create. Go's presets have the host's name, too.
     static Config production(Config base = lan());
+    /// Returns production(`base`) for a new cluster of your own. Calling it is your word that no
+    /// other cluster has this label and key, so the members always reunite. Never use it for a guest
+    /// in another program's cluster. It sets `label`, `secret_key`, `require_label`, `has_own_key`
+    /// and `doubt_early_verdicts`, and `dead_node_reclaim_time` to a second unless `base` has one.
+    /// Without a label or a key, validate() and Memberlist::create() fail.
+    static Config own_cluster(std::string label, Bytes key, Config base = lan());
 
     // --- name and addresses ---
     /// This node's name, unique in the cluster; 1 to 512 bytes.
@@ -116,7 +127,7 @@ struct MEMBERLIST_API Config {
     /// results. Without seeds, the application calls Memberlist::join(). Go has no counterpart.
     ///
     /// Once the member at a seed's IP address has gone, the node makes sure that joining there
-    /// merges no other cluster with its own; docs/guide/rejoining.md has the rules.
+    /// merges no other cluster with its own, unless it `has_own_key` (docs/guide/rejoining.md).
     std::vector<std::string> seeds;
     /// Time between lookups of `seeds` by a node that already has other members; up to a year. If
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
@@ -397,6 +408,23 @@ struct MEMBERLIST_API Config {
     /// A quick restart without leave() may then count as a failure. The setting has no effect with
     /// `unreachable_first`, `disable_tcp_pings` or a `transport`, or on systems other than Linux.
     bool detect_closed_ports = false;
+
+    // --- for a cluster of your own; own_cluster() sets them ---
+    /// Your word that no other cluster has our key, or none with our label. Healing and seeds then
+    /// join any node that answers, instead of guessing from its members whether it is ours
+    /// (docs/guide/rejoining.md). It needs a key, and has no effect unless both `gossip_verify`
+    /// settings are on. A running cluster can get it one member at a time.
+    bool has_own_key = false;
+    /// Makes validate() refuse an empty `label`.
+    bool require_label = false;
+    /// Takes another node's word that a member is dead only for a suspicion, until our own suspicion
+    /// is half the shortest timeout old (`suspicion_mult`). Without it, as in Go, nodes that return
+    /// from a partition make members drop each other that never lost contact. Leaves and our own
+    /// verdicts act at once.
+    ///
+    /// It has no effect with `detect_closed_ports` or `unreachable_first`: their verdicts rightly
+    /// come without warning, and a verdict does not say how it came about.
+    bool doubt_early_verdicts = false;
 
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:

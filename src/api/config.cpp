@@ -114,6 +114,15 @@ Result<void> check_secret_key(const Config& config) {
     return wrong_setting("secret_key", text(bytes) + " bytes long", "16, 24 or 32 bytes long, or empty");
 }
 
+Result<void> check_own_cluster(const Config& config) {
+    if (config.require_label && config.label.empty())
+        return wrong_setting("label", "empty", "set for own_cluster() and require_label");
+    if (config.has_own_key && config.secret_key.empty() &&
+        (config.keyring == nullptr || config.keyring->empty()))
+        return wrong_setting("secret_key", "empty", "set for own_cluster() and has_own_key");
+    return {};
+}
+
 Result<void> check_metadata(const Config& config) {
     if (config.metadata.empty()) return {};
     const std::string size = text(config.metadata.size()) + " bytes long";
@@ -153,6 +162,19 @@ Config Config::local() {
     return config;
 }
 
+Config Config::fast() {
+    Config config;
+    core::use_fast_timing(config);
+    return config;
+}
+
+Config Config::own_cluster(std::string label, Bytes key, Config base) {
+    base.label = std::move(label);
+    base.secret_key = std::move(key);
+    core::use_own_cluster(base);
+    return production(std::move(base));
+}
+
 Config Config::production(Config base) {
     if (base.name.empty()) base.name = os::host_name();
     const auto now = base.clock != nullptr ? base.clock->time_of_day() : std::chrono::system_clock::now();
@@ -175,6 +197,7 @@ Result<void> Config::validate() const {
         check_compression(*this),
         check_metric_labels(*this),
         check_secret_key(*this),
+        check_own_cluster(*this),
         check_log_level(*this),
         check_settings(settings::of_limits, limits, "limits."),
     };

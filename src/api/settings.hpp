@@ -31,11 +31,15 @@ inline constexpr SettingFlag not_with_serf{.excludes = "--serf"};
 inline constexpr Setting<Config> of_node[] = {
     {"Addresses", "require_node_names", &Config::require_node_names, {},
      "Require every seed to name its node: NAME/HOST", {.is_switch = true}},
+    {"Addresses", "require_label", &Config::require_label, {}, "Refuse to start without a label", {.is_switch = true}},
 
     {"Encryption", "gossip_verify_incoming", &Config::gossip_verify_incoming, {},
      "With a key, reject plaintext. Use false while you introduce encryption", {"verify-incoming"}},
     {"Encryption", "gossip_verify_outgoing", &Config::gossip_verify_outgoing, {},
      "With a key, encrypt messages. Use false while you introduce encryption", {"verify-outgoing"}},
+    {"Encryption", "has_own_key", &Config::has_own_key, {},
+     "Rejoin any node that has our key, because no other cluster has it. Unlike --own-cluster, this needs no label",
+     {.is_switch = true}},
 
     {"Timing", "probe_interval", &Config::probe_interval, {1ms, 1h}, "Time between probes"},
     {"Timing", "probe_timeout", &Config::probe_timeout, {1ms, 1h},
@@ -70,6 +74,9 @@ inline constexpr Setting<Config> of_node[] = {
     {"Failure detection", "detect_closed_ports", &Config::detect_closed_ports, {},
      "Declare a member dead at once if its port refuses us and helpers cannot reach it. A quick restart then "
      "counts as a failure"},
+    {"Failure detection", "doubt_early_verdicts", &Config::doubt_early_verdicts, {},
+     "Only suspect a member that another node declares dead without warning, as after a partition. It has no "
+     "effect with --detect-closed-ports or --unreachable-first"},
     {"Failure detection", "unreachable_first", &Config::unreachable_first, {},
      "Mark a member that stops answering as unreachable instead of dead. This lasts until another node "
      "declares it dead, or the command force-leave declares that it has left",

@@ -46,6 +46,8 @@ struct LayerConfig {
     Duration reconnect_interval{};         ///< Replaces Config::heal_interval, which must be zero.
     std::vector<PreviousMember> previous;  ///< In the order in which to dial them.
     bool has_seeds = false;
+    /// With a key or a label, join whoever answers at a failed member's address.
+    bool trusts_failed_addresses = false;
 };
 
 // Call it at most once. Does not block.

@@ -50,8 +50,8 @@ public:
     // A StartPushPull has ended. Only a check doubts its peer; any other that was answered is
     // `ours`.
     void on_push_pull_over(TimePoint now, const StartPushPull& request, LookVerdict verdict, Effects& out);
-    // See Reconnector::on_joined_alone().
-    void on_joined_alone() { reconnector_.on_joined_alone(); }
+    // For the background joins of seeds, which follow its rules.
+    Reconnector& reconnector() { return reconnector_; }
     void on_send_failed(const SocketAddress& to, Effects& out) { prober_.on_send_failed(to, out); }
     void on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out) {
         pings_.on_packet_refused(to, out);

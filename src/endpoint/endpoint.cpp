@@ -23,6 +23,13 @@ bool is_alive(BytesView message) {
     return !message.empty() && static_cast<wire::MessageType>(message.front()) == wire::MessageType::alive;
 }
 
+// While a cluster introduces a key or changes its label, its nodes also talk to those without.
+core::Credentials credentials_of(const frame::FrameConfig& frame) {
+    const bool has_key = frame.keyring != nullptr && !frame.keyring->empty();
+    return {.key = has_key && frame.verify_incoming && frame.verify_outgoing,
+            .label = !frame.label.empty() && !frame.skip_inbound_label_check && !frame.accept_any_label};
+}
+
 // Whether `list`, of effects or of actions, ends `operation`.
 template <class End, class List>
 bool ends(const List& list, OpId operation) {
@@ -55,13 +62,14 @@ Endpoint::Endpoint(EndpointConfig config, Rng rng, Entropy& entropy, core::Quest
       packet_reader_(config_.frame, cipher_),
       joins_(config_.streams, swim_.state().log),
       seeds_(config_.streams.seeds_remembered_max),
-      seed_joining_(config_, seed_guard_, Rng(rng.next())),
+      seed_joining_(config_, swim_.reconnector(), Rng(rng.next())),
       streams_(config_, swim_, cipher_, effects_) {
     joins_.set_on_proven([this](const std::string& seed, JoinKind kind) {
         seeds_.prove(seed);
-        seed_guard_.on_reached(seed);
-        if (kind == JoinKind::alone) swim_.on_joined_alone();
+        seed_joining_.on_reached(seed);
+        if (kind == JoinKind::alone) swim_.reconnector().on_joined_alone();
     });
+    swim_.reconnector().set_credentials([this] { return credentials_of(config_.frame); });
 }
 
 void Endpoint::start(TimePoint now, Actions& out) {
@@ -326,7 +334,7 @@ void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions&
 
 std::unique_ptr<Conversation> Endpoint::conversation_for(const JoinAttempt& attempt) {
     if (attempt.step == JoinStep::ping) return std::make_unique<OwnNamePing>(swim_, joins_, attempt);
-    return std::make_unique<JoinExchange>(swim_, effects_, joins_, seed_guard_, attempt);
+    return std::make_unique<JoinExchange>(swim_, effects_, joins_, attempt);
 }
 
 void Endpoint::begin_push_pull(TimePoint now, const core::StartPushPull& request, Actions& out) {
@@ -352,7 +360,7 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
                               out);
             },
             [&](core::Announce& announce) {
-                seed_guard_.on_event(announce.event);
+                seed_joining_.on_event(announce.event);
                 out.push(Announce{std::move(announce.event)});
             },
             [&](core::Finish& finish) {

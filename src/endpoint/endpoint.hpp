@@ -159,7 +159,6 @@ private:
     JoinOperations joins_;
     SeedMemory seeds_;
     Readiness readiness_{config_, swim_.state(), joins_};
-    SeedGuard seed_guard_{config_, swim_.state()};
     SeedJoining seed_joining_;
     StreamDriver streams_;
     OperationDeadlines limits_;               // see is_limited()

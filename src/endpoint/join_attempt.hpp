@@ -40,7 +40,7 @@ struct JoinAttempt {
     JoinStep step = JoinStep::push;
     /// Our incarnation, as sent in this exchange.
     std::uint32_t told_incarnation = 0;
-    /// The first exchange of a background join, which may have to be a look (seed_guard.hpp).
+    /// The first exchange of a background join, which may have to be a look (core::Reconnector).
     bool is_unasked = false;
     /// Checks that did not list us, but may have reached another node than the push.
     std::uint8_t inconclusive_checks = 0;

@@ -8,6 +8,36 @@
 
 namespace memberlist::endpoint {
 
+namespace {
+
+std::optional<SocketAddress> literal_of(const std::string& text, const EndpointConfig& config) {
+    const auto seed = Seed::parse(text, config.swim.default_port);
+    const auto literal = seed ? seed->literal_address() : seed.error();
+    return literal ? *literal : std::nullopt;
+}
+
+}  // namespace
+
+SeedJoining::SeedJoining(const EndpointConfig& config, core::Reconnector& reconnector, Rng rng)
+    : config_(config), reconnector_(reconnector), rng_(rng) {
+    for (const std::string& seed : config.seeds) {
+        if (const auto address = literal_of(seed, config)) reconnector.seeds().add(*address);
+    }
+}
+
+void SeedJoining::on_reached(const std::string& seed) {
+    if (std::ranges::find(config_.seeds, seed) == config_.seeds.end()) return;
+    if (const auto address = literal_of(seed, config_)) return reconnector_.seeds().on_reached(*address);
+    has_reached_a_host_name_ = true;
+}
+
+void SeedJoining::on_event(const Event& event) {
+    core::SeedAddresses& seeds = reconnector_.seeds();
+    if (const auto* const left = std::get_if<NodeLeft>(&event)) seeds.on_member_gone(left->node.address);
+    if (const auto* const lost = std::get_if<NodeUnreachable>(&event))
+        seeds.on_member_gone(lost->node.address);
+}
+
 void SeedJoining::start(TimePoint now) {
     if (!config_.seeds.empty() || retries_for_application()) next_ = now;
 }
@@ -20,17 +50,17 @@ bool SeedJoining::joins_only_once() const {
 
 std::optional<TimePoint> SeedJoining::next_deadline() const {
     if (!next_) return std::nullopt;
-    return std::min(*next_, guard_.second_look().value_or(*next_));
+    return std::min(*next_, reconnector_.next_seed_look().value_or(*next_));
 }
 
 void SeedJoining::on_deadline(OperationContext& context) {
-    if (guard_.take_second_look(context.now)) {
+    if (reconnector_.take_seed_look(context.now)) {
         is_second_look_due_ = true;
         next_ = context.now;
     }
     if (!next_ || context.now < *next_) return;
     const core::NodeContext& node = context.swim.state();
-    if (joins_only_once() && guard_.has_reached_a_seed()) {
+    if (joins_only_once() && (has_reached_a_host_name_ || reconnector_.seeds().has_reached_any())) {
         next_.reset();
     } else if (node.is_leaving || !context.joins.empty()) {
         next_ = context.now + first_pause;

@@ -10,7 +10,7 @@
 // - Without that interval and without healing, all this ends for good once a seed is reached, as
 //   `retry_join` does in Serf and Consul.
 //
-// SeedGuard decides about addresses that may have passed to another cluster.
+// The Reconnector decides about addresses that may have passed to another cluster.
 //
 // Names are looked up anew each time. Nothing happens after a leave or while any join is under way.
 // Each pause varies by a quarter, so that nodes that started together do not dial together. Go has
@@ -20,8 +20,8 @@
 #include <optional>
 
 #include "base/rng.hpp"
+#include "core/sync/reconnector.hpp"
 #include "endpoint/endpoint_config.hpp"
-#include "endpoint/seed_guard.hpp"
 
 namespace memberlist::endpoint {
 
@@ -36,11 +36,13 @@ public:
     // For one attempt with all seeds.
     static constexpr Duration timeout = std::chrono::seconds(30);
 
-    // `config` and `guard` outlive this object.
-    SeedJoining(const EndpointConfig& config, SeedGuard& guard, Rng rng)
-        : config_(config), guard_(guard), rng_(rng) {}
+    // `config` and `reconnector` outlive this object.
+    SeedJoining(const EndpointConfig& config, core::Reconnector& reconnector, Rng rng);
 
     void start(TimePoint now);
+    // `seed`, which need not be a configured one, has led to a member.
+    void on_reached(const std::string& seed);
+    void on_event(const Event& event);
     std::optional<TimePoint> next_deadline() const;
     // Begins a join if it is time for one.
     void on_deadline(OperationContext& context);
@@ -53,11 +55,12 @@ private:
     void rejoin_seeds(OperationContext& context);
 
     const EndpointConfig& config_;
-    SeedGuard& guard_;
+    core::Reconnector& reconnector_;
     Rng rng_;
     std::optional<TimePoint> next_;
     std::size_t attempts_ = 0;                  // those that have lengthened the pause
     std::optional<TimePoint> seed_rejoin_due_;  // only while we have company
+    bool has_reached_a_host_name_ = false;
     bool is_second_look_due_ = false;
 };
 

@@ -54,6 +54,8 @@ Config Config::local() { return with(::memberlist::Config::local()); }
 Result<void> Config::validate() const {
     if (auto untouched = check_untouched(node); !untouched) return untouched;
     if (auto checked = check_tags(*this); !checked) return checked;
+    if (shares_key_or_label && node.has_own_key)
+        return wrong_setting("shares_key_or_label", "true", "false in a cluster that has its own key");
     return check_settings(settings::of_serf, *this);
 }
 

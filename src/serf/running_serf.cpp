@@ -105,7 +105,8 @@ void RunningSerf::start_reconnector(const std::vector<SnapshotMember>& previous)
     LayerConfig layer{.layer = this,
                       .reconnect_interval = config().reconnect_interval,
                       .previous = {},
-                      .has_seeds = has_seeds_};
+                      .has_seeds = has_seeds_,
+                      .trusts_failed_addresses = !config().shares_key_or_label};
     std::vector<std::string> hosts;
     for (const SnapshotMember& member : previous) {
         if (const auto address = SocketAddress::parse(member.address)) {

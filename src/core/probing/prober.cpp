@@ -287,8 +287,22 @@ void Prober::on_stream_ack(const SocketAddress& dialed) {
     context_.note_answer(round_->target, dialed);
 }
 
+// A timer that fires late shows that this host lacks CPU time. The ack may be waiting in our socket,
+// or the member may share the host. Go accuses it all the same (state.go probeNode), and under
+// overload, the gossip of accusations and refutations then feeds the overload. We wait only once,
+// so that a host that keeps stalling still detects crashes.
+bool Prober::postpone_late_verdict(TimePoint now) {
+    const Duration late = now - round_->deadline;
+    if (late <= shortcut_timeout(context_.config) || round_->is_postponed) return false;
+    const Duration wait = std::min(2 * late, 4 * context_.config.probe_interval);
+    round_->verdict_timer = context_.timers.schedule(now + wait, {TimerKind::probe_verdict, round_->seq_no});
+    round_->is_postponed = true;
+    return true;
+}
+
 void Prober::on_verdict_due(TimePoint now, Effects& out) {
     if (!round_) return;
+    if (context_.config.postpones_late_verdicts && postpone_late_verdict(now)) return;
     round_->verdict_timer = context_.schedule_retry(now, {TimerKind::probe_verdict, round_->seq_no});
     const Round round = *round_;
     const std::string name(context_.members[round.target].name());

@@ -73,6 +73,7 @@ private:
         bool packet_refused = false;
         bool stream_refused = false;
         bool helper_refused = false;
+        bool is_postponed = false;  // see postpone_late_verdict()
         TimerId repeat_timer;
         TimerId direct_timer;
         TimerId verdict_timer;
@@ -89,6 +90,7 @@ private:
     void ask_helpers(bool is_repeat, Effects& out);
     bool trusts_refusal_of(const Member& member) const;
     bool has_found_port_closed() const;
+    bool postpone_late_verdict(TimePoint now);
     int health_lost(const Round& round) const;
     void finish_round(TimePoint now, int health_delta, Effects& out);
 

@@ -74,12 +74,17 @@ void FailureRules::confirm_suspicion(TimePoint now, MemberId id, const wire::Sus
     Member& member = context_.members[id];
     if (!member.suspicion->confirm(accuser_id(context_.config.hash_key, suspect.from))) return;
     note_accuser(suspect.from);
+    reschedule_suspicion(id);
+    broadcaster_.broadcast(now, member.name(), suspect);
+}
+
+void FailureRules::reschedule_suspicion(MemberId id) {
+    Member& member = context_.members[id];
     // Scheduled first: a suspicion without a timer would never end.
     const TimerId sooner = context_.timers.schedule(member.suspicion->deadline(),
                                                     {TimerKind::suspicion, static_cast<std::uint64_t>(id)});
     context_.timers.cancel(member.suspicion_timer);
     member.suspicion_timer = sooner;
-    broadcaster_.broadcast(now, member.name(), suspect);
 }
 
 // Go does not look at losses.
@@ -234,6 +239,23 @@ void FailureRules::stop_looking_for(TimePoint now, const wire::Dead& leave, bool
     context_.lost.remove_left(leave.node, leave.incarnation);
 }
 
+// A sound verdict follows a suspicion that gossip has brought to us, too. Any other was reached
+// behind a partition, where the member could not refute it. Go believes it (state.go deadNode).
+bool FailureRules::is_early_verdict(TimePoint now, const Member& member, std::string_view from) const {
+    const SwimConfig& config = context_.config;
+    if (!config.doubt_early_verdicts || config.detect_closed_ports || config.unreachable_first) return false;
+    if (context_.is_self(from) || context_.is_self(member.name())) return false;
+    return member.state == NodeState::alive || now - member.state_changed < timeouts().min / 2;
+}
+
+// If the verdict is right, the others have stopped probing the member, and no confirmation will
+// come. So the member gets only the shortest timeout.
+void FailureRules::doubt_verdict(TimePoint now, MemberId id, const wire::Dead& dead, Effects& out) {
+    on_suspect(now, {.incarnation = dead.incarnation, .node = dead.node, .from = dead.from}, out);
+    context_.members[id].suspicion->shorten_fully();
+    reschedule_suspicion(id);
+}
+
 void FailureRules::on_dead(TimePoint now, const wire::Dead& dead, Effects& out, std::optional<OpId> waiter) {
     const auto id = context_.members.find(dead.node);
     const bool is_graceful = dead.node == dead.from;
@@ -254,6 +276,7 @@ void FailureRules::on_dead(TimePoint now, const wire::Dead& dead, Effects& out, 
         return refutation_.answer(now, dead.from, out);
     }
     if (!believes(member, dead.incarnation, dead.from)) return;
+    if (!is_graceful && is_early_verdict(now, member, dead.from)) return doubt_verdict(now, *id, dead, out);
 
     broadcaster_.broadcast(now, member.name(), dead, waiter);
     context_.counters.count<&Stats::dead_messages>();

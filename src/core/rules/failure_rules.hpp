@@ -53,6 +53,9 @@ public:
 private:
     bool believes(const Member& member, std::uint32_t incarnation, std::string_view from);
     bool is_accusation_of_us_refutable(std::uint32_t incarnation, std::string_view from);
+    bool is_early_verdict(TimePoint now, const Member& member, std::string_view from) const;
+    void doubt_verdict(TimePoint now, MemberId id, const wire::Dead& dead, Effects& out);
+    void reschedule_suspicion(MemberId id);
     void confirm_suspicion(TimePoint now, MemberId id, const wire::Suspect& suspect);
     SuspicionTimeouts timeouts() const;
     // `accuser` is absent if unknown.

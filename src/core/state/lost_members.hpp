@@ -19,16 +19,11 @@
 #include "base/function_ref.hpp"
 #include "base/keyed_hash.hpp"
 #include "base/rng.hpp"
+#include "core/state/attempt.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/time.hpp"
 
 namespace memberlist::core {
-
-enum class LostOrigin : std::uint8_t {
-    this_run,
-    alive_before,   ///< It was alive when the previous run of this node ended.
-    failed_before,  ///< It had failed by then.
-};
 
 struct LostMember {
     std::string name;
@@ -38,11 +33,10 @@ struct LostMember {
     bool has_answered = false;  ///< It has answered us from `address`.
     TimePoint next_try = {};    ///< Not to be tried before then.
     bool has_left = false;      ///< Only in NodeContext::former.
-    LostOrigin origin = LostOrigin::this_run;
-    bool was_alone = false;  ///< The last attempt found it without peers.
-    std::uint32_t tries = 0;
+    AddressOrigin origin = AddressOrigin::failed_member;
+    Attempt attempt{};
 
-    bool is_previous() const { return origin != LostOrigin::this_run; }
+    bool is_previous() const { return origin != AddressOrigin::failed_member; }
 };
 
 class LostMembers {

@@ -38,6 +38,8 @@ public:
 
     // Returns whether `from` is new and still wanted. If so, gossip its accusation.
     bool confirm(AccuserId from);
+    // Makes the timeout `min`, however few confirmations come.
+    void shorten_fully() { timeouts_.max = timeouts_.min; }
 
     TimePoint deadline() const;
     std::uint32_t confirmations() const {

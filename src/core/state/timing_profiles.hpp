@@ -1,5 +1,6 @@
 // The timings of Go's three profiles (Go: config.go DefaultLANConfig, DefaultWANConfig,
-// DefaultLocalConfig). The LAN profile is what a default-constructed Config holds.
+// DefaultLocalConfig). The LAN profile is what a default-constructed Config holds. Our own presets
+// are here too, so that the simulator can use them.
 #pragma once
 
 #include <chrono>
@@ -8,7 +9,7 @@
 
 namespace memberlist::core {
 
-// Both functions expect LAN timings and change only what differs from them.
+// These functions expect LAN timings and change only what differs from them.
 
 inline void use_wan_timing(Config& config) {
     using namespace std::chrono_literals;
@@ -30,6 +31,22 @@ inline void use_local_timing(Config& config) {
     config.probe_timeout = 200ms;
     config.gossip_interval = 100ms;
     config.gossip_to_the_dead_time = 15s;
+}
+
+// Go would lose members at this pace. We do not, because of the measures in docs/packet-loss.md.
+inline void use_fast_timing(Config& config) {
+    using namespace std::chrono_literals;
+    config.probe_interval = 200ms;
+    config.probe_timeout = 100ms;
+    config.gossip_interval = 50ms;
+    config.doubt_early_verdicts = true;  // even a short partition leaves stale verdicts now
+}
+
+inline void use_own_cluster(Config& config) {
+    config.has_own_key = config.require_label = config.doubt_early_verdicts = true;
+    // Otherwise, a crashed member at a new address stays out until it is forgotten.
+    if (config.dead_node_reclaim_time == Duration::zero())
+        config.dead_node_reclaim_time = std::chrono::seconds(1);
 }
 
 }  // namespace memberlist::core

@@ -4,13 +4,6 @@
 
 namespace memberlist::core {
 
-Error staying_apart_from(const SocketAddress& address) {
-    return {Errc::refused_by_policy,
-            "the node there may belong to another cluster by now; if it belongs to ours, call join() or run "
-            "'memberlist-agent join " +
-                address.to_string() + "'"};
-}
-
 ClusterCheck::ClusterCheck(const NodeContext& context, std::string name, const SocketAddress& address)
     : context_(context), name_(std::move(name)), address_(address), had_peers_(context.has_company()) {
     if (had_peers_) return;
@@ -26,11 +19,16 @@ std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
         if (const auto address = context_.address_in(node.address.bytes, node.port)) read(node, *address);
     }
     if (next_ < reply.nodes.size()) return std::nullopt;
-    if (lists_our_side_ || oldest_witness_ <= latest_loss_) return LookVerdict::ours;
-    if (!lists_known_) return LookVerdict::foreign;
-    if (context_.layer != nullptr && !lists_our_name_ && context_.layer->is_remembered_in(reply.user_state))
+    remembers_us_ = context_.layer != nullptr && lists_known_ && !lists_our_name_ &&
+                    context_.layer->is_remembered_in(reply.user_state);
+    return verdict();
+}
+
+LookVerdict ClusterCheck::verdict() const {
+    if (lists_our_side_ || (latest_loss_ && oldest_witness_ <= *latest_loss_) || remembers_us_)
         return LookVerdict::ours;
-    if (had_peers_ && is_peer_alone()) return LookVerdict::alone;
+    if (!lists_known_) return LookVerdict::foreign;
+    if (had_peers_ && next_ == 1) return LookVerdict::alone;
     return lists_strangers_ ? LookVerdict::ambiguous : LookVerdict::ours;
 }
 
@@ -52,7 +50,7 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
     } else if (context_.former.contains(node.name, address)) {
         lists_known_ = true;
         const LostMember& former = *context_.former.find(node.name);
-        if (!former.has_left) latest_loss_ = std::max(latest_loss_, former.lost);
+        if (!former.has_left) latest_loss_ = std::max(latest_loss_.value_or(former.lost), former.lost);
     } else if (is_in_table || context_.lost.contains(node.name, address) ||
                (node.name == name_ && address == address_)) {
         lists_known_ = true;
@@ -61,18 +59,16 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
     }
 }
 
-// A failed member whose address the node lists is in its cluster already, or has been replaced. Any
-// other one may be behind a partition. We give these up only for a cluster that has some of our
-// members, and only once we have stopped gossiping to them. Serf's members would go on dialing
-// us, so with Serf, that cluster must have one of the members that failed.
-bool ClusterCheck::would_make_us_a_bridge() const {
-    if (had_peers_ || context_.has_company()) return true;
-    if (unlisted_failed_.empty()) return false;
-    const bool has_healing = context_.config.heal_interval > Duration::zero();
-    const bool is_familiar = has_healing ? lists_known_ : latest_loss_ != TimePoint::min();
-    return !is_familiar || std::ranges::any_of(context_.members.all(), [&](MemberId id) {
+Findings ClusterCheck::findings() const {
+    const auto is_omitted = [&](MemberId id) {
         return id != context_.self && unlisted_failed_.contains(context_.members[id].address());
-    });
+    };
+    return {.verdict = verdict(),
+            .is_alone = next_ == 1,
+            .had_peers = had_peers_,
+            .lists_failed = latest_loss_.has_value(),
+            .omits_failed = !unlisted_failed_.empty(),
+            .omits_recently_failed = !had_peers_ && std::ranges::any_of(context_.members.all(), is_omitted)};
 }
 
 }  // namespace memberlist::core

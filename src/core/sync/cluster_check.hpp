@@ -1,4 +1,4 @@
-// ClusterCheck: decides whether a node that we look at belongs to our cluster.
+// ClusterCheck: reads the member list of a node that we look at, for decide_join().
 //
 // A departed member's address may now belong to another node, even to one with the same name, and
 // several hosts may have moved to another cluster together. The node belongs to our cluster if the
@@ -14,23 +14,9 @@
 #include <string>
 
 #include "core/state/node_context.hpp"
+#include "core/sync/join_rule.hpp"
 
 namespace memberlist::core {
-
-enum class LookVerdict : std::uint8_t {
-    ours,       ///< The node belongs to our cluster.
-    alone,      ///< A member that we knew, without peers. It may be about to join another cluster.
-    ambiguous,  ///< It lists strangers beside members that we knew.
-    foreign,    ///< It lists nobody that we knew.
-    refused,    ///< It accepted the stream but not our push/pull: its key or label may differ.
-    no_answer,  ///< Nobody answered.
-};
-
-// Time for a node that has just started to join its own cluster.
-inline constexpr Duration settling_time = std::chrono::seconds(15);
-
-// Why we do not join the node at `address`, and how an operator can.
-Error staying_apart_from(const SocketAddress& address);
 
 class ClusterCheck {
 public:
@@ -44,11 +30,10 @@ public:
 
     // --- once there is a verdict ---
     bool lists_us_as_alive() const { return lists_us_as_alive_; }
-    bool is_peer_alone() const { return next_ == 1; }
-    // Whether other members of ours could follow us into the node's cluster if we joined it.
-    bool would_make_us_a_bridge() const;
+    Findings findings() const;
 
 private:
+    LookVerdict verdict() const;
     void read(const wire::PushNodeState& node, const SocketAddress& address);
 
     const NodeContext& context_;
@@ -60,9 +45,10 @@ private:
     // Since when we have had a member that the node lists as dead, and when we last lost one that
     // it lists.
     TimePoint oldest_witness_ = TimePoint::max();
-    TimePoint latest_loss_ = TimePoint::min();
+    std::optional<TimePoint> latest_loss_;
     bool lists_us_as_alive_ = false;
     bool lists_our_name_ = false;
+    bool remembers_us_ = false;
     bool lists_our_side_ = false;
     bool lists_known_ = false;
     bool lists_strangers_ = false;

@@ -11,6 +11,17 @@ namespace {
 // Attempts per lost member and interval, by all members together that miss it.
 constexpr std::size_t attempts_per_lost_member = 2;
 
+// Why we do not join the node at `address`, and how an operator can, once and for good.
+Error staying_apart_from(const SocketAddress& address) {
+    return {
+        Errc::refused_by_policy,
+        "the node there may belong to another cluster by now; if it belongs to ours, call join() or run "
+        "'memberlist-agent join " +
+            address.to_string() +
+            "'; a cluster with a key of its own needs no such help: use Config::own_cluster() or has_own_key "
+            "(--own-cluster, --has-own-key)"};
+}
+
 }  // namespace
 
 // --- the list ------------------------------------------------------------------------------------
@@ -18,6 +29,7 @@ constexpr std::size_t attempts_per_lost_member = 2;
 void Reconnector::attach(TimePoint now, const LayerConfig& config) {
     interval_ = config.reconnect_interval;
     has_seeds_ = config.has_seeds;
+    trusts_failed_addresses_ = config.trusts_failed_addresses;
     context_.lost = LostMembers(context_.config.lost_members_max, context_.config.hash_key);
     // Seeds get a head start. Usually they name all previous members, and none has to be dialed.
     TimePoint due = now + (has_seeds_ ? 1s : 0s);
@@ -25,14 +37,14 @@ void Reconnector::attach(TimePoint now, const LayerConfig& config) {
     for (const PreviousMember& member : config.previous) {
         if (context_.lost.size() == context_.config.lost_members_max) break;
         if (context_.members.find(member.name) || (member.has_failed && !member.has_answered)) continue;
-        context_.lost.add(
-            {.name = member.name,
-             .address = member.address,
-             .lost = now,
-             .has_answered = member.has_answered,
-             .next_try = due,
-             .origin = member.has_failed ? LostOrigin::failed_before : LostOrigin::alive_before},
-            context_.rng);
+        context_.lost.add({.name = member.name,
+                           .address = member.address,
+                           .lost = now,
+                           .has_answered = member.has_answered,
+                           .next_try = due,
+                           .origin = member.has_failed ? AddressOrigin::failed_in_snapshot
+                                                       : AddressOrigin::alive_in_snapshot},
+                          context_.rng);
         due += Duration(1);  // keeps their order
     }
 }
@@ -43,8 +55,8 @@ void Reconnector::forget_the_long_lost(TimePoint now) {
     if (context_.layer == nullptr) return context_.lost.remove_lost_before(oldest);
     context_.lost.remove_if([&](const LostMember& lost) {
         // A member that was alive may have left while we were down.
-        const bool is_done =
-            lost.origin == LostOrigin::alive_before && !is_urgent(lost) && !open_checks_.contains(lost.name);
+        const bool is_done = lost.origin == AddressOrigin::alive_in_snapshot && !is_urgent(lost) &&
+                             !open_checks_.contains(lost.name);
         return is_done || is_given_up(lost);
     });
 }
@@ -54,6 +66,7 @@ bool Reconnector::is_given_up(const LostMember& lost) const {
 }
 
 void Reconnector::on_joined_alone() {
+    if (our_side().trust != Trust::nowhere) return;
     const auto is_stranger = [&](MemberId id) {
         const Member& member = context_.members[id];
         return id != context_.self && !context_.former.contains(member.name(), member.address());
@@ -86,7 +99,8 @@ void Reconnector::take_turn(TimePoint now, Effects& out) {
 }
 
 bool Reconnector::is_urgent(const LostMember& lost) const {
-    return lost.was_alone || (lost.is_previous() && (lost.tries == 0 || !context_.has_company()));
+    return lost.attempt.is_waiting() ||
+           (lost.is_previous() && (lost.attempt.is_untried() || !context_.has_company()));
 }
 
 // The attempts begin one after the other, because the first that succeeds usually spares the rest.
@@ -102,7 +116,7 @@ void Reconnector::on_urgent_due(TimePoint now, Effects& out) {
     if (next == nullptr) return;
     if (next->next_try > now) return wake_at(next->next_try);
     wake_at(now + shortcut_timeout(context_.config));
-    if (!is_joining_) try_member(now, *context_.lost.find(next->name), out);
+    if (!open_join_) try_member(now, *context_.lost.find(next->name), out);
 }
 
 void Reconnector::wake_at(TimePoint time) {
@@ -112,7 +126,6 @@ void Reconnector::wake_at(TimePoint time) {
 
 // Returns false if the member is not worth a dial; it may be forgotten then.
 bool Reconnector::try_member(TimePoint now, LostMember& lost, Effects& out) {
-    ++lost.tries;
     lost.next_try = now + pause_after(now, lost);
     // Typically the lost member itself, restarted under another name.
     const Member* const heir = context_.members.find_live(lost.address);
@@ -121,7 +134,10 @@ bool Reconnector::try_member(TimePoint now, LostMember& lost, Effects& out) {
         context_.lost.remove(lost.name);
         return false;
     }
-    if (heir != nullptr) return false;
+    if (heir != nullptr) {
+        lost.attempt.on_look_over();
+        return false;
+    }
     context_.counters.count<&Stats::heal_attempts>();
     context_.log.debug("Trying to find a lost member again",
                        {{"node", lost.name}, {"address", lost.address}});
@@ -135,84 +151,142 @@ Duration Reconnector::pause_after(TimePoint now, const LostMember& lost) {
     constexpr int pauses_per_absence = 20;
     constexpr Duration pause_max = std::chrono::minutes(5);
     if (lost.is_previous() && !context_.has_company())
-        return jittered(Backoff().after(lost.tries), context_.rng);
+        return jittered(Backoff().after(lost.attempt.looks() + 1), context_.rng);
     if (context_.layer != nullptr) return interval_;
     return std::max(interval_, std::min((now - lost.lost) / pauses_per_absence, pause_max));
 }
 
 // --- what an attempt has found -------------------------------------------------------------------
 
+OurSide Reconnector::our_side() const {
+    const Credentials checked = credentials_();
+    Trust trust = Trust::nowhere;
+    if (trusts_failed_addresses_ && (checked.key || checked.label)) trust = Trust::failed_members;
+    // The key covers the label, which is part of what it authenticates.
+    if (context_.config.has_own_key && checked.key) trust = Trust::everywhere;
+    return {.trust = trust,
+            .has_company = context_.has_company(),
+            .has_seeds = has_seeds_,
+            .heals = context_.config.heal_interval > Duration::zero()};
+}
+
 void Reconnector::on_checked(TimePoint now, const StartPushPull& check, LookVerdict verdict, Effects& out) {
     open_checks_.erase(check.name);
     LostMember* const lost = context_.lost.find(check.name);
     // Only first attempts follow each other without a pause, as in Go.
-    wake_at(lost != nullptr && lost->tries == 1 ? now : now + shortcut_timeout(context_.config));
+    wake_at(lost != nullptr && lost->attempt.is_untried() ? now : now + shortcut_timeout(context_.config));
     if (lost == nullptr || lost->address != check.to || context_.is_leaving || is_given_up(*lost)) return;
-    if (!may_join(*lost, verdict)) return stay_apart(now, *lost, verdict);
-    const auto is_untried = [&](const LostMember& other) {
-        return other.is_previous() &&
-               (other.tries == 0 || (other.tries == 1 && open_checks_.contains(other.name)));
+    const JoinDecision decision = decide_join(lost->origin, {verdict}, our_side(), lost->attempt.stage(now));
+    if (decision == JoinDecision::stay_apart) {
+        stay_apart(now, *lost, verdict);
+    } else if (decision == JoinDecision::look_again) {
+        lost->next_try = lost->attempt.wait_until(now + std::min(interval_, settling_time));
+    } else {
+        join(now, *lost, decision, out);
+    }
+}
+
+// Another attempt may change the decision. This one then keeps its stage, and looks again.
+void Reconnector::join(TimePoint now, LostMember& lost, JoinDecision decision, Effects& out) {
+    const bool is_last_resort = decision == JoinDecision::join_as_last_resort;
+    const auto is_untried = [](const LostMember& any) {
+        return any.is_previous() && any.attempt.is_untried();
     };
-    const bool is_last_resort = verdict == LookVerdict::foreign;
-    // Another attempt may change the verdict, so this one does not count.
-    if (is_joining_ || (is_last_resort && std::ranges::any_of(context_.lost.all(), is_untried))) {
-        --lost->tries;
-        if (!is_last_resort) lost->next_try = now;
+    if (is_last_resort && (open_join_ || std::ranges::any_of(context_.lost.all(), is_untried))) return;
+    if (open_join_) {
+        lost.next_try = now;
         return;
     }
-    lost->was_alone = false;
+    lost.attempt.on_look_over();
     context_.log.info(is_last_resort ? "No previous member was found; joining the node at the address of one"
                                      : "Found a lost member again",
-                      {{"node", check.name}, {"address", check.to}});
-    out.push(StartPushPull{check.to, check.name, PushPullPurpose::reconnect});
-    is_joining_ = true;
-    is_join_doubtful_ = verdict != LookVerdict::ours && verdict != LookVerdict::alone;
+                      {{"node", lost.name}, {"address", lost.address}});
+    out.push(StartPushPull{lost.address, lost.name, PushPullPurpose::reconnect});
+    open_join_ = decision;
 }
 
 void Reconnector::on_join_over() {
-    is_joining_ = false;
+    const JoinDecision decision = std::exchange(open_join_, std::nullopt).value_or(JoinDecision::join);
     // If this is another cluster, we must not lead the other members of the previous run into it.
-    if (is_join_doubtful_ && context_.has_company())
+    if (decision != JoinDecision::join && context_.has_company())
         context_.lost.remove_if([](const LostMember& lost) { return lost.is_previous(); });
 }
 
-// A node that has only its snapshot cannot know who has joined its cluster meanwhile. If it has no
-// seeds either, and has found nobody, it takes whoever is at a member's address, as Go always does.
-bool Reconnector::may_join(const LostMember& lost, LookVerdict verdict) const {
-    const bool has_only_snapshot = lost.is_previous() && !context_.has_company();
-    switch (verdict) {
-        case LookVerdict::ours: return true;
-        case LookVerdict::alone: return lost.was_alone || (lost.is_previous() && lost.tries == 1);
-        case LookVerdict::ambiguous: return has_only_snapshot;
-        case LookVerdict::foreign:
-            return has_only_snapshot && !has_seeds_ && lost.origin == LostOrigin::alive_before &&
-                   lost.tries == 2;
-        case LookVerdict::refused:
-        case LookVerdict::no_answer: break;
-    }
-    return false;
-}
-
 void Reconnector::stay_apart(TimePoint now, LostMember& lost, LookVerdict verdict) {
-    // A node without peers may have just restarted for another cluster.
-    lost.was_alone = verdict == LookVerdict::alone;
-    if (lost.was_alone) lost.next_try = now + std::min(interval_, settling_time);
-    if (verdict == LookVerdict::no_answer || is_urgent(lost)) return;
+    // After a restart, the other members of the snapshot and the last resort are still to come.
+    const bool is_too_early_to_say =
+        lost.is_previous() && lost.attempt.is_untried() && !context_.has_company();
+    lost.attempt.on_look_over();
+    if (verdict == LookVerdict::no_answer || is_too_early_to_say) return;
     // An attempt costs a stranger its state or a line in its log, so all our members together try
     // as rarely as two would. Not too rarely: the others may be Go nodes, and the stranger a proxy.
     const auto shares = static_cast<std::int64_t>(context_.members.live_count() / attempts_per_lost_member);
     if (shares > 1)
         lost.next_try = now + std::min<Duration>(pause_after(now, lost) * shares, std::chrono::hours(1));
-    if (verdict == LookVerdict::foreign) {
-        context_.log.info("The address of a lost member now belongs to a node of another cluster",
-                          {{"node", lost.name}, {"address", lost.address}});
+    say_why_apart(now, lost, verdict);
+}
+
+// Addresses are reused every day. That is worth a warning only if the cluster there may be ours, or
+// if it keeps this node alone.
+void Reconnector::say_why_apart(TimePoint now, const LostMember& lost, LookVerdict verdict) {
+    if (verdict != LookVerdict::ambiguous && context_.has_company()) {
+        if (verdict == LookVerdict::foreign)
+            context_.log.info("The address of a lost member now belongs to a node of another cluster",
+                              {{"node", lost.name}, {"address", lost.address}});
+        return;
     }
-    // One line stands for all members that were lost before it.
-    if (verdict != LookVerdict::ambiguous || lost.lost <= advised_) return;
-    advised_ = now;
-    context_.log.warn(
-        "not joining the lost member {node} at {address}: {error}",
-        {{"node", lost.name}, {"address", lost.address}, {"error", staying_apart_from(lost.address)}});
+    // One line stands for all members that were lost before it. A restarting node can break off a
+    // push/pull, and that must not use up the line with the remedy.
+    const bool is_refused = verdict == LookVerdict::refused;
+    TimePoint& warned = is_refused ? warned_of_refusal_ : advised_;
+    if (lost.lost <= warned) return;
+    warned = now;
+    const Error why =
+        is_refused
+            ? Error{Errc::join_refused,
+                    "the address accepts connections, but not our push/pull; do the key and the label match?"}
+            : staying_apart_from(lost.address);
+    context_.log.warn("not joining the lost member {node} at {address}: {error}",
+                      {{"node", lost.name}, {"address", lost.address}, {"error", why}});
+}
+
+// --- seeds ---------------------------------------------------------------------------------------
+
+// If any answer would do, the look would only cost a push/pull.
+bool Reconnector::needs_look(const SocketAddress& seed) const {
+    return seeds_.may_be_reused(seed) && our_side().trust != Trust::everywhere;
+}
+
+Result<void> Reconnector::on_seed_checked(TimePoint now, const SocketAddress& address,
+                                          const Findings& found) {
+    SeedAddresses::Seed& seed = seeds_.at(address);
+    const bool has_failed = std::ranges::any_of(context_.lost.all(), [&](const LostMember& lost) {
+        return lost.address == address && lost.has_answered &&
+               lost.origin != AddressOrigin::alive_in_snapshot && !is_given_up(lost);
+    });
+    const AddressOrigin origin = has_failed ? AddressOrigin::failed_seed : AddressOrigin::former_seed;
+    const JoinDecision decision = decide_join(origin, found, our_side(), seed.attempt.stage(now));
+    if (decision == JoinDecision::look_again) {
+        const TimePoint settled = seed.attempt.wait_until(now + settling_time);
+        next_seed_look_ = std::min(settled, next_seed_look_.value_or(settled));
+        return Error{Errc::refused_by_policy, "it may be in another cluster, so this node looks again first"};
+    }
+    seed.attempt.on_look_over();
+    if (decision != JoinDecision::stay_apart) return {};
+    Error error = staying_apart_from(address);
+    // A node that is alone logs the failure of the whole join, and a lost member has its own line.
+    const bool has_other_line =
+        !context_.has_company() || (has_failed && found.verdict == LookVerdict::ambiguous);
+    if (!has_other_line && !std::exchange(seed.has_warning, true))
+        context_.log.warn("not joining the seed {address}: {error}",
+                          {{"address", address}, {"error", error}});
+    return error;
+}
+
+bool Reconnector::take_seed_look(TimePoint now) {
+    if (!next_seed_look_ || now < *next_seed_look_) return false;
+    next_seed_look_.reset();
+    return true;
 }
 
 }  // namespace memberlist::core

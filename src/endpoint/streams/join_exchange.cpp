@@ -50,9 +50,9 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
 
 Next JoinExchange::check_cluster(TimePoint now, const wire::PushPull& remote) {
     if (!cluster_check_) cluster_check_.emplace(swim_.state(), "", attempt_.to);
-    const auto verdict = cluster_check_->advance(remote);
-    if (!verdict) return Next::more;
-    joins_.on_look(attempt_, guard_.judge(now, attempt_.to, *verdict, *cluster_check_),
+    if (!cluster_check_->advance(remote)) return Next::more;
+    joins_.on_look(attempt_,
+                   swim_.reconnector().on_seed_checked(now, attempt_.to, cluster_check_->findings()),
                    cluster_check_->lists_us_as_alive());
     return Next::finish;
 }
@@ -81,7 +81,7 @@ bool JoinExchange::is_check_through_proxy() const {
 }
 
 void JoinExchange::on_failure(StreamHandle& stream, const Error& error) {
-    if (is_doubted_) guard_.on_look_failed(attempt_.to);
+    if (is_doubted_) swim_.reconnector().on_seed_silent(attempt_.to);
     // Another backend may be down, which says nothing about the one that answered.
     if (is_check_through_proxy()) return joins_.on_joined(attempt_);
     joins_.on_failure(attempt_, error,

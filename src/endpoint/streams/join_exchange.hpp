@@ -2,26 +2,23 @@
 //
 // Where the reply does not prove that the peer lists us, the exchange waits until the peer has
 // ended the stream: by then it has merged what we told it. The join then goes on with another
-// exchange, on a stream of its own. If the SeedGuard doubts the address, the first exchange only
+// exchange, on a stream of its own. If the Reconnector doubts the address, the first exchange only
 // fetches the table there.
 #pragma once
 
 #include "core/swim.hpp"
 #include "endpoint/join_operations.hpp"
-#include "endpoint/seed_guard.hpp"
 #include "endpoint/streams/conversation.hpp"
 
 namespace memberlist::endpoint {
 
 class JoinExchange final : public Conversation {
 public:
-    // `swim`, `effects`, `joins` and `guard` outlive this object.
-    JoinExchange(core::Swim& swim, core::Effects& effects, JoinOperations& joins, SeedGuard& guard,
-                 JoinAttempt attempt)
+    // `swim`, `effects` and `joins` outlive this object.
+    JoinExchange(core::Swim& swim, core::Effects& effects, JoinOperations& joins, JoinAttempt attempt)
         : swim_(swim),
           effects_(effects),
           joins_(joins),
-          guard_(guard),
           attempt_(std::move(attempt)),
           merge_(attempt_.step != JoinStep::check, StreamRole::dialed) {}
 
@@ -40,10 +37,9 @@ private:
     core::Swim& swim_;
     core::Effects& effects_;
     JoinOperations& joins_;
-    SeedGuard& guard_;
     JoinAttempt attempt_;  // this one; while we wait for the peer to merge, the next one
     core::TableMerge merge_;
-    const bool is_doubted_ = attempt_.is_unasked && guard_.needs_look(attempt_.to);
+    const bool is_doubted_ = attempt_.is_unasked && swim_.reconnector().needs_look(attempt_.to);
     std::optional<core::ClusterCheck> cluster_check_;
     std::optional<TimePoint> connected_;
 };

@@ -153,7 +153,7 @@ Result<std::vector<std::string>> parse_seeds(const std::string& text, std::uint1
 
 Result<Config> parse_profile(const std::string& text) {
     const Choice<Config> profiles[] = {
-        {"lan", Config::lan()}, {"wan", Config::wan()}, {"local", Config::local()}};
+        {"lan", Config::lan()}, {"wan", Config::wan()}, {"local", Config::local()}, {"fast", Config::fast()}};
     return one_of(profiles, text);
 }
 

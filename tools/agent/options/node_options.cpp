@@ -80,6 +80,10 @@ OptionRows address_options(const std::function<std::uint16_t()>& port,
 OptionRows node_options() {
     const auto read_meta = [](const std::string& path) { return read_meta_file(path); };
     const auto use_tcp_pings = [](Options& to, bool yes) { to.config.disable_tcp_pings = !yes; };
+    const auto use_own_cluster = [](Options& to, const std::string&) {
+        to.is_own_cluster = true;
+        return Result<void>();
+    };
     return {
         {"Encryption", "--encrypt,--secret-key,--key", takes("BASE64", parse_keyring, &Config::keyring),
          "Key of 16, 24 or 32 bytes, for AES-128, -192 or -256. Other users of this host can see it on the "
@@ -88,6 +92,10 @@ OptionRows node_options() {
         {"Encryption", "--keys-file", takes_file(keyring_from_lines, &Config::keyring, &Options::keys_file),
          "Read the encryption keys from this file, one per line. The first one encrypts; SIGHUP rereads it",
          {.is_common = true, .excludes = {"--encrypt"}}},
+        {"Encryption", "--own-cluster", {"", use_own_cluster},
+         "Promise that no other cluster has this --label and key, so that the members always reunite. It implies "
+         "--has-own-key, --doubt-early-verdicts true, --dead-node-reclaim-time 1s and --incarnation clock. Never "
+         "use it in another program's cluster", {.excludes = {"--consul"}}},
 
         // Serf uses the metadata, and repeats its messages itself.
         {"Messages", "--meta,--metadata", takes("TEXT", parse_meta, &Options::meta),

@@ -7,6 +7,7 @@
 #include "agent/options/option_row.hpp"
 #include "agent/options/option_sources.hpp"
 #include "agent/system/error_output.hpp"
+#include "api/settings.hpp"
 #include "cli/arguments.hpp"
 #include "cli/parser.hpp"
 #include "files/standard_streams.hpp"
@@ -95,6 +96,23 @@ ExitCode print_text(const std::string& text) {
     return ExitCode::success;
 }
 
+// Options that were given take precedence over the preset.
+Result<void> complete_own_cluster(Options& options) {
+    if (!options.is_own_cluster) return {};
+    Config& config = options.config;
+    if (config.label.empty())
+        return Error{Errc::invalid_argument,
+                     "--own-cluster requires --label; without one, use --has-own-key"};
+    if (config.keyring == nullptr || config.keyring->empty())
+        return Error{Errc::invalid_argument, "--own-cluster requires a key, such as that of --keys-file"};
+    const Config preset = Config::own_cluster(config.label, {}, config);
+    for (const Setting<Config>& row : settings::of_node) {
+        if (!options.is_given(row.name)) row.set(config, row.get(preset));
+    }
+    if (!options.is_given("first_incarnation")) config.first_incarnation = preset.first_incarnation;
+    return {};
+}
+
 Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
     Options options = std::move(parsed.options);
     if (!options.is_given("name")) options.config.name = os::host_name();
@@ -108,6 +126,7 @@ Result<Options> complete(const CLI::App& app, ParsedOptions& parsed) {
     if (auto checked = complete_serf(options); !checked) return checked.error();
     if (auto checked = complete_transport(options); !checked) return checked.error();
     if (auto checked = complete_sources(app, options); !checked) return checked.error();
+    if (auto checked = complete_own_cluster(options); !checked) return checked.error();
     return options;
 }
 

@@ -47,6 +47,7 @@ struct Options {
     std::string refuse_merge;  ///< Reason for refusing every join; empty: joins are accepted.
     std::uint32_t broadcasts = 0;
     std::optional<Duration> stats_every;
+    bool is_own_cluster = false;
     bool leaves_on_terminate = true;
     bool leaves_on_interrupt = true;
     std::vector<std::string> tables;

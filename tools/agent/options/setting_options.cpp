@@ -61,7 +61,7 @@ OptionRow option_of(const Setting<Owner>& row, const std::string& flag) {
 // ", wan 5s", for each profile that has a default of its own.
 std::string other_defaults(const Setting<Config>& row) {
     std::string text;
-    for (const char* const profile : {"wan", "local"}) {
+    for (const char* const profile : {"wan", "local", "fast"}) {
         const std::uint64_t value = row.get(parse_profile(profile).value());
         if (value != row.get(Config::lan()))
             text += std::string(", ") + profile + ' ' + value_text(row)(value);
@@ -102,11 +102,12 @@ Result<void> use_table(Options& to, const std::string& name) {
 }  // namespace
 
 OptionRows setting_options() {
-    OptionRows rows{{"Timing",
-                     "--profile",
-                     {"PROFILE", use_profile, "lan"},
-                     "Defaults for the timing: lan, wan or local",
-                     {.is_common = true}}};
+    OptionRows rows{
+        {"Timing",
+         "--profile",
+         {"PROFILE", use_profile, "lan"},
+         "Defaults for the timing: lan, wan, local or fast. With fast, a pause of 1.5 s counts as a failure",
+         {.is_common = true}}};
     for (const Setting<Config>& row : settings::of_node) {
         rows.push_back(option_of(row, flag_of(row.name)));
         rows.back().value.usual += other_defaults(row);

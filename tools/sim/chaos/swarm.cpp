@@ -149,6 +149,12 @@ Swarm::Swarm(Rng rng, std::size_t nodes) {
     config.swim.prefer_responsive_helpers = one_in(4, rng);
     config.swim.extend_suspicions_on_loss = one_in(4, rng);
     if (one_in(5, rng)) config.swim.ignores_hearsay = false;
+    if (!key.empty() && one_in(2, rng)) core::use_own_cluster(config.swim);
+    if (config.swim.probe_timeout == core::SwimConfig().probe_timeout && one_in(4, rng)) {
+        core::use_fast_timing(config.swim);
+        calm_between_zones.delay = std::min<Duration>(calm_between_zones.delay, 25ms);  // its limit
+    }
+    config.swim.detect_closed_ports = one_in(4, rng);
 }
 
 void Swarm::configure(endpoint::EndpointConfig& node, Rng& rng) const {
@@ -173,6 +179,8 @@ std::string Swarm::to_string() const {
     if (config.swim.prefer_responsive_helpers) text += ", responsive helpers";
     if (config.swim.extend_suspicions_on_loss) text += ", extended suspicions";
     if (!config.swim.ignores_hearsay) text += ", trusts hearsay";
+    if (config.swim.has_own_key) text += ", own cluster";
+    if (config.swim.detect_closed_ports) text += ", closed ports";
     if (has_delegate) text += ", delegate";
     if (has_seeds) text += ", seeds";
     if (zones > 1) {

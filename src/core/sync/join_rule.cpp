@@ -1,0 +1,49 @@
+#include "core/sync/join_rule.hpp"
+
+namespace memberlist::core {
+
+namespace {
+
+// A failed member whose address the node lists is in its cluster already, or has been replaced. Any
+// other one may be behind a partition. We give these up only for a cluster that has some of our
+// members, and only once we have stopped gossiping to them. Serf's members would go on dialing
+// us, so without healing, that cluster must have one of the members that failed.
+bool could_others_follow(const Findings& found, const OurSide& us) {
+    if (us.has_company || found.had_peers) return true;
+    const bool is_familiar = us.heals ? found.verdict != LookVerdict::foreign : found.lists_failed;
+    return found.omits_failed && (!is_familiar || found.omits_recently_failed);
+}
+
+}  // namespace
+
+JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurSide& us, AttemptStage stage) {
+    using enum AddressOrigin;
+    if (found.verdict == LookVerdict::refused || found.verdict == LookVerdict::no_answer)
+        return JoinDecision::stay_apart;
+    if (found.verdict == LookVerdict::ours || us.trust == Trust::everywhere) return JoinDecision::join;
+    const bool has_failed = origin == failed_member || origin == failed_in_snapshot || origin == failed_seed;
+    if (has_failed && us.trust == Trust::failed_members) return JoinDecision::join;
+
+    const JoinDecision once_settled =
+        stage == AttemptStage::settled ? JoinDecision::join : JoinDecision::look_again;
+    // The operator has named this address, so we join unless that could merge two clusters.
+    if (origin == failed_seed || origin == former_seed)
+        return found.is_alone || !could_others_follow(found, us) ? once_settled : JoinDecision::stay_apart;
+
+    // A node without peers may have just restarted for another cluster. But if we have just
+    // restarted, too, our whole cluster probably has.
+    const bool is_from_snapshot = origin != failed_member;
+    if (found.verdict == LookVerdict::alone)
+        return is_from_snapshot && stage == AttemptStage::first_look ? JoinDecision::join : once_settled;
+
+    // There are strangers. Only a node that has nothing but its snapshot has an excuse: it cannot
+    // know who has joined its cluster meanwhile.
+    if (!is_from_snapshot || us.has_company) return JoinDecision::stay_apart;
+    if (found.verdict == LookVerdict::ambiguous) return JoinDecision::join_in_doubt;
+    // If it has no seeds either, it takes whoever is at a member's address once, as Go always does.
+    if (!us.has_seeds && origin == alive_in_snapshot && stage == AttemptStage::second_look)
+        return JoinDecision::join_as_last_resort;
+    return JoinDecision::stay_apart;
+}
+
+}  // namespace memberlist::core

@@ -1,0 +1,58 @@
+// decide_join(): whether we may join the node at an address, although nobody has asked us to.
+//
+// The address may have passed to another cluster, and a wrong merge destroys data, so we stay apart
+// when in doubt. docs/guide/rejoining.md has the same rules for users. Go's Serf joins whoever is at
+// a failed member's address (serf.go reconnect), and Go's memberlist joins nobody unasked.
+#pragma once
+
+#include "core/state/attempt.hpp"
+
+namespace memberlist::core {
+
+enum class LookVerdict : std::uint8_t {
+    ours,       ///< The node belongs to our cluster.
+    alone,      ///< A member that we knew, without peers. It may be about to join another cluster.
+    ambiguous,  ///< It lists strangers beside members that we knew.
+    foreign,    ///< It lists nobody that we knew.
+    refused,    ///< It accepted the stream but not our push/pull: its key or label may differ.
+    no_answer,  ///< Nobody answered.
+};
+
+// What the member list at the address has shown. All but the verdict matter only for seeds.
+struct Findings {
+    LookVerdict verdict = LookVerdict::no_answer;
+    bool is_alone = false;               ///< It lists only itself, under whatever name.
+    bool had_peers = false;              ///< We had some when the list arrived.
+    bool lists_failed = false;           ///< It lists a member that has failed here.
+    bool omits_failed = false;           ///< It lists nobody at the address of such a member.
+    bool omits_recently_failed = false;  ///< The same for one that still gets our gossip.
+};
+
+// Where an answer is proof enough, because only our cluster could have given it.
+enum class Trust : std::uint8_t {
+    nowhere,
+    failed_members,  ///< Serf with a key or a label, whose Go members would join there anyway.
+    everywhere,      ///< Config::has_own_key.
+};
+
+struct OurSide {
+    Trust trust = Trust::nowhere;
+    bool has_company = false;
+    bool has_seeds = false;
+    bool heals = false;  ///< Config::heal_interval is not zero.
+};
+
+enum class JoinDecision : std::uint8_t {
+    join,
+    join_in_doubt,        ///< And then forget the other members of the snapshot.
+    join_as_last_resort,  ///< The same, but only once each of those has had its first look.
+    look_again,           ///< After `settling_time`.
+    stay_apart,
+};
+
+// Time for a node that has just started to join its own cluster.
+inline constexpr Duration settling_time = std::chrono::seconds(15);
+
+JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurSide& us, AttemptStage stage);
+
+}  // namespace memberlist::core

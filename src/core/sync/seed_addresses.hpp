@@ -1,0 +1,54 @@
+// SeedAddresses: which of the seeds' IP addresses may have passed to another cluster. Part of the
+// Reconnector. A host name has no entry, because what it resolves to is the operator's word.
+#pragma once
+
+#include <algorithm>
+#include <map>
+
+#include "core/state/attempt.hpp"
+#include "memberlist/address.hpp"
+
+namespace memberlist::core {
+
+class SeedAddresses {
+public:
+    enum class History : std::uint8_t {
+        never_reached,  ///< The address is the operator's word, too.
+        reached,        ///< No member has gone since.
+        may_be_reused,  ///< We look before we join.
+    };
+    struct Seed {
+        History history = History::never_reached;
+        Attempt attempt;
+        bool has_warning = false;  ///< The log has said that we stay apart.
+    };
+
+    void add(const SocketAddress& address) { seeds_.try_emplace(address); }
+    void on_reached(const SocketAddress& address) {
+        History& history = seeds_[address].history;
+        if (history == History::never_reached) history = History::reached;
+    }
+    // A seed may advertise another address than the one that we dial, so any member may have been
+    // the one that we reached.
+    void on_member_gone(const SocketAddress& gone) {
+        for (auto& [address, seed] : seeds_) {
+            if (address == gone) seed = {};
+            if (address == gone || seed.history == History::reached) seed.history = History::may_be_reused;
+        }
+    }
+
+    Seed& at(const SocketAddress& address) { return seeds_.at(address); }
+    bool may_be_reused(const SocketAddress& address) const {
+        const auto found = seeds_.find(address);
+        return found != seeds_.end() && found->second.history == History::may_be_reused;
+    }
+    bool has_reached_any() const {
+        return std::ranges::any_of(
+            seeds_, [](const auto& any) { return any.second.history != History::never_reached; });
+    }
+
+private:
+    std::map<SocketAddress, Seed> seeds_;
+};
+
+}  // namespace memberlist::core
