@@ -129,6 +129,10 @@ func listen(o *options, logger *log.Logger) (transport *memberlist.NetTransport,
 func config(o *options, transport *memberlist.NetTransport, logger *log.Logger) *memberlist.Config {
 	var c *memberlist.Config
 	switch o.profile {
+	case "fast": // the timing of Config::fast()
+		config = memberlist.DefaultLANConfig()
+		config.ProbeInterval, config.ProbeTimeout = 200*time.Millisecond, 100*time.Millisecond
+		config.GossipInterval = 50 * time.Millisecond
 	case "wan":
 		c = memberlist.DefaultWANConfig()
 	case "local":

@@ -132,8 +132,8 @@ func flagSet(o *options) *flag.FlagSet {
 		o.seeds = append(o.seeds, seed)
 		return err
 	})
-	flags.Func("profile", "timing `PROFILE`: lan (default), wan or local",
-		into(&o.profile, oneOf("lan", "wan", "local")))
+	flags.Func("profile", "timing `PROFILE`: lan (default), wan, local or fast",
+		into(&o.profile, oneOf("lan", "wan", "local", "fast")))
 	flags.Func("encrypt", "`BASE64` key of 16, 24 or 32 bytes; AES-128, AES-192 or AES-256", into(&o.key, parseKey))
 	flags.Func("keys-file", "`FILE` with such keys, one per line; the first one encrypts; SIGHUP rereads it",
 		into(&o.keysFile, notEmpty))

@@ -13,6 +13,7 @@ import calls
 import clusters
 import detection
 import kernel
+import lost_hosts
 import peers
 import single
 import streams
@@ -35,6 +36,7 @@ ROWS = {
     "streams": streams.measure_streams,
     "tables": tables.measure_tables,
     "detection": detection.measure_detection,
+    "lost": lost_hosts.measure_lost_hosts,
     "steps": single.measure_steps,
     "changes-mixed": functools.partial(clusters.measure_changes, column="mixed", kinds=("C++", "Go")),
     "changes-cpp": functools.partial(clusters.measure_changes, column="C++", kinds=("C++",)),
@@ -44,7 +46,7 @@ ROWS = {
     "many": clusters.measure_many,
 }
 # These rows repeat others with another program, and take almost as long with fewer nodes.
-NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go")
+NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go", "lost")
 ROW_SECONDS_MAX = 600
 
 

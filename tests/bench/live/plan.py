@@ -31,6 +31,7 @@ class Plan:
     push_pull_seconds: float = 30
     detection: tuple = (5, 100, 11)  # nodes of a small and a large cluster, kills per median
     detection_idle_seconds: float = 6  # after clusters have started
+    lost_hosts: tuple = (8, 100, 7)  # nodes of a small and a large cluster, losses per median
     seed: tuple = (5_000, 200, 3)  # members, simultaneous joins, rounds
     reliable_batches: int = 12
 
@@ -39,7 +40,7 @@ class Plan:
 QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=((3, 0.3),), changing=3, changes=1, pause=0.2,
              changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
              table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5, tables=(3, 100, 1, 1), push_pull_seconds=0.3,
-             detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1)
+             detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1, lost_hosts=(3, 4, 1))
 
 
 @dataclasses.dataclass(frozen=True)

@@ -99,6 +99,17 @@ DETECTION_LINES = (
     ("100 nodes: median", "detection/large"),
     ("100 nodes: slowest", "detection/large, slowest"),
 )
+LOST = """\
+
+## Lost hosts
+
+`scripts/bench --live --only lost` stops processes with SIGSTOP, so that they neither answer nor refuse, and measures the time until the last
+member reports the failure. "Go" has LAN settings, and "fast" is the timing of `Config::fast()`. Each figure is the median of seven losses.
+[Performance](performance.md#packet-loss) has the false deaths at that timing. Measured on: {machine}.
+
+{table}
+"""
+LOST_LINES = (("8 nodes", "lost/small"), ("100 nodes", "lost/large"))
 STREAMS = """\
 
 ## Streams and start
@@ -134,7 +145,8 @@ TABLES_LINES = (
     ("bytes per node and second at rest", "tables/bytes"),
 )
 # For each row: its text, its lines, and the column by which the others are divided.
-COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "streams": (STREAMS, STREAMS_LINES, "Go"),
+COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, LOST_LINES, "Go"),
+               "streams": (STREAMS, STREAMS_LINES, "Go"),
                "tables": (TABLES, TABLES_LINES, "chitchat")}
 
 
@@ -181,7 +193,7 @@ def by_column(results):
     columns = {name: {"sizes": {}} for name in COLUMNS}
     for row in results.values():
         for name, figures in row["figures"].items():
-            columns[name].update(figures)
+            columns.setdefault(name, {}).update(figures)
     return columns
 
 

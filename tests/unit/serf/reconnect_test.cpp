@@ -57,6 +57,39 @@ TEST_CASE("Serf does not follow a failed member into another cluster") {
     CHECK_FALSE(finds(network, nodes[0], "stranger"));
 }
 
+TEST_CASE("Serf with a key or a label that it checks joins whoever replaces a failed member") {
+    std::string warnings;
+    Network network;
+    Config config = named("guest");
+    config.node.log = [&](const LogRecord& record) {
+        if (record.level == LogLevel::warn) warnings += render(record);
+    };
+    bool joins = false;
+    SECTION("a key") {
+        config.node.secret_key = Bytes(16, 7);
+        SECTION("that is enforced") { joins = true; }
+        SECTION("that is being introduced") { config.node.gossip_verify_incoming = false; }
+        SECTION("that is shared") { config.shares_key_or_label = true; }
+    }
+    SECTION("a label") {
+        config.node.label = "shop";
+        SECTION("that is checked") { joins = true; }
+        SECTION("that is being changed") { config.node.accept_any_label = true; }
+    }
+    SECTION("neither") {}
+    TestNode guest = create(network, config);
+    config.node.name = "server";
+    config.node.advertise = SocketAddress::parse("10.0.0.9:7946").value();
+    TestNode server = create(network, config);
+    REQUIRE(guest.serf.join({"server"}));
+    server.serf.shutdown();
+    network.run_for(3min);
+    config.node.name = "replacement";
+    server = create(network, config);
+    CHECK(finds(network, guest, "replacement") == joins);
+    CHECK((warnings.find("not joining the lost member server") == warnings.npos) == joins);
+}
+
 TEST_CASE("Serf dials a failed member at every interval, until there is a reason to stop") {
     Network network;
     auto nodes = cluster(network, 2);

@@ -1,0 +1,59 @@
+// Verdicts that come too early from others, or too late from our own timer.
+#include "support/catch.hpp"
+#include "support/swim_script.hpp"
+
+namespace memberlist::test::verdicts_test {
+namespace {
+
+core::SwimConfig doubting() {
+    core::SwimConfig config;
+    config.doubt_early_verdicts = true;
+    return config;
+}
+
+TEST_CASE("another node's verdict counts once our suspicion is half the shortest timeout old") {
+    SwimScript s(doubting());
+    for (const char* name : {"n2", "n3", "n4", "n5"}) s.alive(name);
+    s.dead("n2", 1, "n3");
+    s.run_for(1'999ms);
+    s.dead("n2", 1, "n3");
+    REQUIRE(s.member("n2").state == NodeState::suspect);
+    SECTION("it comes again") {
+        s.run_for(1ms);
+        s.dead("n2", 1, "n3");
+    }
+    SECTION("nobody confirms it, and the shortest timeout passes") { s.run_for(2'001ms); }
+    CHECK(s.member("n2").state == NodeState::dead);
+}
+
+TEST_CASE("leaves, and verdicts that need no suspicion, are not doubted") {
+    core::SwimConfig config = doubting();
+    const char* from = "n3";
+    SECTION("a leave") { from = "n2"; }
+    SECTION("closed ports") { config.detect_closed_ports = true; }
+    SECTION("unreachable first") { config.unreachable_first = true; }
+    SECTION("by default") { config = {}; }
+    SwimScript s(config);
+    s.alive("n2");
+    s.dead("n2", 1, from);
+    CHECK(s.member("n2").is_gone());
+}
+
+TEST_CASE("a probe that ends late waits once more for its ack") {
+    SwimScript s;
+    s.alive("n2");
+    for (int i = 0; i < 5'000 && s.sent_of(wire::MessageType::ping).empty(); ++i) s.run_for(1ms);
+    const std::uint32_t ping = s.sent_of(wire::MessageType::ping).at(0).as<wire::Ping>().seq_no;
+    const auto stall_for = [&](Duration time) {
+        s.now += time;
+        s.run_for(0s);
+    };
+    stall_for(1'500ms);
+    const bool is_acked = GENERATE(true, false);
+    if (is_acked) s.message(wire::Ack{.seq_no = ping, .payload = {}});
+    stall_for(1'500ms);
+    CHECK(s.member("n2").state == (is_acked ? NodeState::alive : NodeState::suspect));
+}
+
+}  // namespace
+}  // namespace memberlist::test::verdicts_test

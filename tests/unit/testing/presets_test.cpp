@@ -1,0 +1,125 @@
+// Config::own_cluster() and Config::fast().
+#include "support/catch.hpp"
+#include "unit/testing/virtual_cluster.hpp"
+
+namespace memberlist::test::presets_test {
+namespace {
+
+using namespace std::chrono_literals;
+using Catch::Contains;
+
+Config own() { return Config::own_cluster("shop", Bytes(16, 7)); }
+
+// Host 1 is the only seed.
+struct Shop {
+    Shop(Config base, int hosts, std::uint64_t seed = 1) : config(std::move(base)), network(seed) {
+        config.seeds = {"10.0.0.1"};
+        config.log = [this](const LogRecord& record) {
+            if (record.level == LogLevel::warn) warnings += render(record) + '\n';
+        };
+        for (int host = 1; host <= hosts; ++host) start(host);
+        network.run_for(40s);
+    }
+    void start(int host, const std::string& name = {}) {
+        config.name = name.empty() ? std::to_string(host) : name;
+        config.advertise = SocketAddress::parse("10.0.0." + std::to_string(host) + ":7946").value();
+        nodes.emplace(host, network.create(config).value());
+        network.run_for(50ms);
+    }
+    bool agrees_within(Duration limit) {
+        const auto lists_all = [&](const auto& node) { return node.second.member_count() == nodes.size(); };
+        return network.run_until([&] { return std::ranges::all_of(nodes, lists_all); }, limit);
+    }
+
+    Config config;
+    std::string warnings;
+    testing::Network network;
+    std::map<int, Memberlist> nodes;
+};
+
+TEST_CASE("own_cluster() needs a label and a key, and has_own_key only a key", "[presets]") {
+    CHECK(own().validate());
+    CHECK(own().first_incarnation > 1);
+    CHECK_THAT(Config::own_cluster("", Bytes(16, 7)).validate().error().message(),
+               Contains("label is empty"));
+    Config config = Config::own_cluster("shop", {});
+    CHECK_THAT(config.validate().error().message(), Contains("secret_key is empty"));
+    config = named("a");
+    config.has_own_key = true;
+    config.secret_key = Bytes(16, 7);
+    CHECK(config.validate());
+}
+
+TEST_CASE("a seed that a newcomer reaches first is rejoined, if the key is our own and is enforced",
+          "[presets]") {
+    Config config = own();
+    const auto turned_off =
+        GENERATE(as<bool Config::*>{}, nullptr, &Config::has_own_key, &Config::gossip_verify_incoming);
+    if (turned_off != nullptr) config.*turned_off = false;
+    Shop shop(config, 4);
+    if (GENERATE(false, true)) REQUIRE(shop.nodes.at(1).leave());
+    shop.nodes.erase(1);
+    shop.network.run_for(2min);
+    shop.start(1, "new");
+    shop.start(9);
+    CHECK(shop.agrees_within(10min) == (turned_off == nullptr));
+    if (turned_off != nullptr)
+        CHECK_THAT(shop.warnings, Contains("not joining") && Contains("own_cluster()"));
+}
+
+TEST_CASE("in an own cluster, a crashed member soon returns at another address", "[presets]") {
+    Shop shop(own(), 4);
+    shop.nodes.erase(4);
+    REQUIRE(shop.agrees_within(20s));
+    shop.network.run_for(2s);
+    shop.start(9, "4");
+    CHECK(shop.agrees_within(3s));
+}
+
+TEST_CASE("a partition that heals kills no bystander", "[presets]") {
+    int reports = 0;
+    const bool is_fast = GENERATE(false, true);
+    Config config = is_fast ? Config::fast() : own();
+    config.on_event = [&](Memberlist& node, const Event& event) {
+        const auto* const left = std::get_if<NodeLeft>(&event);
+        if (left != nullptr && std::stoi(left->node.name) <= 20 && std::stoi(node.local_node().name) <= 20)
+            ++reports;
+    };
+    Shop shop(config, 30, GENERATE(1U, 2U, 3U));
+    shop.network.partition({"21", "22", "23", "24", "25", "26", "27", "28", "29", "30"});
+    shop.network.run_for(is_fast ? 4s : 20s);
+    shop.network.heal();
+    shop.network.run_for(30s);
+    CHECK(reports == 0);
+    CHECK(shop.agrees_within(1min));
+}
+
+TEST_CASE("with fast(), eight members know of a lost host within two seconds", "[presets]") {
+    Shop shop(Config::fast(), 8, GENERATE(1U, 2U, 3U));
+    shop.network.partition({"8"});
+    shop.nodes.erase(8);
+    CHECK(shop.agrees_within(2s));
+}
+
+TEST_CASE("requests and tables work with fast() at a round trip of 50 ms", "[presets]") {
+    int handled = 0;
+    Config config = Config::fast();
+    config.on_request["echo"] = [&](const TopicRequest& request) {
+        ++handled;
+        std::ignore = request.reply(request.payload);
+    };
+    Shop shop(config, 4);
+    shop.network.set_quality({.delay = 25ms, .loss = GENERATE(0.0, 0.1)});
+    for (int i = 0; i < 20; ++i) {
+        const std::string text(i % 2 == 0 ? 10 : 60'000, 'v');
+        REQUIRE(shop.nodes.at(2).table("t").set(std::to_string(i), text));
+        CHECK(shop.nodes.at(1).request("2", "echo", text, 1s));
+    }
+    CHECK(handled == 20);
+    shop.start(9);
+    REQUIRE(shop.nodes.at(9).table("t").sync(3s));
+    CHECK(shop.nodes.at(9).table("t").snapshot().size() == 20);
+}
+
+}  // namespace
+}  // namespace memberlist::test::presets_test
