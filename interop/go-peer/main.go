@@ -130,9 +130,9 @@ func config(o *options, transport *memberlist.NetTransport, logger *log.Logger) 
 	var c *memberlist.Config
 	switch o.profile {
 	case "fast": // the timing of Config::fast()
-		config = memberlist.DefaultLANConfig()
-		config.ProbeInterval, config.ProbeTimeout = 200*time.Millisecond, 100*time.Millisecond
-		config.GossipInterval = 50 * time.Millisecond
+		c = memberlist.DefaultLANConfig()
+		c.ProbeInterval, c.ProbeTimeout = 200*time.Millisecond, 100*time.Millisecond
+		c.GossipInterval = 50 * time.Millisecond
 	case "wan":
 		c = memberlist.DefaultWANConfig()
 	case "local":

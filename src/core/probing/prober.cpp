@@ -221,9 +221,9 @@ void Prober::on_packet_refused(TimePoint now, const SocketAddress& to, Effects& 
     if (!context_.config.detect_closed_ports || context_.config.unreachable_first) return;
     if (!round_) {
         const Member* const member = refusals_.take(now) ? context_.members.find_live(to) : nullptr;
-        if (member != nullptr && trusts_refusal_of(*member) && extra_rounds_.take(now))
-            start_round(now, context_.members.all()[member->position], out);
-        return;
+        if (member == nullptr || !trusts_refusal_of(*member) || !extra_rounds_.take(now)) return;
+        ++context_.counters.extra_probes;
+        return start_round(now, context_.members.all()[member->position], out);
     }
     const Member& target = context_.members[round_->target];
     if (round_->phase != Phase::direct || target.address() != to || !trusts_refusal_of(target)) return;

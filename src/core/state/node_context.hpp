@@ -88,6 +88,7 @@ struct SwimCounters : Counters {
     std::uint64_t direct_answers = 0;  ///< Packets that answered an accuser directly.
     std::uint64_t suspect_looks = 0;   ///< Looks at the own record of a suspect.
     std::uint64_t leave_repeats = 0;   ///< Packets that carried our leave and asked for an ack.
+    std::uint64_t extra_probes = 0;    ///< Probes out of turn, because a port refused a packet.
     std::uint64_t gossip_ticks = 0;
 
     // Messages that changed a member or made us refute. The others were old, refused or repeated.

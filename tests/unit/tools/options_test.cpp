@@ -73,6 +73,22 @@ TEST_CASE("the option --push-pull-interval overrides the profile", "[tools][opti
           std::chrono::seconds(60));
 }
 
+TEST_CASE("the option --own-cluster needs a label and a key, and yields to other options",
+          "[tools][options]") {
+    const char* const key = "--encrypt=MDEyMzQ1Njc4OWFiY2RlZg==";
+    CHECK(is_refused({"--own-cluster", key}));
+    CHECK(is_refused({"--own-cluster", "--label", "shop"}));
+    const Options own = parsed({"--own-cluster", "--label", "shop", key, "--profile", "fast"});
+    CHECK(own.config.has_own_key);
+    CHECK(own.config.first_incarnation > 1);
+    CHECK(own.config.dead_node_reclaim_time == std::chrono::seconds(1));
+    CHECK(own.config.probe_interval == std::chrono::milliseconds(200));
+    const Options changed = parsed(
+        {"--dead-node-reclaim-time", "0", "--incarnation", "5", "--own-cluster", "--label", "shop", key});
+    CHECK(changed.config.dead_node_reclaim_time == Duration::zero());
+    CHECK(changed.config.first_incarnation == 5);
+}
+
 TEST_CASE("the option --relay has no default, and is not for Serf", "[tools][options]") {
     CHECK_FALSE(parsed({}).relays.has_value());
     CHECK(parsed({"--relay", "true"}).relays == true);

@@ -1,12 +1,15 @@
 // CorrectionChecker: a node sends corrections (core/rules/corrections.hpp) about a member once per
-// probe interval at most, and about a limited number of members in an interval.
+// probe interval at most, and about a limited number of members in an interval. A verdict about a
+// closed port goes to each member once.
 #pragma once
 
 #include <deque>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 
+#include "memberlist/address.hpp"
 #include "memberlist/time.hpp"
 #include "sim/checkers/findings.hpp"
 
@@ -27,6 +30,8 @@ public:
         };
         std::unordered_map<std::string, Recent> by_subject;
         std::deque<TimePoint> packets;  // times of those in the last interval
+        TimePoint last_verdict{};
+        std::set<SocketAddress> told_of_verdict;
     };
 
     explicit CorrectionChecker(Findings& findings) : findings_(findings) {}
@@ -47,6 +52,13 @@ public:
             findings_.add("correction",
                           std::string(sender) + " sent corrections about too many members in an interval");
         }
+    }
+
+    void on_verdict(std::string_view sender, const SocketAddress& to, TimePoint now, History& history) {
+        if (history.last_verdict != now) history.told_of_verdict.clear();
+        history.last_verdict = now;
+        if (!history.told_of_verdict.insert(to).second)
+            findings_.add("correction", std::string(sender) + " sent its verdict to a member twice");
     }
 
 private:

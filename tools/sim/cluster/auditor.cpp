@@ -123,10 +123,7 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
             continue;
         }
         if (is_correction(host, *message, to)) {
-            ++at(host).corrections;
-            const Host& sender = world_.host(host);
-            corrections_.on_correction(name, subject, sender.clock.show(world_.now()), swim.probe_interval,
-                                       at(host).corrections_sent);
+            check_correction(host, subject, to);
             continue;
         }
         if (is_direct_answer(host, *message)) {
@@ -141,6 +138,21 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
         broadcast_limits_.on_broadcast(name, subject, hash_of(bytes), may_be_repeated ? 2 * limit : limit);
     }
     if (is_gossip && sees_as_dead(host, to)) ++counters_.gossip_to_the_dead;
+}
+
+void Auditor::check_correction(HostId host, std::string_view subject, const SocketAddress& to) {
+    Watched& watched = at(host);
+    ++watched.corrections;
+    const Host& sender = world_.host(host);
+    const TimePoint now = sender.clock.show(world_.now());
+    const core::MemberTable& members = world_.process(host).state().members;
+    const auto id = members.find(subject);
+    const bool has_just_died =
+        id && members[*id].state == NodeState::dead && members[*id].state_changed == now;
+    if (watched.config.swim.detect_closed_ports && has_just_died && members[*id].address() != to)
+        return corrections_.on_verdict(sender.name, to, now, watched.corrections_sent);
+    corrections_.on_correction(sender.name, subject, now, watched.config.swim.probe_interval,
+                               watched.corrections_sent);
 }
 
 // The node's counter says that it sent a correction. Content and receiver must match as well.
@@ -189,7 +201,10 @@ void Auditor::on_step(HostId host) {
     const core::NodeContext& state = where.process->state();
     bounds_.on_step(where.name, sizes_of(*where.process, where.streams), watched.config, names());
     follow_streams(host, watched);
-    probe_rates_.on_probes(where.name, state.counters.probes - watched.last.probes,
+    const std::uint64_t extra_probes = state.counters.extra_probes - watched.last.extra_probes;
+    probe_rates_.on_probes(where.name, extra_probes, where.clock.show(world_.now()),
+                           watched.config.swim.probe_interval, watched.extra_probes);
+    probe_rates_.on_probes(where.name, state.counters.probes - watched.last.probes - extra_probes,
                            where.clock.show(world_.now()), watched.config.swim.probe_interval,
                            watched.probes);
     watched.last = state.counters;

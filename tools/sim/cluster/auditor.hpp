@@ -84,6 +84,7 @@ private:
         std::uint64_t changes = ~std::uint64_t{0};  // changes_of() when its table was last compared
         std::map<StreamId, TimePoint> streams;      // when they were opened
         ProbeRateChecker::History probes;
+        ProbeRateChecker::History extra_probes;  // after refusals, at the same rate at most
         core::SwimCounters last;
         std::uint64_t corrections = 0;  // packets recognized as one
         CorrectionChecker::History corrections_sent;
@@ -97,6 +98,7 @@ private:
     Watched& at(HostId host) { return watched_[static_cast<std::size_t>(host)]; }
     void check_packet(HostId host, BytesView datagram, const SocketAddress& to);
     void check_messages(HostId host, const SocketAddress& to);
+    void check_correction(HostId host, std::string_view subject, const SocketAddress& to);
     bool is_correction(HostId host, const wire::PacketMessage& message, const SocketAddress& to);
     bool is_leave_repeat(HostId host, const wire::PacketMessage& message);
     bool is_direct_answer(HostId host, const wire::PacketMessage& message);
