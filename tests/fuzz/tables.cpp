@@ -33,6 +33,10 @@ void check_node(BytesView payload, bool is_valid) {
         FUZZ_CHECK(decode_message(*answer).has_value());
     for (int turn = 0; turn < 3; ++turn) {
         for (const auto& sent : node.advance(now += second).sends) {
+            if (sent.kind == Outputs::Send::ping) {
+                node.on_ping_over(now, sent.member, sent.request, Presence::acks);
+                continue;
+            }
             FUZZ_CHECK(decode_message(sent.payload).has_value());
             if (sent.request != 0) node.on_reply(now, sent.member, sent.request, {}, payload);
         }
