@@ -220,8 +220,20 @@ void HostileMember::check_versions() {
 }
 
 void HostileMember::on_action(HostId host, const endpoint::Action& action, BytesView datagram) {
+    // Such a member is probed like any other until its suspicion ends. Healing must not dial it then.
+    const auto doubts_death_at = [&](const SocketAddress& address) {
+        const core::NodeContext& node = cluster_.world().process(host).state();
+        const TimePoint now = cluster_.world().host(host).clock.show(cluster_.world().now());
+        const Duration longest_probe = node.config.awareness_max_multiplier * node.config.probe_interval;
+        return node.config.doubt_early_verdicts &&
+               std::ranges::any_of(node.members.all(), [&](core::MemberId id) {
+                   const core::Member& member = node.members[id];
+                   return member.address() == address &&
+                          (!member.is_gone() || now - member.state_changed <= longest_probe);
+               });
+    };
     const auto* dial = std::get_if<endpoint::Connect>(&action);
-    if (dial != nullptr && is_in(silent_network, dial->to)) {
+    if (dial != nullptr && is_in(silent_network, dial->to) && !doubts_death_at(dial->to)) {
         findings_.add("healing", cluster_.world().host(host).name + " dialed " + dial->to.to_string() +
                                      ", where nobody has ever lived");
     }
