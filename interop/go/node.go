@@ -72,6 +72,7 @@ type Node struct {
 	cancel      context.CancelFunc
 	created     chan struct{} // closed once Memberlist is set
 	joined      signal
+	suspects    unlistedSuspects
 
 	streams, handlers, tableHandlers semaphore
 	introductions                    semaphore
@@ -134,7 +135,7 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	if d.Delegate == nil {
 		d.Delegate = noDelegate{}
 	}
-	wrapped.Delegate, wrapped.Events = d, d
+	wrapped.Delegate, wrapped.Events, wrapped.Merge = d, d, d
 	if config.Logger == nil {
 		// One logger for both, because LogOutput need not be safe for concurrent use.
 		wrapped.Logger, wrapped.LogOutput = n.logger, nil
@@ -190,6 +191,7 @@ func (n *Node) onAlive(node *memberlist.Node) {
 		for _, t := range n.tables {
 			t.onJoin(node.Name)
 		}
+		n.suspects.remove(node.Name)
 		n.joined.raise()
 	}
 	m.node = *node
@@ -231,7 +233,7 @@ func (n *Node) hold(data []byte) bool {
 
 func (n *Node) release(data []byte) { n.heldBytes.Add(-int64(len(data))) }
 
-// delegate stands between memberlist and the application's Delegate and EventDelegate.
+// delegate stands between memberlist and the application's Delegate, EventDelegate and MergeDelegate.
 type delegate struct {
 	memberlist.Delegate
 	node  *Node

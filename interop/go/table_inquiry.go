@@ -10,7 +10,7 @@ import (
 
 const (
 	maxInquiries     = 128
-	maxInquiryPings  = 3 // after these, the next unanswered compare begins another inquiry
+	pingCopies       = 3 // so that a lost packet does not void an inquiry
 	maxIntroductions = 16
 	// After this time, we trust gossip to have told a new member about us.
 	introductionPeriod = 30 * time.Second
@@ -59,7 +59,7 @@ func (t *Table) finishInquiry(p *peer, run, sentAt uint64, found standing) {
 // inquire sends empty pulls between two pings, and returns the standing that the result proves.
 func (t *Table) inquire(name string) standing {
 	n := t.node
-	if !n.acks(name, maxInquiryPings) || !n.introduce(name) {
+	if !n.acks(name) || !n.introduce(name) {
 		return unknown
 	}
 	ctx, cancel := context.WithCancel(n.ctx)
@@ -85,7 +85,7 @@ func (t *Table) inquire(name string) standing {
 	}
 	// The pulls stay open during the last ping, for a member that wakes from a pause.
 	defer time.AfterFunc(2*n.config.ProbeTimeout, func() {
-		if n.acks(name, 1) && !n.knowsTables(name) {
+		if n.acks(name) && !n.knowsTables(name) {
 			found <- ignoring
 		} else {
 			found <- unknown
@@ -102,18 +102,25 @@ func (n *Node) knowsTables(name string) bool {
 	return m != nil && m.knowsTables
 }
 
-// acks reports whether a member acks one of so many pings.
-func (n *Node) acks(name string, pings int) bool {
-	for range pings {
-		n.mu.Lock()
-		m := n.members[name]
-		if m == nil || n.ctx.Err() != nil {
-			n.mu.Unlock()
-			return false
-		}
-		address := &net.UDPAddr{IP: m.node.Addr, Port: int(m.node.Port)}
+// acks reports whether a member acks a ping.
+func (n *Node) acks(name string) bool {
+	n.mu.Lock()
+	m := n.members[name]
+	if m == nil || n.ctx.Err() != nil {
 		n.mu.Unlock()
-		if _, err := n.Ping(name, address); err == nil {
+		return false
+	}
+	address := &net.UDPAddr{IP: m.node.Addr, Port: int(m.node.Port)}
+	n.mu.Unlock()
+	results := make(chan error, pingCopies)
+	for range pingCopies {
+		go func() {
+			_, err := n.Ping(name, address)
+			results <- err
+		}()
+	}
+	for range pingCopies {
+		if <-results == nil {
 			return true
 		}
 	}

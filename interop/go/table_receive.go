@@ -45,6 +45,9 @@ func (t *Table) onJoin(name string) {
 	}
 	// A new peer even for a known name, so that requests from before the failure cannot affect it.
 	p := &peer{writer: writer{name: name}, joinedAt: time.Now()}
+	if _, wasSuspect := t.node.suspects.all()[name]; wasSuspect {
+		p.joinedAt = time.Time{} // it is no latecomer, but has been a member all along
+	}
 	if i := slices.IndexFunc(t.departed, func(d *peer) bool { return d.name == name }); i >= 0 {
 		p.writer, p.mustConfirm, p.isReturning = t.departed[i].writer, true, true
 		t.departed = slices.Delete(t.departed, i, i+1)

@@ -124,7 +124,7 @@ func (t *Table) advanceSync(s *tableSync) {
 		t.beginComparing(s)
 	}
 	if s.stage == comparing {
-		if awaited := t.awaitedMembers(s); len(awaited) > 0 {
+		if awaited := t.awaitedMembers(s); len(awaited)+len(t.awaitedSuspects(s)) > 0 {
 			t.compareFor(s, awaited)
 			return
 		}
@@ -216,7 +216,7 @@ func (t *Table) describeWait(s *tableSync) string {
 	if s.stage == awaitingJoin && t.isJoining {
 		return "the sync waits for the node to join"
 	}
-	if members := t.awaitedMembers(s); s.stage == comparing && len(members) > 0 {
+	if members := append(t.awaitedMembers(s), t.awaitedSuspects(s)...); s.stage == comparing && len(members) > 0 {
 		return "the sync waits for the answers of " + someNames(members)
 	}
 	writers := t.peers(func(p *peer) bool { return p.isWantedBy(s.comparedAt) || p.failedPulls > 0 })

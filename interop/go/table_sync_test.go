@@ -104,6 +104,21 @@ func TestSyncFindsAHolderThatDoesNotListUsYet(t *testing.T) {
 	})
 }
 
+func TestSyncWaitsForAHolderThatTheSeedSuspects(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.publisher("v", "seed")
+		w.drop(func(from, to string, _ []byte) bool { return from == "a" || to == "a" })
+		time.Sleep(10 * time.Second) // on virtual time, until a is suspected
+		node := w.create("b", Options{}, patient)
+		w.joinOnly(node, "seed")
+		b := w.open(node)
+		w.waits(b, `the answers of "a"`)
+		w.drop(nil)
+		time.Sleep(time.Minute)
+		w.syncsTo(b, Entry{"a", "k", "v"})
+	})
+}
+
 func TestTwoNewcomersDoNotVouchForEachOther(t *testing.T) {
 	simulate(t, func(w *network) {
 		_, nodes := w.publisher("v", "b", "c")

@@ -116,6 +116,12 @@ void OpenTables::on_event(const Event& event) const {
     for (const auto& table : all()) table->on_event(event);
 }
 
+void OpenTables::set_unlisted_suspects(const UnlistedSuspects& suspects) {
+    if (suspects == unlisted_suspects_) return;
+    unlisted_suspects_ = suspects;
+    wake_all();
+}
+
 bool OpenTables::cancel_sync(OpId id) const {
     return std::ranges::any_of(all(), [&](const auto& table) { return table->cancel_sync(id); });
 }

@@ -232,6 +232,7 @@ void RunningNode::on_step(const core::NodeContext& state, std::uint64_t over_lim
     const TimePoint now = engine_->now();
     view_.follow_incarnations(state,
                               [&](std::string_view name) { messenger_.core().outbox().on_renewed(name); });
+    tables_.set_unlisted_suspects(state.unlisted_suspects);
     messenger_.core().expire(now);
     delegate_.expire(now);
     messenger_.wake();

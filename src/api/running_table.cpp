@@ -113,6 +113,7 @@ void RunningTable::apply(FunctionRef<void(TimePoint)> input) {
         knows_members_ = true;
     }
     if (node_.is_ready()) core_.syncs().on_node_ready();
+    core_.syncs().expect(node_.tables().unlisted_suspects());
     input(now);
 }
 
@@ -196,7 +197,7 @@ void RunningTable::ping(const std::string& member, tables::Ticket ticket) {
         if (node_.messenger().core().has_greeted(member)) presence = Presence::reads_requests;
         core_.on_ping_over(now, member, ticket, presence);
     };
-    node_.begin({}, endpoint::Ping{target->to_node()}, when_over(on_ack));
+    node_.begin({}, endpoint::Ping{.to = target->to_node(), .introduces_us = true}, when_over(on_ack));
 }
 
 void RunningTable::report(const tables::Outputs& outputs) {

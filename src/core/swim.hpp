@@ -98,6 +98,9 @@ public:
     bool remove_failed_node(TimePoint now, std::string_view name, Effects& out);
     void update(TimePoint now, OpId operation, Effects& out);
     void ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
+    void introduce(TimePoint now, OpId operation, const Node& target, Effects& out) {
+        pings_.start_introduction(now, operation, target, out);
+    }
     // See JoinEcho.
     bool ping_seed(TimePoint now, const SocketAddress& seed, Effects& out) {
         return pings_.ping_seed(now, seed, out);

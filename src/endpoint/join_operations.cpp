@@ -240,9 +240,21 @@ void JoinOperations::on_echo(const SocketAddress& seed, bool lists_us) {
     });
 }
 
+// An address that is not ours has led back to us. If it is a load balancer's, the next connection
+// may reach a member, and we must not found a second cluster beside that one.
+bool JoinOperations::may_lead_elsewhere(Join& join, const SocketAddress& address) const {
+    constexpr std::uint8_t returns_max = 12;
+    Target& target = join.targets[address];
+    return join.plan.kind == JoinKind::alone && target.progress >= JoinProgress::connected &&
+           (reception_ == Reception::untried || reception_ == Reception::unanswered) &&
+           ++target.returns < returns_max;
+}
+
 void JoinOperations::on_failure(const JoinAttempt& attempt, const Error& error, Error shown) {
     Join* join = find(attempt.join);
     if (join == nullptr) return;
+    if (error.code == Errc::own_address && may_lead_elsewhere(*join, attempt.to))
+        return ask_again({.join = attempt.join, .to = attempt.to, .name = attempt.name});
     if (attempt.step == JoinStep::check && error.code != Errc::join_refused) {
         shown.detail = "the peer answered, but could not be asked whether it lists us: " + shown.message();
     }

@@ -128,6 +128,7 @@ private:
         bool is_joined = false;
         bool is_member = false;      // see skip_members()
         bool awaits_gossip = false;  // see JoinAttempt::inconclusive_checks
+        std::uint8_t returns = 0;    // how often it has led back to us
         std::optional<Error> error;
         bool is_open() const { return !is_joined && !error; }
         void note(JoinProgress now) { progress = std::max(progress, now); }
@@ -156,6 +157,7 @@ private:
     void note_proven(const Join& join, const SocketAddress& address) const;
     JoinId last_failure(const Join& join, const SocketAddress& address) const;
     void note_failures(JoinId id, const Join& join);
+    bool may_lead_elsewhere(Join& join, const SocketAddress& address) const;
     bool makes_us_founder(const Join& join) const;
     void enqueue(Join& join, JoinAttempt attempt) const;
     SeedState* settle(JoinId id, std::size_t seed);

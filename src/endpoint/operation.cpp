@@ -76,7 +76,11 @@ Result<void> Ping::start(OperationContext& context, OpId id) const {
     if (auto named = check_node_name(context.config.require_node_names, to.name); !named) return named;
     if (path.over_stream && path.through)
         return Error{Errc::invalid_argument, "a ping goes over TCP or through a member, not both"};
-    context.swim.ping(context.now, id, to, path, context.effects);
+    if (introduces_us) {
+        context.swim.introduce(context.now, id, to, context.effects);
+    } else {
+        context.swim.ping(context.now, id, to, path, context.effects);
+    }
     return {};
 }
 

@@ -27,14 +27,15 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket pi
     const auto found = inquiries_.find(member);
     if (found == inquiries_.end()) return;
     Stage& stage = found->second;
-    if (const auto* const first = std::get_if<FirstPing>(&stage); first != nullptr && first->ping == ping) {
+    if (auto* const first = std::get_if<FirstPing>(&stage);
+        first != nullptr && first->ping.is_decided_by(ping, presence)) {
         if (presence == Presence::acks) {
             stage = Questioning{send_questions(member)};
         } else {
             stage = Waiting{first->sent + first_wait()};  // a ping can fail at once
         }
-    } else if (const auto* const last = std::get_if<LastPing>(&stage);
-               last != nullptr && last->ping == ping) {
+    } else if (auto* const last = std::get_if<LastPing>(&stage);
+               last != nullptr && last->ping.is_decided_by(ping, presence)) {
         if (presence == Presence::acks) partners_.note_ignoring(member);
         stage = Waiting{now};  // begins anew if the member is still in doubt
     }
@@ -62,10 +63,11 @@ TimePoint Inquiries::next_deadline() const {
     return next;
 }
 
-Ticket Inquiries::send_ping(const std::string& member) {
-    context_.out.sends.push_back(
-        {.kind = Outputs::Send::ping, .member = member, .request = ++context_.last_ticket});
-    return context_.last_ticket;
+Inquiries::Ping Inquiries::send_ping(const std::string& member) {
+    const Ping ping{.ticket = ++context_.last_ticket, .open_copies = 3};
+    for (int i = 0; i < ping.open_copies; ++i)
+        context_.out.sends.push_back({.kind = Outputs::Send::ping, .member = member, .request = ping.ticket});
+    return ping;
 }
 
 // A pull of nothing has an answer of two bytes, which passes wherever an ack does. The stream gets

@@ -2,8 +2,9 @@
 // paused or unlucky with its packets. Both are silent, but only the first is sure to lack the table.
 //
 // An inquiry puts questions between two pings. If both pings are acked, the member was there to
-// hear the questions. A plain member pays for one inquiry per table and holder at most: two acks,
-// two packets and a stream. Not thread-safe.
+// hear the questions. The pings also introduce us, because a holder that has missed the gossip about
+// us drops our requests. Without loss, a plain member pays once per table and holder: six acks, two
+// packets and a stream. Not thread-safe.
 #pragma once
 
 #include "tables/partners.hpp"
@@ -22,7 +23,7 @@ public:
     // Both outlive this object.
     Inquiries(Context& context, Partners& partners) : context_(context), partners_(partners) {}
 
-    // A compare has gone to the member. Begins an inquiry if the member is unknown and has none.
+    // A compare has gone to the member. Begins an inquiry if the member is in doubt and has none.
     void on_asked(TimePoint now, const std::string& member);
     void forget(const std::string& member) { inquiries_.erase(member); }
     void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence);
@@ -36,9 +37,19 @@ private:
     struct Waiting {
         TimePoint until;
     };
+    // Each ping goes out in copies with one ticket, so that a lost packet does not void an inquiry.
+    struct Ping {
+        Ticket ticket = 0;
+        int open_copies = 0;
+
+        // Takes the result of a copy. Returns whether it is that of this ping.
+        bool is_decided_by(Ticket copy, Presence presence) {
+            return copy == ticket && (presence != Presence::silent || --open_copies == 0);
+        }
+    };
     // Is the member there at all?
     struct FirstPing {
-        Ticket ping = 0;
+        Ping ping;
         TimePoint sent;
     };
     // It is there, and has its time to answer.
@@ -47,12 +58,12 @@ private:
     };
     // Was it still there while it said nothing?
     struct LastPing {
-        Ticket ping = 0;
+        Ping ping;
     };
     using Stage = std::variant<Waiting, FirstPing, Questioning, LastPing>;
 
     Duration first_wait() const { return context_.timing.answer_timeout / 3; }
-    Ticket send_ping(const std::string& member);
+    Ping send_ping(const std::string& member);
     Ticket send_questions(const std::string& member);
 
     Context& context_;

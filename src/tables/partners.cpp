@@ -10,8 +10,8 @@ namespace memberlist::tables {
 // --- evidence ------------------------------------------------------------------------------------
 
 // A cluster that has doubled may have met another, whose holders do not look for us.
-void Partners::add(TimePoint now, const std::string& member) {
-    partners_[member].joined = now;
+void Partners::add(TimePoint joined, const std::string& member) {
+    partners_[member].joined = joined;
     if (partners_.size() + 1 >= 2 * fewest_members_) has_doubled_ = true;
     if (has_doubled_) fewest_members_ = partners_.size() + 1;
 }
@@ -92,7 +92,9 @@ bool Partners::is_searching() const {
 
 bool Partners::is_in_doubt(std::string_view member) const {
     const auto found = partners_.find(member);
-    return found != partners_.end() && found->second.is<Unknown>() && found->second.open;
+    if (found == partners_.end() || !found->second.open) return false;
+    const Partner& partner = found->second;
+    return partner.is<Unknown>() || (partner.is<Holder>() && partner.answered == 0);
 }
 
 Partners::Partner* Partners::find(std::string_view member) {
@@ -129,7 +131,7 @@ void Partners::seek_settled_answer(TimePoint now, const Poll& poll) {
     const auto has_turn_left = [&](const Partner& any) {
         return any.is<Holder>() && std::max(any.answered, any.failed) <= poll.begun;
     };
-    if (last_settled_ > poll.begun || has_any(has_turn_left)) return;
+    if (has_settled_answer(poll) || has_any(has_turn_left)) return;
     for (auto& [name, partner] : partners_) {
         if (partner.is<Unnamed>()) partner.standing = Unknown{};
     }

@@ -23,7 +23,7 @@ public:
     // `context` outlives this object.
     explicit Partners(Context& context) : context_(context) {}
 
-    void add(TimePoint now, const std::string& member);
+    void add(TimePoint joined, const std::string& member);
     void remove(const std::string& member);
     bool contains(std::string_view member) const { return partners_.contains(member); }
 
@@ -43,8 +43,9 @@ public:
     bool has_heard_enough(TimePoint now, const Poll& poll) const;
     // The members whose own answers the poll needs.
     std::vector<std::string> awaited(TimePoint now, const Poll& poll) const;
+    bool has_settled_answer(const Poll& poll) const { return last_settled_ > poll.begun; }
     bool is_searching() const;
-    // Whether the member is unknown, and has a compare open.
+    // Whether a compare is open with a member that is unknown, or a holder that has never answered.
     bool is_in_doubt(std::string_view member) const;
     std::vector<std::string> pick_for_news();
 

@@ -19,7 +19,8 @@ Result<void> Replicator::write(std::string_view key, std::optional<std::string_v
 
 void Replicator::on_joined(TimePoint now, const std::string& member) {
     if (member == context_.self || partners_.contains(member)) return;
-    partners_.add(now, member);
+    // A suspect that has refuted is no latecomer, but has been a member all along.
+    partners_.add(syncs_.expects(member) ? TimePoint::min() : now, member);
     syncs_.on_joined();
     if (replicas_.on_return(now, member))
         pulls_.add(now, member, {.source = member, .ticket = ++context_.last_ticket});

@@ -93,7 +93,7 @@ bool Syncs::advance(TimePoint now, Sync& sync) {
     if (const auto* rest = std::get_if<Resting>(&sync.stage); rest != nullptr && now >= rest->until)
         begin_poll();
     if (const auto* poll = std::get_if<Poll>(&sync.stage);
-        poll != nullptr && partners_.has_heard_enough(now, *poll))
+        poll != nullptr && partners_.has_heard_enough(now, *poll) && awaited_suspects(*poll).empty())
         sync.stage = Pulling{context_.last_ticket};
     const auto* const pulling = std::get_if<Pulling>(&sync.stage);
     return pulling != nullptr && !pulls_.lacks_any_up_to(now, pulling->up_to);
@@ -118,6 +118,16 @@ std::vector<Poll> Syncs::polls() const {
     return polls;
 }
 
+// Rule 3, for the members that we do not list yet.
+std::vector<std::string> Syncs::awaited_suspects(const Poll& poll) const {
+    std::vector<std::string> names;
+    if (partners_.has_settled_answer(poll)) return names;
+    for (const auto& [name, until] : suspects_) {
+        if (!partners_.contains(name)) names.push_back(name);
+    }
+    return names;
+}
+
 Error Syncs::result() const {
     const std::vector<std::string>& omitted = replicas_.view()->omitted;
     if (omitted.empty()) return Errc::ok;
@@ -130,6 +140,8 @@ std::string Syncs::obstacle(TimePoint now, const Sync& sync) const {
     if (const auto* poll = std::get_if<Poll>(&sync.stage)) {
         if (const auto awaited = partners_.awaited(now, *poll); !awaited.empty())
             return "no answer has come from " + list_of(awaited);
+        if (const auto suspects = awaited_suspects(*poll); !suspects.empty())
+            return "no answer has come from " + list_of(suspects) + ", whom the cluster suspects";
     }
     if (const auto sources = pulls_.sources(); !sources.empty()) return entries_missing_from(sources);
     return "the holders do not agree yet on who is a member";

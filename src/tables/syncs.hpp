@@ -4,6 +4,7 @@
 // application asks. Not thread-safe.
 #pragma once
 
+#include "base/unlisted_suspects.hpp"
 #include "tables/partners.hpp"
 #include "tables/pulls.hpp"
 
@@ -24,6 +25,11 @@ public:
 
     void on_node_ready() { is_node_ready_ = true; }
     void on_joined();
+    // These nodes count as silent members, although we cannot ask them.
+    void expect(const UnlistedSuspects& suspects) {
+        if (suspects != suspects_) suspects_ = suspects;
+    }
+    bool expects(std::string_view member) const { return suspects_.contains(member); }
     // A pull has not brought what a sync may be waiting for.
     void on_pull_failed(TimePoint now);
     // An answer has named the entries of a writer that we do not list.
@@ -61,6 +67,7 @@ private:
     // Returns whether the sync is done.
     bool advance(TimePoint now, Sync& sync);
     void restart(TimePoint now, Sync& sync) const;
+    std::vector<std::string> awaited_suspects(const Poll& poll) const;
     Error result() const;
     std::string obstacle(TimePoint now, const Sync& sync) const;
 
@@ -69,6 +76,7 @@ private:
     const Pulls& pulls_;
     Replicas& replicas_;
     std::map<Caller, Sync> syncs_{{the_table, Sync{}}};
+    UnlistedSuspects suspects_;
     bool is_node_ready_ = false;
     bool has_met_a_member_ = false;
 };

@@ -1,6 +1,7 @@
 #include "core/probing/ping_service.hpp"
 
 #include "core/probing/witnesses.hpp"
+#include "core/state/alive_message.hpp"
 #include "core/state/answer_address.hpp"
 
 namespace memberlist::core {
@@ -98,6 +99,15 @@ void PingService::start_ping(TimePoint now, OpId operation, const Node& target, 
         gossip_.send(target.address,
                      wire::Ping{.seq_no = seq_no, .node = target.name, .source = source_of(context_)}, out);
     }
+}
+
+void PingService::start_introduction(TimePoint now, OpId operation, const Node& target, Effects& out) {
+    const std::uint32_t seq_no =
+        await_ack(now + context_.config.probe_timeout,
+                  {.purpose = PingPurpose::application, .sent = now, .operation = operation});
+    out.begin_packet(target.address, understands_crc(target.versions));
+    if (!context_.is_leaving) out.add_message(*AliveMessage(context_.self_member()));
+    out.add_message(wire::Ping{.seq_no = seq_no, .node = target.name, .source = source_of(context_)});
 }
 
 void PingService::verify_joiner(TimePoint now, MemberId id, Effects& out) {

@@ -17,6 +17,7 @@
 #include "base/own_name.hpp"
 #include "base/rng.hpp"
 #include "base/telemetry.hpp"
+#include "base/unlisted_suspects.hpp"
 #include "base/upper_layer.hpp"
 #include "core/state/accusations.hpp"
 #include "core/state/address_policy.hpp"
@@ -130,6 +131,7 @@ struct NodeContext {
     MemberTable members;
     Successor successor{members, local.name};
     bool needs_room = false;  // the table has refused a member, and forgotten none since
+    UnlistedSuspects unlisted_suspects;
     LostMembers lost;
     LostMembers former;             // those that failed or left, even if they are back
     MemberId self{};                // valid after start(); our own record is never removed

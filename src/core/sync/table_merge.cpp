@@ -172,6 +172,8 @@ bool TableMerger::apply(TimePoint now, const wire::PushPull& remote, TableMerge&
             continue;
         }
         const std::uint64_t news = context_.counters.news();
+        if (merge.join_ && !known && state_of(node) == NodeState::suspect)
+            failure_rules_.on_unlisted_suspect(now, node.name, remote.nodes.size());
         apply_entry(now, node, name, known, out);
         if (merge.seeks_partner()) note_answer(node, merge);
         merge.had_news_ = merge.had_news_ || context_.counters.news() != news;

@@ -94,13 +94,19 @@ TEST_CASE("a member lacks the table only if it acks before and after the questio
     Member& member = bench.add("a");
     member.presence = [] { return Presence::acks; };
     SECTION("a plain Go member") { CHECK(bench.sync(1'510ms)); }
+    SECTION("two of three pings are lost") {
+        member.presence = [pings = 0]() mutable {
+            return ++pings % 3 == 0 ? Presence::acks : Presence::silent;
+        };
+        CHECK(bench.sync(1'510ms));
+    }
     SECTION("it has greeted a connection") {
         member.presence = [] { return Presence::reads_requests; };
         CHECK_FALSE(bench.sync(1min));
     }
     SECTION("it pauses after each ack") {
         member.presence = [pings = 0]() mutable {
-            return ++pings % 2 == 1 ? Presence::acks : Presence::silent;
+            return pings++ / 3 % 2 == 0 ? Presence::acks : Presence::silent;
         };
         CHECK_FALSE(bench.sync(1min));
     }

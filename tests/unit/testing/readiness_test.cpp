@@ -191,6 +191,34 @@ TEST_CASE("a sync waits for a paused holder until it answers or fails", "[ready]
     site.world().resume(site.host("holder"));
 }
 
+TEST_CASE("a sync waits for a holder that its seed suspects, although it does not list it",
+          "[ready][tables]") {
+    Site site;
+    const Memberlist seed = site.start("seed");
+    site.add_holder("holder", {"seed"});
+    site.network.partition({"holder"});
+    REQUIRE(site.network.run_until([&] { return !seed.is_alive("holder"); }, 10s));
+    Table table = site.start("a", {"seed"}).table("t");
+    CHECK_THAT(outcome(table.sync(1'600ms)), Contains("holder"));
+    const bool returns = GENERATE(false, true);
+    if (returns) site.network.heal();
+    REQUIRE(site.network.run_until([&] { return table.is_caught_up(); }, 5s));
+    CHECK(table.snapshot().size() == (returns ? 1 : 0));
+}
+
+TEST_CASE("a sync reaches a holder that has missed the gossip about the newcomer", "[ready][tables]") {
+    Site site(GENERATE(range(1U, 4U)));
+    site.start("seed");
+    site.add_holder("holder", {"seed"});
+    site.start("a", {"seed"});
+    for (const char* sender : {"seed", "a"}) site.set_link(sender, "holder", {.loss_ppm = 1'000'000});
+    site.network.run_for(2s);
+    site.network.heal();
+    REQUIRE(site.nodes.at("holder").member_count() == 2);
+    CHECK(site.table("a").sync(1s));
+    CHECK(site.table("a").snapshot().size() == 1);
+}
+
 TEST_CASE("a silent holder is skipped after its time if one that is caught up has answered",
           "[ready][tables]") {
     Site site;
