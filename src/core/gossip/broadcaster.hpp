@@ -56,6 +56,16 @@ public:
             context_.broadcasts.send_twice_as_often(name);
     }
 
+    // The message queued about `name` announces a join. News of joins can overtake each other, so
+    // we may yet learn of a closer successor, which needs the message, too. Two transmissions, as
+    // with Config::local() below ten members, are used up by then. Go's aliveNode (state.go) has
+    // one limit for all messages.
+    void mark_join(std::string_view name) {
+        if (context_.config.gossips_along_ring &&
+            retransmit_limit(context_.config.retransmit_mult, context_.members.size()) <= 2)
+            context_.broadcasts.send_twice_as_often(name);
+    }
+
 private:
     template <class Add>
     void count_drops(const Add& add) {

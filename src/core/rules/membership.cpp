@@ -38,7 +38,11 @@ Node Membership::Claim::to_node(std::size_t meta_limit) const {
 void Membership::on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
                           const std::optional<OpId>& waiter) {
     const HashedName name = context_.members.hashed(alive.node);
-    on_alive(now, alive, name.hash, context_.members.find(name), origin, out, waiter);
+    const auto known = context_.members.find(name);
+    on_alive(now, alive, name.hash, known, origin, out, waiter);
+    // Only gossip brings joins out of order. A push/pull brings them together.
+    if (!known && origin == AliveOrigin::peer && context_.members.find(name))
+        broadcaster_.mark_join(alive.node);
 }
 
 void Membership::on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t name_hash,

@@ -1,4 +1,5 @@
 // Partition healing in clusters: whom it brings back, and whom it leaves alone.
+#include "core/state/timing_profiles.hpp"
 #include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 
@@ -133,6 +134,27 @@ TEST_CASE("a partition heals that begins after the first probes and separates no
     join_and_wait(cluster, "cpp-2", "go-2");
     cluster.run_for(4s);
     CHECK(heals_after_partition(cluster, {"go-2", "cpp-2"}));
+}
+
+TEST_CASE("with local timing, a burst of joins nearly always reaches every member") {
+    const auto local_timing = [](endpoint::EndpointConfig& config, core::Questions&) {
+        core::use_local_timing(config.swim);
+    };
+    int incomplete = 0;
+    for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+        Cluster cluster(seed);
+        Rng gaps(seed);
+        const std::string first = std::to_string(seed) + "n";  // other names make another ring
+        cluster.start(first, local_timing);
+        cluster.run_for(1s);
+        for (int i = 1; i < 6; ++i) {
+            cluster.run_for(gaps.below(Duration(60ms)));
+            cluster.start(first + std::to_string(i), local_timing);
+            cluster.join(first + std::to_string(i), {first});
+        }
+        if (!cluster.run_until([&] { return cluster.everybody_sees(6); }, 6s)) ++incomplete;
+    }
+    CHECK(incomplete <= 4);
 }
 
 TEST_CASE("gossip about a burst of joins reaches every member") {

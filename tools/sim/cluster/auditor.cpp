@@ -34,6 +34,12 @@ std::string_view subject_of(const wire::PacketMessage& message) {
                       message);
 }
 
+// Refutations, and joins where a small cluster has only two transmissions (core::Broadcaster).
+bool may_repeat(const wire::Alive& alive, const core::SwimConfig& swim) {
+    return (alive.incarnation > 1 && swim.repeats_refutations) ||
+           (swim.gossips_along_ring && swim.retransmit_mult <= 2);
+}
+
 }  // namespace
 
 void Auditor::on_boot(HostId host, const endpoint::EndpointConfig& config) {
@@ -134,7 +140,7 @@ void Auditor::check_messages(HostId host, const SocketAddress& to) {
         }
         is_gossip = is_gossip || is_first;
         const auto* alive = std::get_if<wire::Alive>(&*message);
-        const bool may_be_repeated = alive != nullptr && alive->incarnation > 1 && swim.repeats_refutations;
+        const bool may_be_repeated = alive != nullptr && may_repeat(*alive, swim);
         broadcast_limits_.on_broadcast(name, subject, hash_of(bytes), may_be_repeated ? 2 * limit : limit);
     }
     if (is_gossip && sees_as_dead(host, to)) ++counters_.gossip_to_the_dead;
