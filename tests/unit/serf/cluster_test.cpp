@@ -53,6 +53,27 @@ TEST_CASE("in a small cluster, nobody takes a leave for a failure, whomever goss
     }
 }
 
+TEST_CASE("in a small cluster that loses packets, few members take a leave for a failure") {
+    int mistaken = 0;
+    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+        Network network(seed);
+        std::vector<TestNode> nodes;
+        for (int i = 0; i < 6; ++i) {
+            Config config = named("n" + std::to_string(i));
+            config.node.retransmit_mult = 2;  // as with local timing
+            nodes.push_back(create(network, config));
+            if (i > 0) REQUIRE(nodes.back().serf.join({"n0"}));
+        }
+        network.run_for(5s);
+        network.set_quality({.loss = 0.1});
+        REQUIRE(nodes[1].serf.leave());
+        for (const TestNode& node : nodes) {
+            if (std::ranges::count(node.notes->members, "member-failed n1") > 0) ++mistaken;
+        }
+    }
+    CHECK(mistaken < 50);  // of 1,000
+}
+
 TEST_CASE("a leave ends as one, however long its packets are lost at first") {
     for (auto outage = 0ms; outage < 3s; outage += 50ms) {
         INFO(outage.count());
