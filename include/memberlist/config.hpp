@@ -85,10 +85,10 @@ struct MEMBERLIST_API Config {
     /// each node that you create. Go's presets have the host's name, too.
     static Config production(Config base = lan());
     /// Returns production(`base`) for a new cluster of your own. Calling it is your word that no
-    /// other cluster has this label and key, so the members always reunite. Never use it for a guest
-    /// in another program's cluster. It sets `label`, `secret_key`, `require_label`, `has_own_key`
-    /// and `doubt_early_verdicts`, and `dead_node_reclaim_time` to a second unless `base` has one.
-    /// Without a label or a key, validate() and Memberlist::create() fail.
+    /// other cluster has this label and key, so the members always reunite. Never use it for a
+    /// guest in another program's cluster. It sets `label`, `secret_key`, `require_label`,
+    /// `has_own_key` and `doubt_early_verdicts`, and `dead_node_reclaim_time` to a second unless
+    /// `base` has one. Without a label or a key, validate() and Memberlist::create() fail.
     static Config own_cluster(std::string label, Bytes key, Config base = lan());
 
     // --- name and addresses ---
@@ -240,7 +240,7 @@ struct MEMBERLIST_API Config {
     /// receive gossip during that time.
     Duration gossip_to_the_dead_time = std::chrono::seconds(30);
     /// A multiplier, 1 to 100: each message is sent retransmit_mult * ceil(log10(members + 1))
-    /// times.
+    /// times. If that is at most two, news of a join is sent twice as often.
     std::uint32_t retransmit_mult = 4;
     /// Size of the largest gossip packet in bytes; 512 to 65507, and at least the size of a leave
     /// message with this node's name and label.
@@ -417,10 +417,10 @@ struct MEMBERLIST_API Config {
     bool has_own_key = false;
     /// Makes validate() refuse an empty `label`.
     bool require_label = false;
-    /// Takes another node's word that a member is dead only for a suspicion, until our own suspicion
-    /// is half the shortest timeout old (`suspicion_mult`). Without it, as in Go, nodes that return
-    /// from a partition make members drop each other that never lost contact. Leaves and our own
-    /// verdicts act at once.
+    /// Takes another node's word that a member is dead only for a suspicion, until our own
+    /// suspicion is half the shortest timeout old (`suspicion_mult`). Without it, as in Go, nodes
+    /// that return from a partition make members drop each other that never lost contact. Leaves
+    /// and our own verdicts act at once.
     ///
     /// It has no effect with `detect_closed_ports` or `unreachable_first`: their verdicts rightly
     /// come without warning, and a verdict does not say how it came about.

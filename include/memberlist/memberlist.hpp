@@ -138,7 +138,8 @@ public:
     //   the others in vain.
     //
     // It then stays ready, even if it loses all other members or leaves. Errors:
-    // - `timed_out`: the node keeps trying. SeedsTried and the log say what is wrong with the seeds.
+    // - `timed_out`: the node keeps trying. SeedsTried and the log say what is wrong with the
+    //   seeds.
     // - `invalid_argument`: `timeout` is negative.
     //
     // Go has no counterpart.

@@ -51,8 +51,8 @@ struct ConsulApi {
 /// the node. Its end leaves the entries in the catalog; Serf::leave() removes them. The destructor
 /// waits up to six seconds for a registration that is under way.
 ///
-/// The node's MetricsSink receives the gauges serf.consul.services and serf.consul.registered, which
-/// is 1 while status() succeeds, and the counter serf.consul.failed_syncs.
+/// The node's MetricsSink receives the gauges serf.consul.services and serf.consul.registered,
+/// which is 1 while status() succeeds, and the counter serf.consul.failed_syncs.
 class ConsulRegistration {
 public:
     virtual ~ConsulRegistration() = default;

@@ -233,7 +233,8 @@ func (n *Node) hold(data []byte) bool {
 
 func (n *Node) release(data []byte) { n.heldBytes.Add(-int64(len(data))) }
 
-// delegate stands between memberlist and the application's Delegate, EventDelegate and MergeDelegate.
+// delegate stands between memberlist and the application's Delegate, EventDelegate and
+// MergeDelegate.
 type delegate struct {
 	memberlist.Delegate
 	node  *Node

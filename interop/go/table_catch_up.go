@@ -12,9 +12,9 @@ const (
 )
 
 // CaughtUp reports whether the table has synced since the node joined, without waiting. A table
-// syncs by itself. On a node without other members it is caught up at once, and has to catch up again
-// when the node first joins or meets a member. Later outages do not change the result, and neither do
-// members that are [Table.Missing].
+// syncs by itself. On a node without other members it is caught up at once, and has to catch up
+// again when the node first joins or meets a member. Later outages do not change the result, and
+// neither do members that are [Table.Missing].
 func (t *Table) CaughtUp() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -44,8 +44,8 @@ func (t *Table) onJoining(isJoining bool) {
 	})
 }
 
-// isSettledFor reports whether our answer to a member can speak for the other holders. See "Catching
-// up" in docs/tables.md.
+// isSettledFor reports whether our answer to a member can speak for the other holders. See
+// "Catching up" in docs/tables.md.
 func (t *Table) isSettledFor(asker *peer) bool {
 	if !t.isCaughtUp() || t.search.isActive {
 		return false

@@ -17,8 +17,8 @@ const (
 
 // Sync waits until this node has joined, has compared its entries with each holder, and has pulled
 // what it lacked. It skips a silent member after three ProbeTimeouts, but only if a holder that is
-// caught up has answered. Otherwise it waits until that member answers, fails or leaves. A node that
-// has no other member, and is not in [Node.Join], is in sync at once.
+// caught up has answered. Otherwise it waits until that member answers, fails or leaves. A node
+// that has no other member, and is not in [Node.Join], is in sync at once.
 //
 // It fails with the context's error, [ErrShutdown], or [ErrLimit] if members are [Table.Missing].
 // After a deadline, the error wraps the context's, and names whom the sync waited for.
@@ -156,8 +156,8 @@ func (t *Table) backOff(s *tableSync) {
 	s.askAgainAt = time.Now().Add(s.askPause)
 }
 
-// noteUnlistedWriter has young syncs compare again when an answer names the entries of a writer that
-// is no member, because the news of its join may be under way.
+// noteUnlistedWriter has young syncs compare again when an answer names the entries of a writer
+// that is no member, because the news of its join may be under way.
 func (t *Table) noteUnlistedWriter(named section) {
 	isRemembered := func(p *peer) bool { return p.name == named.writer && (p.run == named.run || p.isFormer(named.run)) }
 	if named.kind == sectionEnded || named.size == 0 {

@@ -5,6 +5,7 @@
 
 #include "base/deadline.hpp"
 #include "base/overloaded.hpp"
+#include "endpoint/credentials.hpp"
 #include "endpoint/drop_lines.hpp"
 #include "endpoint/node_names.hpp"
 #include "endpoint/streams/join_exchange.hpp"
@@ -21,13 +22,6 @@ namespace {
 
 bool is_alive(BytesView message) {
     return !message.empty() && static_cast<wire::MessageType>(message.front()) == wire::MessageType::alive;
-}
-
-// While a cluster introduces a key or changes its label, its nodes also talk to those without.
-core::Credentials credentials_of(const frame::FrameConfig& frame) {
-    const bool has_key = frame.keyring != nullptr && !frame.keyring->empty();
-    return {.key = has_key && frame.verify_incoming && frame.verify_outgoing,
-            .label = !frame.label.empty() && !frame.skip_inbound_label_check && !frame.accept_any_label};
 }
 
 // Whether `list`, of effects or of actions, ends `operation`.

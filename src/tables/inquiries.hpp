@@ -1,10 +1,11 @@
 // Inquiries: tell a member that reads no requests, as a plain Go member, from one that is cut off,
-// paused or unlucky with its packets. Both are silent, but only the first is sure to lack the table.
+// paused or unlucky with its packets. Both are silent, but only the first is sure to lack the
+// table.
 //
 // An inquiry puts questions between two pings. If both pings are acked, the member was there to
-// hear the questions. The pings also introduce us, because a holder that has missed the gossip about
-// us drops our requests. Without loss, a plain member pays once per table and holder: six acks, two
-// packets and a stream. Not thread-safe.
+// hear the questions. The pings also introduce us, because a holder that has missed the gossip
+// about us drops our requests. Without loss, a plain member pays once per table and holder: six
+// acks, two packets and a stream. Not thread-safe.
 #pragma once
 
 #include "tables/partners.hpp"

@@ -96,7 +96,8 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
     }
     const bool is_settled = reply.answer->type == Message::settled_answer;
     accept_or_pull(now, reply.sender, *reply.answer);
-    // A member that we meet later may come from another cluster, of which this holder knows nothing.
+    // A member that we meet later may come from another cluster, of which this holder knows
+    // nothing.
     if (is_settled && !syncs_.is_caught_up()) partners_.note_all_named(now, reply.sender);
     partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
     if (std::ranges::any_of(reply.answer->sections,

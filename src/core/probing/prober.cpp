@@ -287,10 +287,10 @@ void Prober::on_stream_ack(const SocketAddress& dialed) {
     context_.note_answer(round_->target, dialed);
 }
 
-// A timer that fires late shows that this host lacks CPU time. The ack may be waiting in our socket,
-// or the member may share the host. Go accuses it all the same (state.go probeNode), and under
-// overload, the gossip of accusations and refutations then feeds the overload. We wait only once,
-// so that a host that keeps stalling still detects crashes.
+// A timer that fires late shows that this host lacks CPU time. The ack may be waiting in our
+// socket, or the member may share the host. Go accuses it all the same (state.go probeNode), and
+// under overload, the gossip of accusations and refutations then feeds the overload. We wait only
+// once, so that a host that keeps stalling still detects crashes.
 bool Prober::postpone_late_verdict(TimePoint now) {
     const Duration late = now - round_->deadline;
     if (late <= shortcut_timeout(context_.config) || round_->is_postponed) return false;

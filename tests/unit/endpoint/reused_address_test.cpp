@@ -1,4 +1,5 @@
 // The address of a departed member may pass to another cluster. Ours is "seed", "a" and "b".
+#include "endpoint/credentials.hpp"
 #include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"
@@ -62,6 +63,20 @@ struct Neighbors {
     test::LogRecorder log;
     Cluster cluster;
 };
+
+TEST_CASE("a key or a label proves nothing while a setting lets nodes without it in") {
+    frame::FrameConfig frame;
+    frame.label = "shop";
+    frame.keyring = std::make_shared<Keyring>();
+    CHECK_FALSE(endpoint::credentials_of(frame).key);
+    REQUIRE(frame.keyring->add(Bytes(16, 7)));
+    CHECK((endpoint::credentials_of(frame).key && endpoint::credentials_of(frame).label));
+    const bool is_first = GENERATE(true, false);
+    (is_first ? frame.verify_incoming : frame.verify_outgoing) = false;
+    (is_first ? frame.accept_any_label : frame.skip_inbound_label_check) = true;
+    CHECK_FALSE(endpoint::credentials_of(frame).key);
+    CHECK_FALSE(endpoint::credentials_of(frame).label);
+}
 
 TEST_CASE("a cluster that inherits a seed's address is not joined, and one line names the join") {
     Neighbors n;

@@ -38,8 +38,9 @@ struct Member {
 };
 
 struct Bench {
-    explicit Bench(TableLimits limits = {}) : node({"us", limits, {50ms, 1s, 1'500ms, 30s}, 1'000, Rng(1)}) {
-        node.syncs().on_node_ready();
+    explicit Bench(TableLimits limits = {}, bool is_ready = true)
+        : node({"us", limits, {50ms, 1s, 1'500ms, 30s}, 1'000, Rng(1)}) {
+        if (is_ready) node.syncs().on_node_ready();
     }
 
     Member& add(const std::string& name) {
@@ -134,6 +135,33 @@ TEST_CASE("compares and pulls that fail at once are repeated with pauses") {
     };
     CHECK_FALSE(bench.sync(1min));
     CHECK(bench.members["a"].requests < 300);
+    bench.members["a"].answers(message_of(Message::answer, "a"));
+    REQUIRE(bench.sync(1s));
+    CHECK(bench.node.syncs().is_caught_up());  // although its own sync was resting
+}
+
+TEST_CASE("a member is not skipped before it has had its turn, however old the sync is") {
+    const Poll poll{.begun = 5};
+    CHECK(need_of({.standing = Holder{}, .failed = 4}, poll, 6, TimePoint(1h)) == Need::its_answer);
+    CHECK(need_of({.standing = Holder{}, .failed = 7}, poll, 6, TimePoint(1h)) == Need::nothing);
+}
+
+TEST_CASE("it says nothing if a member ignores a node that has not joined yet") {
+    Bench bench({}, false);
+    bench.add("a").presence = [] { return Presence::acks; };
+    bench.run_for(1min);
+    bench.node.syncs().on_node_ready();
+    CHECK_FALSE(bench.sync(1s));
+}
+
+TEST_CASE("an answer from before a member's return does not count for its new run") {
+    Bench bench;
+    bench.add("a").answers(message_of(Message::answer));
+    bench.run_for(1ms);
+    bench.node.on_gone(bench.now, "a");
+    bench.add("a").answers(Errc::timed_out);
+    bench.run_for(1s);
+    CHECK_FALSE(bench.node.syncs().is_caught_up());
 }
 
 TEST_CASE("an unnamed member is skipped only while a holder speaks for it") {

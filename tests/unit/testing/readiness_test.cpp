@@ -219,6 +219,17 @@ TEST_CASE("a sync reaches a holder that has missed the gossip about the newcomer
     CHECK(site.table("a").snapshot().size() == 1);
 }
 
+TEST_CASE("a holder that greets us is awaited, although it acks pings and drops our questions",
+          "[ready][tables]") {
+    Site site;
+    site.start("seed");
+    Config config = Config::lan();
+    config.allowed_networks = {
+        {IpNetwork::parse("10.0.0.1/32").value(), IpNetwork::parse("10.0.0.2/32").value()}};
+    REQUIRE(site.start("holder", {"seed"}, config).table("t").sync(1s));
+    CHECK_THAT(outcome(site.start("a", {"seed"}).table("t").sync(10s)), Contains("holder"));
+}
+
 TEST_CASE("a silent holder is skipped after its time if one that is caught up has answered",
           "[ready][tables]") {
     Site site;

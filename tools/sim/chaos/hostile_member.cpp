@@ -220,7 +220,8 @@ void HostileMember::check_versions() {
 }
 
 void HostileMember::on_action(HostId host, const endpoint::Action& action, BytesView datagram) {
-    // Such a member is probed like any other until its suspicion ends. Healing must not dial it then.
+    // Such a member is probed like any other until its suspicion ends. Healing must not dial it
+    // then.
     const auto doubts_death_at = [&](const SocketAddress& address) {
         const core::NodeContext& node = cluster_.world().process(host).state();
         const TimePoint now = cluster_.world().host(host).clock.show(cluster_.world().now());
