@@ -64,7 +64,7 @@ type Table struct {
 	watchers map[*watcher]struct{}
 
 	syncs        map[*tableSync]struct{} // including ownSync
-	ownSync      *tableSync              // the one that the table has begun by itself; nil once it is caught up
+	ownSync      *tableSync              // begun by the table itself; nil once it is caught up
 	isJoining    bool                    // see Node.Join
 	hasMetMember bool
 	hasWarned    bool // that the table cannot catch up, and it has not recovered since
@@ -72,7 +72,7 @@ type Table struct {
 
 	clock                      uint64           // orders compares, wants and syncs
 	settledAt                  uint64           // when the latest compare with a settled answer left
-	alarm                      time.Time        // when the next step is due without an event; zero if none is
+	alarm                      time.Time        // of the next step without an event, or zero
 	compares, inquiries, pulls int              // how many are open
 	news, repeats              map[*peer]uint64 // the version after which the changes begin
 }

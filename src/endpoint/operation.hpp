@@ -90,7 +90,7 @@ struct Ping {
     Node to;
     Duration timeout{};
     PingPath path{};
-    bool introduces_us = false;  ///< For a member that may have missed the gossip about us; no `path`.
+    bool introduces_us = false;  ///< Sends our alive message, too. Ignores `path`.
 
     Result<void> start(OperationContext& context, OpId id) const;
 };
