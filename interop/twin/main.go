@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -102,7 +103,10 @@ func load(name string) script {
 type twin struct{ ours, theirs runner }
 
 func (t twin) compare(s script, seed uint64, runs int) comparison {
-	c := comparison{s, t.ours.samples(s, seed, runs), t.theirs.samples(s, seed, runs)}
+	c := comparison{script: s, ours: t.ours.samples(s, seed, runs), theirs: t.theirs.samples(s, seed, runs)}
+	if slices.ContainsFunc(must(s.plan(seed)).goals, func(g goal) bool { return g.usesDefaults }) {
+		c.defaults = t.theirs.samples(script{s.name, s.text + "\ntiming lan"}, seed, runs)
+	}
 	for _, m := range measures {
 		for run := range runs {
 			if math.IsNaN(c.ours[m][run] + c.theirs[m][run]) { // it counts on both sides or on neither

@@ -35,6 +35,7 @@ const (
 	partialMessages  measure = "partial-messages-%"
 	missedDeliveries measure = "missed-deliveries-%"
 	falseDeaths      measure = "false-deaths"
+	bystanderDeaths  measure = "bystander-deaths"
 	failedLeaves     measure = "failed-leaves"
 	merged           measure = "merged-%"
 	packetsSent      measure = "packets"
@@ -42,7 +43,7 @@ const (
 )
 
 var measures = []measure{incomplete, incompleteTime, firstDetection, detectionTime, leaveTime, updateTime,
-	partialMessages, missedDeliveries, falseDeaths, failedLeaves, merged, packetsSent, bytesSent}
+	partialMessages, missedDeliveries, falseDeaths, bystanderDeaths, failedLeaves, merged, packetsSent, bytesSent}
 
 // These are not judged. They count the occasions for which README.md accepts a cost.
 const (
@@ -67,6 +68,7 @@ type figures map[measure]float64
 // A process is one life of a node: the truth about it, and its view of the others.
 type process struct {
 	name, address, meta string
+	key                 byte
 	cluster             string // the same for all that the script has joined, even in vain
 	end                 string // "crash" or "leave"; empty while it runs
 	isDetected          bool   // somebody has dropped it since its end
@@ -91,10 +93,16 @@ type referee struct {
 	figures      figures
 	network      quality
 	hasLossyLink bool
+	wasSplit     bool
 }
 
 func measureRun(p plan, seen []observation) figures {
 	r := referee{cutOff: map[string]bool{}, audiences: map[string][]*process{}, figures: figures{}}
+	for _, s := range p.steps {
+		if s.verb == "measure" {
+			r.now = s.at // earlier times are discarded, and take long to add up in a large cluster
+		}
+	}
 	for _, s := range p.steps {
 		for ; len(seen) > 0 && (seen[0].at < s.at || s.verb == "end"); seen = seen[1:] {
 			r.advance(seen[0].at)
@@ -123,7 +131,7 @@ func (r *referee) named(word string) *process {
 func (r *referee) onStep(s step) {
 	switch p := r.named(s.node); s.verb {
 	case "start":
-		next := &process{name: s.node, address: s.arg, meta: firstMeta, cluster: s.node,
+		next := &process{name: s.node, address: s.arg, meta: firstMeta, cluster: s.node, key: s.key,
 			list: map[string]entry{}, got: map[string]bool{}}
 		if p != nil {
 			next.cluster, next.wasAway, next.wasUpdated = p.cluster, true, p.wasUpdated
@@ -131,24 +139,18 @@ func (r *referee) onStep(s step) {
 			r.figures[loneRestarts]++
 		}
 		r.processes = append(slices.DeleteFunc(r.processes, func(old *process) bool { return old == p }), next)
+		for _, address := range s.seeds {
+			// A restarted node whose seeds are gone joins nobody.
+			if seed := r.named(address); seed != nil && seed != next && (p == nil || seed.end == "") {
+				r.onJoin(next, seed)
+			}
+		}
 	case "quality":
 		r.network = s.link
 	case "link":
 		r.hasLossyLink = true
 	case "join":
-		if p.isOrphan {
-			p.isOrphan = false
-			r.figures[loneRestarts]--
-		}
-		if r.named(s.arg).isOrphan && p.cluster != r.named(s.arg).cluster {
-			r.figures[doubtfulJoins]++
-		}
-		from, to := p.cluster, r.named(s.arg).cluster
-		for _, other := range r.processes {
-			if other.cluster == from {
-				other.cluster = to
-			}
-		}
+		r.onJoin(p, r.named(s.arg))
 	case "broadcast", "topic", "event":
 		for _, other := range r.processes {
 			if r.arePeers(p, other) {
@@ -168,6 +170,7 @@ func (r *referee) onStep(s step) {
 			r.onEnd(p, s.verb)
 		}
 	case "partition":
+		r.wasSplit = true
 		clear(r.cutOff)
 		for name := range strings.SplitSeq(s.node, ",") {
 			r.cutOff[r.named(name).address], r.named(name).wasAway = true, true
@@ -178,6 +181,25 @@ func (r *referee) onStep(s step) {
 	case "measure":
 		clear(r.figures)
 		clear(r.audiences)
+	}
+}
+
+func (r *referee) onJoin(p, seed *process) {
+	if p.key != seed.key {
+		return
+	}
+	if p.isOrphan {
+		p.isOrphan = false
+		r.figures[loneRestarts]--
+	}
+	if seed.isOrphan && p.cluster != seed.cluster && p.key == 0 {
+		r.figures[doubtfulJoins]++
+	}
+	from, to := p.cluster, seed.cluster
+	for _, other := range r.processes {
+		if other.cluster == from {
+			other.cluster = to
+		}
 	}
 }
 
@@ -216,6 +238,9 @@ func (r *referee) onObservation(o observation) {
 	case "drops":
 		if _, wasListed := p.list[o.subject]; wasListed && r.arePeers(p, subject) && !subject.wasAway {
 			r.figures[falseDeaths]++
+			if r.wasSplit && !p.wasAway {
+				r.figures[bystanderDeaths]++
+			}
 		}
 		if subject.end == "leave" && o.value == "member-failed" {
 			r.figures[failedLeaves]++

@@ -18,12 +18,17 @@ func randomScript(seed uint64) script {
 	if send == "event" {
 		lines = append(lines, "serf")
 	}
-	lines = append(lines, pick("", "", "", "", "delay 20ms;jitter 10ms", "delay 70ms", "delay 140ms", "loss 100%"),
-		pick(fmt.Sprintf("nodes %d;mesh;run 5s..6s;measure", size),
+	key, seeds := pick("", "", "key 1", "own-cluster"), pick("none", "none", "none", "none", "a", "a,b")
+	lines = append(lines, key, pick("", "", "", "", "delay 20ms;jitter 10ms", "delay 70ms", "delay 140ms", "loss 100%"))
+	if seeds == "none" {
+		lines = append(lines, pick(fmt.Sprintf("nodes %d;mesh;run 5s..6s;measure", size),
 			fmt.Sprintf("nodes 1%s;run 2s..3s", strings.Repeat(";grow;run "+pick("20ms", "0s..1s"), size-1))))
+	} else {
+		lines = append(lines, "nodes 1;seeds a;nodes 1;seeds "+seeds+strings.Repeat(";nodes 1", size-2), "run 2s..3s")
+	}
 	var running []string
 	for i := range size {
-		running = append(running, letter(i))
+		running = append(running, nodeName(i))
 	}
 	formed, mayReconnect := len(lines), false
 	for range 1 + random.IntN(4) {
@@ -32,14 +37,18 @@ func randomScript(seed uint64) script {
 		}
 		random.Shuffle(len(running), func(i, j int) { running[i], running[j] = running[j], running[i] })
 		action := pick(actions...)
+		foreign, home := "seeds none", "seeds "+seeds
+		if key != "" { // each cluster has its own
+			foreign, home = fmt.Sprint(foreign, ";key ", size), home+";key 1"
+		}
 		lines = append(lines, strings.NewReplacer(
-			"SEND", send, "NODE", running[0], "PEER", running[1], "NEW", letter(size), "OTHER", letter(size+1),
+			"SEND", send, "NODE", running[0], "PEER", running[1], "NEW", nodeName(size), "OTHER", nodeName(size+1),
 			"SOME", strings.Join(running[:1+random.IntN(len(running)/2)], ","), "STOP", pick("crash", "crash", "leave"),
 			"WAIT", "run "+pick("0s..1s", "3s..5s", "10s..15s", "30s..60s"), "SHARE", pick("5%", "25%", "40%", "100%"),
-			"TIME", pick("10ms", "70ms", "140ms", "260ms"),
+			"TIME", pick("10ms", "70ms", "140ms", "260ms"), "FOREIGN", foreign, "HOME", home,
 		).Replace(action), "run "+pick("10ms", "0s..1s", "2s..4s", "8s"))
-		if strings.HasPrefix(action, "start NEW") {
-			running = append(running, letter(size))
+		if strings.Contains(action, "join NEW") {
+			running = append(running, nodeName(size))
 		}
 		if strings.HasPrefix(action, "STOP") && !strings.Contains(action, "restart") {
 			running = running[1:]
@@ -70,7 +79,8 @@ var actions = []string{
 	"STOP NODE",
 	"crash NODE;WAIT;restart NODE",
 	"STOP NODE;WAIT;restart NODE;join NODE PEER",
-	"STOP NODE;WAIT;start NEW at NODE;start OTHER;join OTHER NEW",
+	"crash NODE;WAIT;restart NODE;start NEW;join NEW NODE",
+	"STOP NODE;WAIT;FOREIGN;start NEW at NODE;start OTHER;join OTHER NEW;HOME",
 	"partition SOME",
 	"partition SOME;WAIT;heal",
 	"lose-packets NODE",
@@ -92,7 +102,7 @@ const findingsPerMeasure = 3
 // search runs random scripts, prints those in which we are worse, and returns whether none was.
 func (t twin) search(first uint64, count int) bool {
 	findings := map[measure]int{}
-	total := comparison{script{name: "random scripts"}, map[measure]sample{}, map[measure]sample{}}
+	total := comparison{script: script{name: "random scripts"}, ours: map[measure]sample{}, theirs: map[measure]sample{}}
 	for i := range uint64(count) {
 		s, seed := randomScript(first+i), (first+i)*1000
 		suspects := slices.DeleteFunc(slices.Clone(measures), func(m measure) bool { return findings[m] >= findingsPerMeasure })

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"log"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +19,7 @@ import (
 
 const (
 	firstMeta     = "m0"
+	ownLabel      = "own"
 	gossipTimeout = 5 * time.Second // of leaves and updates, as in Serf
 )
 
@@ -62,7 +65,9 @@ func (c *cluster) observe(node, verb, subject, value string) {
 func (c *cluster) perform(s step) {
 	switch n := c.nodes[s.node]; s.verb {
 	case "start":
-		c.nodes[s.node] = startNode(c, s.node, s.arg)
+		n = startNode(c, s)
+		c.nodes[s.node] = n
+		n.calls.Go(func() { n.retryJoin(s.seeds) })
 	case "join":
 		n.calls.Go(func() { n.join(s.arg) })
 	case "broadcast", "topic":
@@ -120,12 +125,28 @@ type node struct {
 	queue   memberlist.TransmitLimitedQueue
 }
 
-func startNode(c *cluster, name, address string) *node {
-	n := &node{cluster: c, name: name, host: c.network.listen(address)}
+func (p plan) goConfig(key byte) *memberlist.Config {
 	config := memberlist.DefaultLANConfig()
-	if c.timing == "local" {
+	switch p.timing {
+	case "local":
 		config = memberlist.DefaultLocalConfig()
+	case "fast":
+		config.ProbeInterval, config.ProbeTimeout = 200*time.Millisecond, 100*time.Millisecond
+		config.GossipInterval = 50 * time.Millisecond
 	}
+	config.DisableTcpPings = p.lacksTCPPings
+	if key != 0 {
+		config.SecretKey = bytes.Repeat([]byte{key}, 16)
+	}
+	if p.isOwnCluster { // as much of Config::own_cluster() as Go has
+		config.Label, config.DeadNodeReclaimTime = ownLabel, time.Second
+	}
+	return config
+}
+
+func startNode(c *cluster, start step) *node {
+	name, config := start.node, c.goConfig(start.key)
+	n := &node{cluster: c, name: name, host: c.network.listen(start.arg)}
 	config.Name, config.Transport, config.EnableCompression = name, n.host, c.compression
 	config.Logger = log.New(io.Discard, "", 0)
 	if !c.serf {
@@ -146,15 +167,30 @@ func startNode(c *cluster, name, address string) *node {
 	return n
 }
 
-func (n *node) join(address string) {
+// retryJoin is the loop that Go's users write: it tries the other seeds until one has answered.
+// Its pauses grow as those of Config::seeds do.
+func (n *node) retryJoin(seeds []string) {
+	seeds = slices.DeleteFunc(slices.Clone(seeds), func(seed string) bool { return seed == n.host.address })
+	for pause := time.Second; len(seeds) > 0 && !n.join(seeds...); pause = min(2*pause, 30*time.Second) {
+		select {
+		case <-time.After(pause):
+		case <-n.host.down:
+			return
+		}
+	}
+}
+
+// join reports whether a node has answered.
+func (n *node) join(addresses ...string) bool {
 	if n.serf == nil {
-		n.list.Join([]string{address})
-		return
+		reached, _ := n.list.Join(addresses)
+		return reached > 0
 	}
 	// Serf's joins would queue at a mutex, and virtual time stands still while one waits there.
 	n.joining <- struct{}{}
-	n.serf.Join([]string{address}, true)
+	reached, _ := n.serf.Join(addresses, true)
 	<-n.joining
+	return reached > 0
 }
 
 func (n *node) update(meta string) {

@@ -29,13 +29,24 @@ type step struct {
 	at              time.Duration
 	verb, node, arg string
 	link            quality
+	setup           // of the node
 }
+
+// A setup has the settings in which the nodes of a script may differ.
+type setup struct {
+	key   byte     // the value of each of its bytes; 0: none
+	seeds []string // addresses
+}
+
+const mostNodes = 250 // their addresses differ in one byte
 
 // A plan is a script with its repetitions unrolled and its random times drawn.
 type plan struct {
 	seed              uint64
 	timing            string
 	serf, compression bool
+	isOwnCluster      bool
+	lacksTCPPings     bool
 	steps             []step
 	runs              int
 	goals             []goal
@@ -49,6 +60,8 @@ type planner struct {
 	names     []string
 	addresses map[string]string
 	running   map[string]bool
+	next      setup // for new nodes
+	setups    map[string]setup
 	err       error
 }
 
@@ -59,6 +72,7 @@ func (s script) plan(seed uint64) (plan, error) {
 		link:      quality{delay: time.Millisecond},
 		addresses: map[string]string{},
 		running:   map[string]bool{},
+		setups:    map[string]setup{},
 	}
 	for _, words := range s.statements() {
 		if p.statement(words); p.err != nil {
@@ -78,15 +92,32 @@ func (p *planner) statement(w []string) {
 	switch {
 	case matches(w, "serf"):
 		p.serf = true
-	case matches(w, "timing lan"), matches(w, "timing local"):
+	case matches(w, "timing lan"), matches(w, "timing local"), matches(w, "timing fast"):
 		p.timing = w[1]
+	case matches(w, "own-cluster"):
+		p.require(len(p.names) == 0, "it must precede the nodes")
+		p.isOwnCluster, p.next.key = true, max(1, p.next.key)
+	case matches(w, "key _"):
+		p.next.key = byte(p.number(w[1], 1, 255))
+	case matches(w, "seeds none"):
+		p.next.seeds = nil
+	case matches(w, "seeds _"):
+		p.next.seeds = nil
+		for _, name := range p.known(w[1]) {
+			p.next.seeds = append(p.next.seeds, p.addresses[name])
+		}
 	case matches(w, "compression off"):
 		p.compression = false
+	case matches(w, "tcp-pings off"):
+		p.lacksTCPPings = true
 	case matches(w, "runs _"):
 		p.runs = int(p.number(w[1], 1, 1e6))
-	case matches(w, "expect _ at most _"), matches(w, "expect _ at most _ times go"):
-		p.require(slices.Contains(measures, measure(w[1])), "unknown measure")
-		p.goals = append(p.goals, goal{measure(w[1]), p.number(w[4], 0, 1e9), len(w) > 5})
+	case matches(w, "expect _ at most _"), matches(w, "expect _ at most _ times go"),
+		matches(w, "expect _ at most _ times default-go"):
+		name, isOfTail := strings.CutPrefix(w[1], tailPrefix)
+		p.require(slices.Contains(measures, measure(name)), "unknown measure")
+		p.goals = append(p.goals, goal{measure: measure(name), bound: p.number(w[4], 0, 1e9),
+			isRelative: len(w) > 5, isOfTail: isOfTail, usesDefaults: w[len(w)-1] == "default-go"})
 	case matches(w, "measure"):
 		p.add("measure", "-", "-")
 	case matches(w, "run _"):
@@ -106,12 +137,12 @@ func (p *planner) nodeStatement(w []string) bool {
 	switch {
 	case matches(w, "nodes _"):
 		// Go nodes that start together would probe and gossip in lockstep for ever.
-		for range int(p.number(w[1], 1, 26)) {
-			p.start(letter(len(p.names)), "")
+		for range int(p.number(w[1], 1, mostNodes)) {
+			p.start(nodeName(len(p.names)), "")
 			p.now += p.duration("0s..1s")
 		}
 	case matches(w, "grow"):
-		p.start(letter(len(p.names)), "")
+		p.start(nodeName(len(p.names)), "")
 		p.join(p.names[len(p.names)-1], "a")
 	case matches(w, "start _"), matches(w, "restart _"):
 		p.start(w[1], p.addresses[w[1]])
@@ -167,10 +198,16 @@ func (p *planner) networkStatement(w []string) bool {
 	return true
 }
 
-func letter(index int) string { return string(rune('a' + index)) }
+// nodeName counts from a to z, and goes on with aa.
+func nodeName(index int) string {
+	if index >= 26 {
+		return nodeName(index/26-1) + nodeName(index%26)
+	}
+	return string(rune('a' + index))
+}
 
 func (p *planner) add(verb, node, arg string) {
-	p.steps = append(p.steps, step{p.now, verb, node, arg, p.link})
+	p.steps = append(p.steps, step{p.now, verb, node, arg, p.link, p.setups[node]})
 }
 
 func (p *planner) call(verb, node, arg string) {
@@ -182,7 +219,8 @@ func (p *planner) join(node, seed string) { p.call("join", node, p.addresses[p.k
 
 // start starts a node at an address, or at a new one if that is empty.
 func (p *planner) start(name, address string) {
-	p.require(len(name) == 1 && name >= "a" && name <= "z", "nodes are named a to z")
+	p.require(len(name) <= 2 && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz") == "",
+		"a name has one or two small letters")
 	if address == "" {
 		address = fmt.Sprintf("10.0.0.%d:%d", len(p.names)+1, port)
 	}
@@ -193,7 +231,8 @@ func (p *planner) start(name, address string) {
 		}
 	}
 	if !slices.Contains(p.names, name) {
-		p.names = append(p.names, name)
+		p.require(len(p.names) < mostNodes, "too many nodes")
+		p.names, p.setups[name] = append(p.names, name), p.next
 	}
 	p.addresses[name], p.running[name] = address, true
 	p.add("start", name, address)
@@ -202,7 +241,7 @@ func (p *planner) start(name, address string) {
 func (p *planner) lose(senders, receivers []string, share float64) {
 	for _, from := range senders {
 		for _, to := range receivers {
-			p.steps = append(p.steps, step{p.now, "link", from, to, quality{p.link.delay, p.link.jitter, share}})
+			p.steps = append(p.steps, step{p.now, "link", from, to, quality{p.link.delay, p.link.jitter, share}, setup{}})
 		}
 	}
 }

@@ -52,6 +52,47 @@ func TestAJoinTakesTwoRoundTripsOnBothKindsOfGoNode(t *testing.T) {
 	}
 }
 
+func TestOnlyNodesThatWereNeverCutOffAreBystanders(t *testing.T) {
+	p := must(script{text: "start a\ngrow\ngrow\nrun 2s\npartition c\nheal\nrun 2s"}.plan(1))
+	var seen []observation
+	for _, at := range []time.Duration{time.Second, 3 * time.Second} {
+		for _, pair := range [][2]string{{"a", "b"}, {"a", "c"}, {"c", "a"}} {
+			seen = append(seen, observation{at, pair[0], "lists", pair[1], firstMeta}, observation{at, pair[0], "drops", pair[1], "-"})
+		}
+	}
+	if got := measureRun(p, seen)[bystanderDeaths]; got != 1 {
+		t.Errorf("%g bystanders died", got)
+	}
+}
+
+func TestNoJoinIsDoubtfulWithAKey(t *testing.T) {
+	for key, want := range map[string]float64{"": 1, "key 1": 0, "own-cluster": 0} {
+		p := must(script{text: key + "\nstart a\nseeds a\nstart b\ncrash a\nrestart a\nstart c"}.plan(1))
+		if got := measureRun(p, nil)[doubtfulJoins]; got != want {
+			t.Errorf("with '%s', %g joins are doubtful", key, got)
+		}
+	}
+}
+
+func TestAGoNodeRetriesItsSeedAndNeedsItsKey(t *testing.T) {
+	for key, want := range map[string]float64{"key 1": 2, "key 2": 0} {
+		p := must(script{text: "key 1\nstart a\ncrash a\nseeds a\n" + key + "\nstart b\nrun 2s\nrestart a\nrun 2s"}.plan(1))
+		if got := measureRun(p, goRunner(t, false)(p)); got[meetings] != want || got[incomplete] != 0 {
+			t.Errorf("with '%s', the figures are %v", key, got)
+		}
+	}
+}
+
+func TestASlowTailMissesItsGoalDespiteABetterMean(t *testing.T) {
+	g, theirs := goal{bound: 1, isRelative: true, isOfTail: true}, slices.Repeat(sample{5}, 1000)
+	for slow, want := range map[int]bool{10: true, 30: false} {
+		ours := append(make(sample, len(theirs)-slow), slices.Repeat(sample{6}, slow)...)
+		if remark, passes := g.judge(ours, theirs); passes != want {
+			t.Errorf("%d slow runs: %s", slow, remark)
+		}
+	}
+}
+
 func TestOnlyValidScriptsGiveAPlan(t *testing.T) {
 	var valid []script
 	for _, file := range must(fs.Glob(builtIn, "scripts/*")) {
@@ -65,7 +106,8 @@ func TestOnlyValidScriptsGiveAPlan(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, line := range []string{"dance", "crash z", "start a", "event a", "loss 101%", "run -1s", "expect luck at most 1"} {
+	for _, line := range []string{"dance", "crash z", "start a", "event a", "loss 101%", "run -1s", "expect luck at most 1",
+		"key 0", "seeds z", "own-cluster", "nodes 249", "start A"} {
 		if _, err := (script{text: "nodes 2\n" + line}).plan(1); err == nil {
 			t.Errorf("'%s' is accepted", line)
 		}

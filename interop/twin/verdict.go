@@ -35,6 +35,29 @@ func (s sample) variance() float64 {
 	return squares / float64(max(1, len(s)-1))
 }
 
+// tailPrefix turns the name of a measure into that of its tail.
+const tailPrefix = "p99-"
+
+// tail returns the 99th percentile.
+func (s sample) tail() float64 {
+	if s = s.known(); len(s) == 0 {
+		return math.NaN()
+	}
+	slices.Sort(s)
+	return s[(99*len(s)-1)/100]
+}
+
+// above has a 1 for each run that exceeds the limit, and a 0 for the others.
+func (s sample) above(limit float64) sample {
+	result := make(sample, len(s))
+	for run, value := range s {
+		if value > limit {
+			result[run] = 1
+		}
+	}
+	return result
+}
+
 func (s sample) scaled(factor float64) (result sample) {
 	for _, value := range s {
 		result = append(result, value*factor)
@@ -57,10 +80,14 @@ func excess(a, b sample) float64 {
 
 // A goal bounds our mean by a number, or by a multiple of Go's mean.
 type goal struct {
-	measure    measure
-	bound      float64
-	isRelative bool
+	measure      measure
+	bound        float64
+	isRelative   bool
+	isOfTail     bool // it is about the tails instead of the means
+	usesDefaults bool // Go has its default timing, whatever ours is
 }
+
+func (g goal) hasOwnRow() bool { return g.isOfTail || g.usesDefaults }
 
 func (g goal) String() string {
 	if g.isRelative {
@@ -76,8 +103,13 @@ func (g goal) judge(ours, theirs sample) (string, bool) {
 	if g.isRelative {
 		bound = theirs.scaled(g.bound)
 	}
+	isMet := ours.mean() <= bound.mean()
+	if g.isOfTail {
+		limit := bound.tail()
+		isMet, ours, bound = ours.tail() <= limit, ours.above(limit), bound.above(limit)
+	}
 	switch {
-	case ours.mean() <= bound.mean():
+	case isMet:
 		return "goal met", true
 	case g.isRelative && excess(ours, bound) <= beyondChance:
 		return "goal missed, perhaps by chance", true
@@ -128,6 +160,7 @@ func readCosts(page string) (all []cost) {
 type comparison struct {
 	script       script
 	ours, theirs map[measure]sample
+	defaults     map[measure]sample // Go with its default timing, if a goal needs that
 }
 
 // allowance returns by how much we may exceed Go in one run.
@@ -176,7 +209,7 @@ func (c comparison) report(goals []goal) bool {
 			remarks = "  higher"
 		}
 		for _, g := range goals {
-			if g.measure == m {
+			if g.measure == m && !g.hasOwnRow() {
 				remark, isMet := g.judge(ours, theirs)
 				passes, remarks = passes && isMet, fmt.Sprintf("%s  %s: %s", remarks, remark, g)
 			}
@@ -185,5 +218,23 @@ func (c comparison) report(goals []goal) bool {
 			fmt.Printf("  %-34s %10.2f %10.2f%s\n", m, ours.mean(), theirs.mean(), remarks)
 		}
 	}
+	for _, g := range goals {
+		if g.hasOwnRow() && !c.reportGoal(g) {
+			passes = false
+		}
+	}
 	return passes
+}
+
+func (c comparison) reportGoal(g goal) bool {
+	title, figure, ours, theirs := string(g.measure), sample.mean, c.ours[g.measure], c.theirs[g.measure]
+	if g.isOfTail {
+		title, figure = tailPrefix+title, sample.tail
+	}
+	if g.usesDefaults {
+		title, theirs = title+", Go's defaults", c.defaults[g.measure]
+	}
+	remark, isMet := g.judge(ours, theirs)
+	fmt.Printf("  %-34s %10.2f %10.2f  %s: %s\n", title, figure(ours), figure(theirs), remark, g)
+	return isMet
 }

@@ -19,6 +19,7 @@ namespace {
 using namespace memberlist;
 
 constexpr const char* first_meta = "m0";
+constexpr const char* own_label = "own";
 constexpr const char* topic = "t";
 constexpr Duration gossip_timeout = std::chrono::seconds(5);
 // Only the effects of joins, updates and leaves are measured.
@@ -29,12 +30,16 @@ struct Settings {
     std::string timing;
     bool has_serf = false;
     bool compresses = false;
+    bool is_own_cluster = false;
+    bool lacks_tcp_pings = false;
 };
 
 struct Step {
     Duration at{};
     std::string verb, node, arg;
     testing::LinkQuality link;
+    unsigned key = 0;  // the value of each of its bytes; 0: none
+    std::vector<std::string> seeds;
 };
 
 Step read_step() {
@@ -48,7 +53,10 @@ Step read_step() {
     std::cin >> step.verb >> step.node >> step.arg;
     step.link.delay = read_duration();
     step.link.jitter = read_duration();
-    if (!(std::cin >> step.link.loss)) throw std::runtime_error("a step is malformed or missing");
+    std::size_t seeds = 0;
+    std::cin >> step.link.loss >> step.key >> seeds;
+    while (std::cin && step.seeds.size() < seeds) std::cin >> step.seeds.emplace_back();
+    if (!std::cin) throw std::runtime_error("a step is malformed or missing");
     return step;
 }
 
@@ -98,19 +106,16 @@ struct Gossip final : Delegate {
 // An application on Serf, or on a Memberlist alone. Destroying it is a crash.
 class Application {
 public:
-    Application(World& world, std::string name, const std::string& address)
-        : world_(world), name_(std::move(name)) {
-        const bool is_local = world.settings.timing == "local";
+    Application(World& world, const Step& start) : world_(world), name_(start.node) {
         if (world.settings.has_serf) {
-            auto config = is_local ? serf::Config::local() : serf::Config::lan();
-            configure(config.node, address);
+            serf::Config config;
+            config.node = node_config(start);
             config.tags = {{"v", first_meta}};
             config.on_event = [this](const serf::Event& event) { on_serf_event(event); };
             serf_ = must(serf::create_in(world.network, std::move(config)));
             return;
         }
-        auto config = is_local ? Config::local() : Config::lan();
-        configure(config, address);
+        Config config = node_config(start);
         config.metadata = to_bytes(first_meta);
         config.delegate = gossip_ = std::make_shared<Gossip>(config.retransmit_mult);
         config.on_event = [this](const EventRecord& record) { on_event(record.event); };
@@ -129,12 +134,24 @@ public:
     }
 
 private:
-    void configure(Config& config, const std::string& address) const {
+    Config node_config(const Step& start) const {
+        Config config = Config::lan();
+        if (world_.settings.timing == "local") config = Config::local();
+        if (world_.settings.timing == "fast") config = Config::fast();
         config.name = name_;
-        config.advertise = must(SocketAddress::parse(address));
+        config.advertise = must(SocketAddress::parse(start.arg));
+        config.seeds = start.seeds;
+        config.disable_tcp_pings = world_.settings.lacks_tcp_pings;
         config.log = nullptr;
         config.metrics = world_.traffic;
         if (!world_.settings.compresses) config.compression = CompressionMethod::none;
+        if (start.key != 0) config.secret_key = Bytes(16, static_cast<std::uint8_t>(start.key));
+        if (world_.settings.is_own_cluster) {
+            config = Config::own_cluster(own_label, config.secret_key, config);
+            // The preset has read the real clock.
+            config.first_incarnation = incarnation_from_clock(world_.network.time_of_day());
+        }
+        return config;
     }
 
     void perform_on(serf::Serf& node, const Step& step) {
@@ -226,7 +243,7 @@ std::string run(const Settings& settings) {
         step = read_step();
         network.run_for(world.began + step.at - network.now());
         if (step.verb == "start") {
-            nodes.try_emplace(step.node, world, step.node, step.arg);
+            nodes.try_emplace(step.node, world, step);
         } else if (step.verb == "crash") {
             nodes.erase(step.node);
         } else if (step.verb == "quality") {
@@ -251,7 +268,8 @@ std::string run(const Settings& settings) {
 
 int main() try {
     std::cin >> std::boolalpha;
-    for (Settings next; std::cin >> next.seed >> next.timing >> next.has_serf >> next.compresses;)
+    for (Settings next; std::cin >> next.seed >> next.timing >> next.has_serf >> next.compresses >>
+                        next.is_own_cluster >> next.lacks_tcp_pings;)
         std::cout << run(next) << "done\n" << std::flush;
     return 0;
 } catch (const std::exception& error) {
