@@ -238,7 +238,7 @@ func (r *referee) onObservation(o observation) {
 	case "drops":
 		if _, wasListed := p.list[o.subject]; wasListed && r.arePeers(p, subject) && !subject.wasAway {
 			r.figures[falseDeaths]++
-			if r.wasSplit && !p.wasAway {
+			if r.wasSplit && !p.wasAway && r.network.loss < 1 {
 				r.figures[bystanderDeaths]++
 			}
 		}
