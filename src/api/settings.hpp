@@ -31,15 +31,14 @@ inline constexpr SettingFlag not_with_serf{.excludes = "--serf"};
 inline constexpr Setting<Config> of_node[] = {
     {"Addresses", "require_node_names", &Config::require_node_names, {},
      "Require every seed to name its node: NAME/HOST", {.is_switch = true}},
-    {"Addresses", "require_label", &Config::require_label, {}, "Refuse to start without a label", {.is_switch = true}},
+    {"Addresses", "require_label", &Config::require_label, {}, "Refuse to start without a label"},
 
     {"Encryption", "gossip_verify_incoming", &Config::gossip_verify_incoming, {},
      "With a key, reject plaintext. Use false while you introduce encryption", {"verify-incoming"}},
     {"Encryption", "gossip_verify_outgoing", &Config::gossip_verify_outgoing, {},
      "With a key, encrypt messages. Use false while you introduce encryption", {"verify-outgoing"}},
     {"Encryption", "has_own_key", &Config::has_own_key, {},
-     "Rejoin any node that has our key, because no other cluster has it. Unlike --own-cluster, this needs no label",
-     {.is_switch = true}},
+     "Rejoin any node that has our key, because no other cluster has it. Unlike --own-cluster, this needs no label"},
 
     {"Timing", "probe_interval", &Config::probe_interval, {1ms, 1h}, "Time between probes"},
     {"Timing", "probe_timeout", &Config::probe_timeout, {1ms, 1h},

@@ -12,14 +12,15 @@ namespace {
 constexpr std::size_t attempts_per_lost_member = 2;
 
 // Why we do not join the node at `address`, and how an operator can, once and for good.
-Error staying_apart_from(const SocketAddress& address) {
-    return {
-        Errc::refused_by_policy,
-        "the node there may belong to another cluster by now; if it belongs to ours, call join() or run "
-        "'memberlist-agent join " +
-            address.to_string() +
-            "'; a cluster with a key of its own needs no such help: use Config::own_cluster() or has_own_key "
-            "(--own-cluster, --has-own-key)"};
+Error staying_apart_from(const SocketAddress& address, const Config& config) {
+    const char* const remedy =
+        config.has_own_key ? "our own key proves nothing while a gossip_verify setting is off"
+                           : "a cluster with a key of its own needs no such help: use Config::own_cluster() "
+                             "or has_own_key (--own-cluster, --has-own-key true)";
+    return {Errc::refused_by_policy,
+            "the node there may belong to another cluster by now; if it belongs to ours, call join() or run "
+            "'memberlist-agent join " +
+                address.to_string() + "'; " + remedy};
 }
 
 }  // namespace
@@ -245,7 +246,7 @@ void Reconnector::say_why_apart(TimePoint now, const LostMember& lost, LookVerdi
         is_refused
             ? Error{Errc::join_refused,
                     "the address accepts connections, but not our push/pull; do the key and the label match?"}
-            : staying_apart_from(lost.address);
+            : staying_apart_from(lost.address, context_.config);
     context_.log.warn("not joining the lost member {node} at {address}: {error}",
                       {{"node", lost.name}, {"address", lost.address}, {"error", why}});
 }
@@ -273,7 +274,7 @@ Result<void> Reconnector::on_seed_checked(TimePoint now, const SocketAddress& ad
     }
     seed.attempt.on_look_over();
     if (decision != JoinDecision::stay_apart) return {};
-    Error error = staying_apart_from(address);
+    Error error = staying_apart_from(address, context_.config);
     // A node that is alone logs the failure of the whole join, and a lost member has its own line.
     const bool has_other_line =
         !context_.has_company() || (has_failed && found.verdict == LookVerdict::ambiguous);

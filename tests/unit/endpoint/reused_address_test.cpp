@@ -67,9 +67,10 @@ struct Neighbors {
 TEST_CASE("a key or a label proves nothing while a setting lets nodes without it in") {
     frame::FrameConfig frame;
     frame.label = "shop";
-    frame.keyring = std::make_shared<Keyring>();
+    const auto keyring = std::make_shared<Keyring>();
+    frame.keyring = keyring;
     CHECK_FALSE(endpoint::credentials_of(frame).key);
-    REQUIRE(frame.keyring->add(Bytes(16, 7)));
+    REQUIRE(keyring->add(Bytes(16, 7)));
     CHECK((endpoint::credentials_of(frame).key && endpoint::credentials_of(frame).label));
     const bool is_first = GENERATE(true, false);
     (is_first ? frame.verify_incoming : frame.verify_outgoing) = false;

@@ -64,7 +64,8 @@ TEST_CASE("a seed that a newcomer reaches first is rejoined, if the key is our o
     shop.start(9);
     CHECK(shop.agrees_within(10min) == (turned_off == nullptr));
     if (turned_off != nullptr)
-        CHECK_THAT(shop.warnings, Contains("not joining") && Contains("own_cluster()"));
+        CHECK_THAT(shop.warnings, Contains("not joining") &&
+                                      Contains(config.has_own_key ? "gossip_verify" : "own_cluster()"));
 }
 
 TEST_CASE("in an own cluster, a crashed member soon returns at another address", "[presets]") {

@@ -83,6 +83,7 @@ TEST_CASE("the option --own-cluster needs a label and a key, and yields to other
     CHECK(own.config.first_incarnation > 1);
     CHECK(own.config.dead_node_reclaim_time == std::chrono::seconds(1));
     CHECK(own.config.probe_interval == std::chrono::milliseconds(200));
+    CHECK_FALSE(parsed({"--own-cluster", "--label", "shop", key, "--has-own-key=false"}).config.has_own_key);
     const Options changed = parsed(
         {"--dead-node-reclaim-time", "0", "--incarnation", "5", "--own-cluster", "--label", "shop", key});
     CHECK(changed.config.dead_node_reclaim_time == Duration::zero());

@@ -247,8 +247,10 @@ TEST_CASE("the configuration page shows the agent's options", "[tools][settings]
         FAIL(
             "docs/configuration.md is stale; run: MEMBERLIST_WRITE_DOCS=1 build/dev/bin/unit_tools "
             "'[settings]'");
-    CHECK_THAT(page,
-               Contains("| `--probe-interval DURATION` | Time between probes: 1ms to 1h | 1s, wan 5s |"));
+    CHECK_THAT(
+        page,
+        Contains(
+            "| `--probe-interval DURATION` | Time between probes: 1ms to 1h | 1s, wan 5s, fast 200ms |"));
 }
 
 }  // namespace

@@ -94,7 +94,7 @@ OptionRows node_options() {
          {.is_common = true, .excludes = {"--encrypt"}}},
         {"Encryption", "--own-cluster", {"", use_own_cluster},
          "Promise that no other cluster has this --label and key, so that the members always reunite. It implies "
-         "--has-own-key, --doubt-early-verdicts true, --dead-node-reclaim-time 1s and --incarnation clock. Never "
+         "--has-own-key true, --doubt-early-verdicts true, --dead-node-reclaim-time 1s and --incarnation clock. Never "
          "use it in another program's cluster", {.excludes = {"--consul"}}},
 
         // Serf uses the metadata, and repeats its messages itself.

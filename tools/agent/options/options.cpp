@@ -98,13 +98,15 @@ ExitCode print_text(const std::string& text) {
 
 // Options that were given take precedence over the preset.
 Result<void> complete_own_cluster(Options& options) {
-    if (!options.is_own_cluster) return {};
     Config& config = options.config;
+    if ((options.is_own_cluster || config.has_own_key) &&
+        (config.keyring == nullptr || config.keyring->empty()))
+        return Error{Errc::invalid_argument,
+                     "--own-cluster and --has-own-key require a key, such as that of --keys-file"};
+    if (!options.is_own_cluster) return {};
     if (config.label.empty())
         return Error{Errc::invalid_argument,
-                     "--own-cluster requires --label; without one, use --has-own-key"};
-    if (config.keyring == nullptr || config.keyring->empty())
-        return Error{Errc::invalid_argument, "--own-cluster requires a key, such as that of --keys-file"};
+                     "--own-cluster requires --label; without one, use --has-own-key true"};
     const Config preset = Config::own_cluster(config.label, {}, config);
     for (const Setting<Config>& row : settings::of_node) {
         if (!options.is_given(row.name)) row.set(config, row.get(preset));
