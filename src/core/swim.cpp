@@ -7,6 +7,19 @@
 
 namespace memberlist::core {
 
+namespace {
+
+// Whether we have missed a round of gossip while news of a great many members was waiting. We then
+// count as unhealthy, and so probe more slowly, which Go does only after failed probes. A host that
+// merely stalls has no such backlog, and must go on detecting crashes at the usual pace.
+bool is_overloaded(const NodeContext& node, Duration lateness) {
+    constexpr std::size_t backlog_min = 128;
+    return node.config.adapts_to_overload && lateness >= node.config.gossip_interval &&
+           node.broadcasts.size() >= backlog_min;
+}
+
+}  // namespace
+
 Swim::Swim(const SwimConfig& config, LocalNode local, Rng rng, Questions questions,
            const GossipBudget& budget, Telemetry telemetry)
     : context_(config, std::move(local), rng, questions, budget, std::move(telemetry)) {}
@@ -138,6 +151,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
             last_gossip_tick_ = due;
             gossip_timer_ = tick_again(due, now, timer.kind, context_.config.gossip_interval);
             push_pull_.on_gossip_tick(due, now);
+            if (is_overloaded(context_, now - due)) context_.adjust_health(1);
             return gossip_round(now, out);
         case TimerKind::push_pull_tick:
             repeat(now, timer.kind, push_pull_.interval());

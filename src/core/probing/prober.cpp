@@ -302,7 +302,7 @@ bool Prober::postpone_late_verdict(TimePoint now) {
 
 void Prober::on_verdict_due(TimePoint now, Effects& out) {
     if (!round_) return;
-    if (context_.config.postpones_late_verdicts && postpone_late_verdict(now)) return;
+    if (context_.config.adapts_to_overload && postpone_late_verdict(now)) return;
     round_->verdict_timer = context_.schedule_retry(now, {TimerKind::probe_verdict, round_->seq_no});
     const Round round = *round_;
     const std::string name(context_.members[round.target].name());

@@ -41,8 +41,8 @@ struct SwimConfig : Config {
     bool looks_at_suspects = true;
     /// Gossips a refutation twice as often while our pings get lost and little else is queued.
     bool repeats_refutations = true;
-    /// Waits once more for the ack if the end of a probe comes late, for lack of CPU time.
-    bool postpones_late_verdicts = true;
+    /// If timers fire late, waits once more for an ack, and probes more slowly during a backlog.
+    bool adapts_to_overload = true;
 
     // For experiments with the papers on SWIM and Lifeguard (docs/papers). The defaults do what
     // Go does.
@@ -101,7 +101,7 @@ inline constexpr std::size_t meta_bytes_max = 512;
 // refutes exactly as Go does.
 inline void drop_resilience(SwimConfig& config) {
     config.pings_per_probe = 1;
-    config.postpones_late_verdicts = false;
+    config.adapts_to_overload = false;
     config.answers_accusers = config.looks_at_suspects = config.repeats_refutations = false;
     config.prefer_responsive_helpers = config.extend_suspicions_on_loss = false;
 }

@@ -55,5 +55,15 @@ TEST_CASE("a probe that ends late waits once more for its ack") {
     CHECK(s.member("n2").state == (is_acked ? NodeState::alive : NodeState::suspect));
 }
 
+TEST_CASE("a late round of gossip lowers our health only during a large backlog") {
+    SwimScript s;
+    const int members = GENERATE(20, 200);
+    for (int i = 2; i < members; ++i) s.alive("n" + std::to_string(i));
+    const bool is_late = GENERATE(false, true);
+    if (is_late) s.now += 700ms;
+    s.run_for(is_late ? 0ms : 700ms);
+    CHECK(s.swim.state().awareness.score() == (is_late && members == 200 ? 1 : 0));
+}
+
 }  // namespace
 }  // namespace memberlist::test::verdicts_test
