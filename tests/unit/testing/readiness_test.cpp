@@ -1,4 +1,7 @@
 // When a node is ready, when a sync may end, and when a table is caught up.
+#include <asio/bind_executor.hpp>
+#include <asio/io_context.hpp>
+
 #include "api/running_node.hpp"
 #include "memberlist/asio.hpp"
 #include "memberlist/status.hpp"
