@@ -121,6 +121,9 @@ private:
         config.advertise = *SocketAddress::parse("10.1.0." + std::to_string(place + 1) + ":7946");
         config.seeds = {"n0", "n1", "n2", "n3", "n4"};
         config.seed_rejoin_interval = 10s;
+        config.on_event = [this, place](const Event& event) {
+            if (const auto* left = std::get_if<NodeLeft>(&event)) forgive_failed(place, left->node.name);
+        };
         runs_.push_back({network_.create(config).value()});
         places_.at(place) = &runs_.back();
         if (rng_.below(4) > 0) open(runs_.back());
@@ -136,6 +139,14 @@ private:
         return links.profile().loss_ppm == 0 && links.passes(host_of(writer), host_of(reader)) &&
                links.passes(host_of(reader), host_of(writer)) &&
                (sync.is_at_start || (lists(writer, reader) && lists(reader, writer)));
+    }
+
+    // A reader hides the entries of a member that it takes for failed, even on a stale verdict.
+    void forgive_failed(std::size_t reader, const std::string& writer) {
+        for (OpenSync& sync : syncs_) {
+            if (sync.reader != places_.at(reader)) continue;
+            std::erase_if(sync.debts, [&](const auto& debt) { return debt.writer->name == writer; });
+        }
     }
 
     void forgive_unreachable() {

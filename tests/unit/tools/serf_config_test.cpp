@@ -240,7 +240,7 @@ TEST_CASE("an error in Serf's JSON names the file and the key or line, and no se
         {"{\"" + key + "\": 1}", "one of the keys is not a setting"},
         {R"({"encrypt_key": ")" + key + "!\"}", "'encrypt_key' in " + file + ": "},
         {R"({"keyring_file": ")" + key + "\"}", "'keyring_file' in " + file + ": "},
-        {R"({"Profile": "fast"})", "'Profile' in " + file + ": must be one of lan"},
+        {R"({"Profile": "slow"})", "'Profile' in " + file + ": must be one of lan"},
         {R"({"protocol": "5"})", "'protocol' in " + file + ": must be a number"},
         {R"({"protocol": 3})", "'protocol' in " + file + ": "},
         {R"({"tombstone_timeout": 60})", "'tombstone_timeout' in " + file + ": must be a duration"},

@@ -158,7 +158,8 @@ TEST_CASE("each row of settings has the name of its field", "[tools][settings]")
 }
 
 TEST_CASE("the option of each setting takes its whole range", "[tools][settings]") {
-    check_options_of(settings::of_node, {}, "", [](const Options& from) { return from.config; });
+    const Words key{"--encrypt=MDEyMzQ1Njc4OWFiY2RlZg=="};  // --has-own-key needs one
+    check_options_of(settings::of_node, key, "", [](const Options& from) { return from.config; });
     check_options_of(settings::of_limits, {}, "limits_",
                      [](const Options& from) { return from.config.limits; });
     check_options_of(settings::of_serf, {"--serf"}, "", [](const Options& from) { return from.serf; });
