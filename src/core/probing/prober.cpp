@@ -129,8 +129,12 @@ void Prober::schedule_repeat(TimePoint now) {
         return;
     }
     const std::uint32_t usual_pings = context_.config.pings_per_probe;
-    if (usual_pings == 1 || round_->ping_count >= repeats_.pings_allowed(usual_pings)) return;
-    const Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
+    const std::size_t allowed = repeats_.pings_allowed(usual_pings);
+    if (usual_pings == 1 || round_->ping_count >= allowed) return;
+    Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
+    // Two pings mean that nothing was lost recently, so the ack may only be slow. The one repeat
+    // can wait, as long as its ack can still spare us the helpers and the stream.
+    if (allowed == 2) shortest = std::clamp(context_.config.probe_timeout * 3 / 4, shortest, 2 * shortest);
     const Duration overdue = repeats_.timeout().value_or(context_.config.probe_timeout / 2);
     const TimePoint due = now + std::max(shortest, overdue);
     if (due >= round_->deadline) return;

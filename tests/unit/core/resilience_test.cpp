@@ -123,6 +123,20 @@ TEST_CASE("a member that usually answers late is not pinged again too early", "[
     CHECK(pings[1].second - pings[0].second >= 300ms);
 }
 
+TEST_CASE("without losses, a ping is repeated late, but before helpers are asked", "[core][resilience]") {
+    const auto pause_with = [](Duration probe_timeout) {
+        core::SwimConfig config = repeating();
+        config.probe_timeout = probe_timeout;
+        SwimScript s(config);
+        s.alive("n2");
+        for (int i = 0; i < 5; ++i) acknowledge(s, pings_of_next_probe(s, 1).at(0).first);
+        const auto pings = pings_of_next_probe(s, 2);
+        return (pings.at(1).second - pings.at(0).second) / 1ms;
+    };
+    CHECK(pause_with(500ms) == 200);
+    CHECK(pause_with(200ms) == 150);
+}
+
 TEST_CASE("only the first ping of a probe carries gossip, and each ping to a suspect the suspicion",
           "[core][resilience]") {
     core::SwimConfig config = repeating();
