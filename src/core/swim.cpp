@@ -235,7 +235,7 @@ void Swim::leave(TimePoint now, OpId operation, Effects& out) {
     waits_.start(operation, receivers.size());
     failure_rules_.on_dead(
         now, {.incarnation = context_.self_member().incarnation, .node = name, .from = name}, out, operation);
-    waits_.deliver_leave(now, operation, receivers, out);
+    waits_.deliver_leave(now, operation, receivers, prober_.round_trip_bound(), out);
     waits_.finish_broadcasts(out);
 }
 

@@ -13,7 +13,7 @@ void BroadcastWaits::start(OpId operation, std::size_t leave_streams) {
 }
 
 void BroadcastWaits::deliver_leave(TimePoint now, OpId operation, std::span<const MemberId> receivers,
-                                   Effects& out) {
+                                   Duration round_trip, Effects& out) {
     const auto wait = find(operation);
     if (wait == waits_.end() || receivers.empty()) return;
     for (const MemberId id : receivers) {
@@ -22,7 +22,9 @@ void BroadcastWaits::deliver_leave(TimePoint now, OpId operation, std::span<cons
             {member.address(), std::string(member.name()), PushPullPurpose::leave, operation});
     }
     if (hands_over_state()) return open_streams(*wait, out);
-    context_.timers.schedule(now + shortcut_timeout(context_.config),
+    const Duration ack_timeout =
+        std::min(round_trip + shortcut_timeout(context_.config), context_.config.probe_timeout);
+    context_.timers.schedule(now + ack_timeout,
                              {TimerKind::leave_unconfirmed, static_cast<std::uint64_t>(operation)});
     for (const MemberId id : receivers) send_leave(context_.members[id], *wait, out);
 }

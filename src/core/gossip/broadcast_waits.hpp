@@ -27,8 +27,10 @@ public:
 
     // `leave_streams` is the number of members that deliver_leave() will be given.
     void start(OpId operation, std::size_t leave_streams = 0);
-    // Sends our leave to `receivers`, in packets or over streams.
-    void deliver_leave(TimePoint now, OpId operation, std::span<const MemberId> receivers, Effects& out);
+    // Sends our leave to `receivers`, in packets or over streams. `round_trip`: how long their
+    // acks are expected to take.
+    void deliver_leave(TimePoint now, OpId operation, std::span<const MemberId> receivers,
+                       Duration round_trip, Effects& out);
     // The time for an ack of these packets is over.
     void on_leave_unconfirmed(TimePoint now, OpId operation, Effects& out);
     // Ends `operation` successfully when `other` ends, in whatever way; at once if `other` is over

@@ -43,6 +43,8 @@ public:
     void on_seed_round_trip(Duration round_trip) {
         if (!repeats_.timeout()) repeats_.on_round_trip(round_trip);
     }
+    // The time within which members usually answer a ping. Zero until one has answered.
+    Duration round_trip_bound() const { return repeats_.timeout().value_or(Duration::zero()); }
     void on_stream_ack(const SocketAddress& dialed);
     void on_ping(const wire::Ping& ping) { witnesses_.on_ping(ping); }
     // Ignored unless it belongs to the current round, or is a witness's offer.

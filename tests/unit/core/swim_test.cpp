@@ -165,6 +165,26 @@ TEST_CASE("a leave ends when it was gossiped and one leave stream arrived or all
     CHECK(leaving(1, 2) == 1);
 }
 
+TEST_CASE("a leave waits a round trip for its acks before it opens streams, but at most probe_timeout") {
+    const auto wait_with = [](Duration round_trip) {
+        SwimScript s;
+        s.alive("n2");
+        for (int probe = 0; probe < 40; ++probe) {
+            s.sent.clear();
+            for (int i = 0; i < 2'000 && s.sent_of(MessageType::ping).empty(); ++i) s.run_for(1ms);
+            const std::uint32_t seq_no = s.sent_of(MessageType::ping).at(0).as<wire::Ping>().seq_no;
+            s.run_for(round_trip);
+            s.message(wire::Ack{.seq_no = seq_no, .payload = {}}, "10.0.0.2:7946");
+        }
+        const TimePoint began = s.now;
+        s.swim.leave(s.now, OpId{1}, s.effects);
+        while (s.leave_streams.empty() && s.now - began < 2s) s.run_for(10ms);
+        return (s.now - began) / 1ms;
+    };
+    CHECK(wait_with(135ms) == 240);
+    CHECK(wait_with(450ms) == 500);
+}
+
 TEST_CASE("a leave whose streams hang is repeated with a ping, and the ack ends it") {
     core::SwimConfig config;
     config.probe_interval = 0s;
