@@ -155,7 +155,7 @@ Bytes RunningSerf::local_state(bool) {
 
 void RunningSerf::merge_remote_state(BytesView state, bool join) {
     with_core([&](Core& core, TimePoint now) {
-        core.merge_state(now, state, join && replay_.ignores_old_events(now));
+        core.merge_state(now, state, join ? replay_.old_events(now) : OldEvents::report);
     });
 }
 

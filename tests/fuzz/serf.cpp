@@ -22,8 +22,8 @@ Node member(std::string name, std::uint8_t host) {
 void receive(serf::Core& core, TimePoint now, std::uint8_t choice, BytesView piece) {
     const Node other = member("other", 2);
     switch (choice % 8) {
-        case 0: return core.merge_state(now, piece, false);
-        case 1: return core.merge_state(now, piece, true);
+        case 0: return core.merge_state(now, piece, serf::OldEvents::report);
+        case 1: return core.merge_state(now, piece, serf::OldEvents::skip);
         case 2: return core.on_ping_complete(other, std::chrono::milliseconds(piece.size()), piece);
         case 3: return core.on_gone(now, other);
         case 4: return core.on_joined(now, other);

@@ -40,7 +40,7 @@ Core::Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& l
     context_.clock.restore(noted_clocks_.clock);
     context_.event_clock.restore(noted_clocks_.event_clock);
     context_.query_clock.restore(noted_clocks_.query_clock);
-    events_.ignore_before(noted_clocks_.event_clock + 1);
+    events_.cutoff().skip_before(noted_clocks_.event_clock + 1);
     received_queries_.ignore_before(noted_clocks_.query_clock + 1);
 }
 

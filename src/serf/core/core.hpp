@@ -61,10 +61,8 @@ public:
     // `limit`: the longest metadata that memberlist can announce, and so the limit of set_tags().
     Bytes metadata(std::size_t limit);
     Bytes state() const { return exchange_.encode(); }
-    // `ignores_old_events`: this is a join of ours, and the application does not want to know what
-    // happened before.
-    void merge_state(TimePoint now, BytesView state, bool ignores_old_events) {
-        exchange_.merge(now, state, ignores_old_events);
+    void merge_state(TimePoint now, BytesView state, OldEvents old_events) {
+        exchange_.merge(now, state, old_events);
     }
     std::vector<Bytes> broadcasts(std::size_t overhead, std::size_t limit) {
         return context_.broadcasts.take(overhead, limit, context_.members.size());

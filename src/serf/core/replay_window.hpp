@@ -8,6 +8,7 @@
 #include <set>
 
 #include "memberlist/operation.hpp"
+#include "serf/core/event_cutoff.hpp"
 #include "serf/core/member_table.hpp"
 
 namespace memberlist::serf {
@@ -47,6 +48,12 @@ public:
     // Whether a join in progress skips earlier events.
     bool ignores_old_events(TimePoint now) const {
         return joins_ > 0 || (replaying_joins_ == 0 && guards_seeds_ && is_joining_seeds(now));
+    }
+
+    // How to merge the state that a join brings now.
+    OldEvents old_events(TimePoint now) const {
+        if (!ignores_old_events(now)) return OldEvents::report;
+        return guards_seeds_ && is_joining_seeds(now) ? OldEvents::skip_during_seed_join : OldEvents::skip;
     }
 
 private:

@@ -113,7 +113,7 @@ std::vector<std::string_view> StateExchange::left_among(const Members& members) 
 // --- a peer's state ------------------------------------------------------------------------------
 
 // Reads the first slice at once. Most states fit into it, so we know their clocks immediately.
-void StateExchange::merge(TimePoint now, BytesView state, bool ignores_old_events) {
+void StateExchange::merge(TimePoint now, BytesView state, OldEvents old_events) {
     if (state.empty()) return;
     if (held_bytes_ + state.size() + sizeof(Merge) > held_bytes_max) {
         context_.drop(Limit::received_state);
@@ -124,7 +124,8 @@ void StateExchange::merge(TimePoint now, BytesView state, bool ignores_old_event
     Merge& merge = merges_.emplace_back();
     merge.state = std::move(copy);
     merge.number = ++last_merge_;
-    merge.ignores_old_events = ignores_old_events;
+    merge.received = now;
+    merge.old_events = old_events;
     held_bytes_ += state.size() + sizeof(Merge);
     std::size_t work = work_per_step;
     read_fields(merge, work);
@@ -158,10 +159,13 @@ void StateExchange::take_over_clocks(const Merge& merge) {
     };
     witness(context_.clock, merge.fields.time);
     witness(context_.query_clock, merge.fields.query_time);
-    if (witness(context_.event_clock, merge.fields.event_time) && merge.ignores_old_events)
-        events_.ignore_before(merge.fields.event_time);
+    if (witness(context_.event_clock, merge.fields.event_time)) {
+        if (merge.old_events == OldEvents::skip) events_.cutoff().skip_before(merge.fields.event_time);
+        if (merge.old_events == OldEvents::skip_during_seed_join)
+            events_.cutoff().skip_during_seed_join(merge.received, merge.fields.event_time);
+    }
     if (const LamportTime last = std::exchange(doubted_event_time_, 0); last < context_.event_clock.now())
-        events_.ignore_before(last + 1);
+        events_.cutoff().skip_before(last + 1);
     if (const LamportTime last = std::exchange(doubted_query_time_, 0); last < context_.query_clock.now())
         queries_.ignore_before(last + 1);
 }
@@ -316,7 +320,7 @@ void StateExchange::apply_event(TimePoint now, Merge& merge, std::size_t& work) 
     }
     constexpr std::size_t payload_bytes_per_work = 10;
     work -= std::min(work, event->payload.bytes.size() / payload_bytes_per_work);
-    events_.on_event(now, {.time = merge.slot_time, .name = event->name, .payload = event->payload});
+    events_.on_past_event(now, {.time = merge.slot_time, .name = event->name, .payload = event->payload});
 }
 
 }  // namespace memberlist::serf

@@ -36,9 +36,8 @@ public:
     }
 
     Bytes encode() const;
-    // Takes over a peer's state; advance() merges it. `ignores_old_events`: those that were sent
-    // before.
-    void merge(TimePoint now, BytesView state, bool ignores_old_events);
+    // Takes over a peer's state; advance() merges it.
+    void merge(TimePoint now, BytesView state, OldEvents old_events);
     // Merges the next slice, and schedules ContinueMerge if there is more.
     void advance(TimePoint now);
     // Merges the first slice of the next state now, unless that has been done.
@@ -54,7 +53,8 @@ private:
     struct Merge {
         Bytes state;
         std::uint64_t number = 0;
-        bool ignores_old_events = false;
+        TimePoint received;
+        OldEvents old_events = OldEvents::report;
         Stage stage = Stage::fields;
         std::size_t elements = 0;  // that were handled
         // The scan in progress: of the whole state, of a slot of events, or of one event.

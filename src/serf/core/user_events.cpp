@@ -33,7 +33,7 @@ Result<void> UserEvents::send(TimePoint now, std::string_view name, BytesView pa
     return {};
 }
 
-bool UserEvents::on_event(TimePoint now, const UserEventMessage& message) {
+bool UserEvents::receive(TimePoint now, const UserEventMessage& message, LamportTime first_time) {
     if (!context_.event_clock.witness(message.time)) {
         ++context_.counters.implausible_messages;
         return false;
@@ -43,7 +43,7 @@ bool UserEvents::on_event(TimePoint now, const UserEventMessage& message) {
         context_.drop(Limit::event_bytes, message.name);
         return false;
     }
-    if (message.time < first_time_) return false;
+    if (message.time < first_time) return false;
     Past event{.hash = hash_(message.name) ^ std::rotl(hash_(as_text(message.payload.bytes)), 1),
                .name = std::string(message.name),
                .payload = to_bytes(message.payload.bytes),

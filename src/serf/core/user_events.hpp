@@ -3,6 +3,7 @@
 #pragma once
 
 #include "memberlist/result.hpp"
+#include "serf/core/event_cutoff.hpp"
 #include "serf/core/event_delivery.hpp"
 #include "serf/core/history.hpp"
 #include "serf/core/matcher.hpp"
@@ -30,15 +31,24 @@ public:
     // `message_too_large`: nothing was sent.
     Result<void> send(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
     // Returns whether to pass the message on.
-    bool on_event(TimePoint now, const UserEventMessage& message);
+    bool on_event(TimePoint now, const UserEventMessage& message) {
+        return receive(now, message, cutoff_.for_gossip());
+    }
+    // An event from the history in a peer's state.
+    void on_past_event(TimePoint now, const UserEventMessage& message) {
+        receive(now, message, cutoff_.for_history());
+    }
 
-    // Events before `time` are not reported: they are from before we joined, or from our last run.
-    void ignore_before(LamportTime time) { first_time_ = std::max(first_time_, time); }
+    EventCutoff& cutoff() { return cutoff_; }
     const History<Past>& history() const { return history_; }
     // Of the events that were received or are ignored.
-    LamportTime last_time() const { return first_time_ > last_time_ ? first_time_ - 1 : last_time_; }
+    LamportTime last_time() const {
+        const LamportTime first = cutoff_.for_history();
+        return first > last_time_ ? first - 1 : last_time_;
+    }
 
 private:
+    bool receive(TimePoint now, const UserEventMessage& message, LamportTime first_time);
     bool is_for_us(TimePoint now, const UserEventMessage& message);
 
     Context& context_;
@@ -47,7 +57,7 @@ private:
     RateLimit matching_{CoreLimits::matching_time_per_second};
     const KeyedHash hash_;
     History<Past> history_;
-    LamportTime first_time_ = 0;
+    EventCutoff cutoff_;
     LamportTime last_time_ = 0;
 };
 

@@ -349,7 +349,7 @@ TEST_CASE("a state tells who left, and which events we missed") {
     f.lose("left");
     f.leave_intent(5, "back");
     f.told();
-    f.core->merge_state(f.now, theirs.core->state(), false);
+    f.core->merge_state(f.now, theirs.core->state(), OldEvents::report);
     f.pass(0s);
     CHECK(f.status("left") == MemberStatus::left);
     CHECK(f.status("back") == MemberStatus::alive);

@@ -100,7 +100,7 @@ TEST_CASE("a state with one forged time still says who left, and the time is cou
         Fixture f;
         f.join("gone");
         f.lose("gone");
-        f.core->merge_state(f.now, state, true);
+        f.core->merge_state(f.now, state, OldEvents::skip);
         f.pass(0s);
         CHECK(f.status("gone") == MemberStatus::left);
         CHECK(f.core->context().counters.implausible_messages == 1);
@@ -115,11 +115,11 @@ TEST_CASE("a state that lies or is cut off does no harm") {
     const Bytes state = theirs.core->state();
     Fixture f;
     for (std::size_t i = 0; i < state.size(); ++i)
-        f.core->merge_state(f.now, BytesView(state).first(i), false);
+        f.core->merge_state(f.now, BytesView(state).first(i), OldEvents::report);
     // A list of a million names of one byte each.
     Bytes lie = memberlist::test::from_hex("0281ab4c6566744d656d62657273dd000f4240");
     lie.resize(lie.size() + 1'000'000, 0xa0);
-    f.core->merge_state(f.now, lie, false);
+    f.core->merge_state(f.now, lie, OldEvents::report);
     std::size_t steps = 0;
     while (*f.core->next_deadline() <= f.now) {
         f.core->on_deadline(f.now);

@@ -72,7 +72,7 @@ TEST_CASE("the events of a state are reported by their times, wherever its ring 
     const Names sent = theirs.told();
     REQUIRE(sent.size() == 400);
     Fixture f;
-    f.core->merge_state(f.now, theirs.core->state(), false);
+    f.core->merge_state(f.now, theirs.core->state(), OldEvents::report);
     Names told;
     while (f.core->next_deadline() <= f.now) {
         f.core->on_deadline(f.now);

@@ -227,7 +227,7 @@ TEST_CASE("however long the names of those that are gone, our state is small eno
     Fixture newcomer;
     newcomer.join(name(count - 1));
     newcomer.join(name(0));
-    newcomer.core->merge_state(newcomer.now, state, false);
+    newcomer.core->merge_state(newcomer.now, state, OldEvents::report);
     newcomer.pass(1s);
     CHECK(newcomer.status(name(count - 1)) == MemberStatus::leaving);
     CHECK(newcomer.status(name(0)) == MemberStatus::alive);  // forgotten
@@ -337,7 +337,7 @@ TEST_CASE("a state with millions of values is read in many steps") {
         add_field(state, name);
         append(state, million_nils);
     }
-    f.core->merge_state(f.now, state, false);
+    f.core->merge_state(f.now, state, OldEvents::report);
     CHECK(steps_now(f) >= 25);
 
     // The same within the events of one time.
@@ -346,7 +346,7 @@ TEST_CASE("a state with millions of values is read in many steps") {
     events.push_back(0x81);
     add_field(events, "Events");
     append(events, million_nils);
-    f.core->merge_state(f.now, events, false);
+    f.core->merge_state(f.now, events, OldEvents::report);
     CHECK(steps_now(f) >= 15);
     CHECK(f.told().empty());
 }

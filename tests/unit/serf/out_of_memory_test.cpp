@@ -41,8 +41,8 @@ TEST_CASE("a state that came when memory was short does not hold up the next one
     const Bytes state = theirs.core->state();
     const std::size_t failures = fail_each_allocation([&](Allocations& allocations) {
         Fixture f;
-        allocations.suffice_for([&] { f.core->merge_state(f.now, state, false); });
-        f.core->merge_state(f.now, state, false);
+        allocations.suffice_for([&] { f.core->merge_state(f.now, state, OldEvents::report); });
+        f.core->merge_state(f.now, state, OldEvents::report);
         f.pass(1s);
         REQUIRE(f.core->context().clock.now() >= 700);
         REQUIRE(f.core->next_deadline() > f.now);

@@ -65,4 +65,19 @@ TEST_CASE("a seed is not missing if it is a member already, or if it is this nod
     }
 }
 
+TEST_CASE("joins beside that of the seeds cut off gossip at their lowest clock, and history at the highest") {
+    EventCutoff cutoff;
+    cutoff.skip_during_seed_join(start, 7);
+    cutoff.skip_during_seed_join(start + 900ms, 3);
+    CHECK(cutoff.for_gossip() == 3);
+    CHECK(cutoff.for_history() == 7);
+    cutoff.skip_before(5);
+    CHECK(cutoff.for_gossip() == 5);
+    cutoff.skip_during_seed_join(start + 1s, 9);
+    CHECK(cutoff.for_gossip() == 9);
+    cutoff.skip_during_seed_join(start + 1s, 1);
+    CHECK(cutoff.for_gossip() == 7);
+    CHECK(cutoff.for_history() == 9);
+}
+
 }  // namespace memberlist::serf::replay_window_test

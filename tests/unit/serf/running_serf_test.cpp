@@ -148,6 +148,32 @@ TEST_CASE("a node that finds its seed late does not hear of earlier events") {
     CHECK(a.notes->events.empty());
 }
 
+TEST_CASE("nodes that join each other and their seed at once hear of new events, but not of old ones") {
+    const bool has_old_event = GENERATE(false, true);
+    Network network;
+    auto nodes = cluster(network, 2);
+    if (has_old_event) REQUIRE(nodes[0].serf.user_event("deploy", as_bytes("old")));
+    network.run_for(5s);
+    network.set_quality({.delay = 20ms});
+    const auto newcomer = [&](const std::string& name) {
+        memberlist::serf::Config config = named(name);
+        config.node.seeds = {"n0"};
+        return create(network, std::move(config));
+    };
+    TestNode a = newcomer("a");
+    TestNode b = newcomer("b");
+    network.run_for(1ms);
+    b.serf.start_join({"a"}, memberlist::no_timeout, [](auto&&...) {});
+    std::vector<std::string> expected;
+    if (!has_old_event) {
+        REQUIRE((GENERATE(false, true) ? a : b).serf.user_event("deploy", as_bytes("new")));
+        expected = {"deploy new"};
+    }
+    network.run_for(2min);
+    CHECK(a.notes->events == expected);
+    CHECK(b.notes->events == expected);
+}
+
 TEST_CASE("a node whose missing seed has joined it hears of the events that it missed later") {
     Network network;
     TestNode seed = create(network, named("seed"));

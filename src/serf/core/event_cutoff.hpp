@@ -1,0 +1,51 @@
+// EventCutoff: decides which user events are too old to report, because they are from before we
+// joined or from our last run (Go: serf.go eventMinTime). Not thread-safe.
+//
+// A join skips the events before the peer's clock. Go joins one node at a time (serf.go Join), but
+// our seeds are joined in the background, while the application or a newcomer may join, too. One of
+// these peers may have just sent an event, which the highest clock would skip for good. So gossip
+// is cut off at the lowest of their clocks. The history in a push/pull is cut off at the highest,
+// because a newcomer's clock is behind all of it.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+
+#include "memberlist/time.hpp"
+#include "serf/core/messages.hpp"
+
+namespace memberlist::serf {
+
+// What a push/pull does with the events before the peer's clock.
+enum class OldEvents : std::uint8_t { report, skip, skip_during_seed_join };
+
+class EventCutoff {
+public:
+    void skip_before(LamportTime time) { settled_ = std::max(settled_, time); }
+
+    // Joins overlap if their states arrive within a second of the first.
+    void skip_during_seed_join(TimePoint now, LamportTime peer_clock) {
+        if (!overlap_ || now >= overlap_->end) {
+            settled_ = for_history();
+            overlap_ = {.end = now + std::chrono::seconds(1), .lowest = peer_clock, .highest = peer_clock};
+        }
+        overlap_->lowest = std::min(overlap_->lowest, peer_clock);
+        overlap_->highest = std::max(overlap_->highest, peer_clock);
+    }
+
+    // The earliest times that are reported.
+    LamportTime for_gossip() const { return overlap_ ? std::max(settled_, overlap_->lowest) : settled_; }
+    LamportTime for_history() const { return overlap_ ? std::max(settled_, overlap_->highest) : settled_; }
+
+private:
+    struct Overlap {
+        TimePoint end;
+        LamportTime lowest;
+        LamportTime highest;
+    };
+
+    LamportTime settled_ = 0;
+    std::optional<Overlap> overlap_;
+};
+
+}  // namespace memberlist::serf
