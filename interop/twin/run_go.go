@@ -69,7 +69,7 @@ func (c *cluster) perform(s step) {
 		c.nodes[s.node] = n
 		n.calls.Go(func() { n.retryJoin(s.seeds) })
 	case "join":
-		n.calls.Go(func() { n.join(s.arg) })
+		n.calls.Go(func() { n.join([]string{s.arg}, true) })
 	case "broadcast", "topic":
 		n.NotifyMsg([]byte(s.arg))
 	case "event":
@@ -109,10 +109,11 @@ func (c *cluster) changeNetwork(s step) {
 // A node is an application on Serf, or on memberlist alone. It ignores the errors of joins, updates
 // and leaves: only their effects are measured.
 type node struct {
-	cluster *cluster
-	name    string
-	host    *transport
-	calls   sync.WaitGroup
+	cluster   *cluster
+	name      string
+	host      *transport
+	calls     sync.WaitGroup
+	isLeaving atomic.Bool
 
 	serf    *serf.Serf
 	events  chan serf.Event
@@ -167,11 +168,20 @@ func startNode(c *cluster, start step) *node {
 	return n
 }
 
-// retryJoin is the loop that Go's users write: it tries the other seeds until one has answered.
-// Its pauses grow as those of Config::seeds do.
+// retryJoin gives Go the meaning of Config::seeds: it tries the other seeds until one has answered,
+// and again whenever the node is alone. Only the first join skips earlier events.
 func (n *node) retryJoin(seeds []string) {
 	seeds = slices.DeleteFunc(slices.Clone(seeds), func(seed string) bool { return seed == n.host.address })
-	for pause := time.Second; len(seeds) > 0 && !n.join(seeds...); pause = min(2*pause, 30*time.Second) {
+	hasJoined, hadCompany := false, false
+	for pause := time.Second; len(seeds) > 0 && !n.isLeaving.Load(); pause = min(2*pause, 30*time.Second) {
+		hasCompany := n.hasCompany()
+		if hadCompany && !hasCompany {
+			pause = time.Second
+		}
+		hadCompany = hasCompany
+		if !hasJoined || !hasCompany {
+			hasJoined = n.join(seeds, !hasJoined) || hasJoined
+		}
 		select {
 		case <-time.After(pause):
 		case <-n.host.down:
@@ -180,15 +190,22 @@ func (n *node) retryJoin(seeds []string) {
 	}
 }
 
+func (n *node) hasCompany() bool {
+	if n.serf == nil {
+		return n.list.NumMembers() > 1
+	}
+	return n.serf.Memberlist().NumMembers() > 1
+}
+
 // join reports whether a node has answered.
-func (n *node) join(addresses ...string) bool {
+func (n *node) join(addresses []string, skipsOldEvents bool) bool {
 	if n.serf == nil {
 		reached, _ := n.list.Join(addresses)
 		return reached > 0
 	}
 	// Serf's joins would queue at a mutex, and virtual time stands still while one waits there.
 	n.joining <- struct{}{}
-	reached, _ := n.serf.Join(addresses, true)
+	reached, _ := n.serf.Join(addresses, skipsOldEvents)
 	<-n.joining
 	return reached > 0
 }
@@ -203,6 +220,7 @@ func (n *node) update(meta string) {
 }
 
 func (n *node) leave() {
+	n.isLeaving.Store(true)
 	if n.serf == nil {
 		n.list.Leave(gossipTimeout)
 	} else {

@@ -146,6 +146,8 @@ private:
         config.metrics = world_.traffic;
         if (!world_.settings.compresses) config.compression = CompressionMethod::none;
         if (start.key != 0) config.secret_key = Bytes(16, static_cast<std::uint8_t>(start.key));
+        // Each cluster of a script has its own key. Serf nodes assume that unless told otherwise.
+        config.has_own_key = start.key != 0 && !world_.settings.has_serf;
         if (world_.settings.is_own_cluster) {
             config = Config::own_cluster(own_label, config.secret_key, config);
             // The preset has read the real clock.
