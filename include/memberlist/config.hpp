@@ -274,7 +274,8 @@ struct MEMBERLIST_API Config {
     Duration heal_retention = std::chrono::hours(24);
     /// Number of random members that receive our leave directly, so that the process may exit as
     /// soon as leave() returns; 0 to 255. They get a packet, and a stream if none of them confirms
-    /// it within a fifth of `probe_timeout`. Zero: gossip only, as in Go.
+    /// it within the usual round trip plus a fifth of `probe_timeout`, or at most within
+    /// `probe_timeout`. Zero: gossip only, as in Go.
     std::uint32_t leave_streams = 3;
     /// If Delegate::local_state() is not empty, the members that receive our leave directly
     /// (`leave_streams`) get a stream at once, which carries that state. Each of them answers with
