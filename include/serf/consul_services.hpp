@@ -2,14 +2,17 @@
 //
 //   auto services = memberlist::serf::register_services(node, {{.name = "web", .port = 8080}});
 //
-// Their health is that of the node: after a crash, gossip takes them out of DNS, and after a leave,
-// Consul removes them. docs/consul.md is the guide.
+// After a crash, gossip takes them out of DNS, and after a leave, Consul removes them. A service
+// can also report a health of its own. serf/consul_watch.hpp finds other services, and
+// docs/consul.md is the guide.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "memberlist/transports.hpp"
@@ -17,13 +20,41 @@
 
 namespace memberlist::serf {
 
-/// A service at the node's address. Its id in the catalog is "NAME:PORT".
+/// The state of a check in Consul.
+enum class ConsulHealth : std::uint8_t {
+    passing,   ///< The service is offered.
+    warning,   ///< It is offered with its weight for warnings, unless a caller wants only `passing`.
+    critical,  ///< It is not offered.
+};
+
+/// An instance's share of the calls, as SRV records and watches report it.
+struct ConsulWeights {
+    std::uint16_t passing = 1;  ///< At least 1.
+    std::uint16_t warning = 1;  ///< While its health is `warning`.
+};
+
+/// A service of this node. Its id in the catalog is "NAME:PORT".
 struct ConsulService {
-    std::string name;                    ///< Up to 128 letters, digits, `-` and `_`.
+    std::string name;                    ///< Up to 128 letters, digits, `-`, `_` and `.`.
     std::uint16_t port = 0;              ///< From 1 to 65535.
     std::vector<std::string> tags = {};  ///< DNS finds the service as TAG.NAME.service.consul, too.
-    /// Up to 63 pairs. Keys are written like `name`, and values have at most 512 bytes.
+    /// Up to 63 pairs. Keys are written like `name`, without dots. Values have at most 512 bytes.
     std::map<std::string, std::string> meta = {};
+    /// The first state of the service's own check. Begin with `critical` if the program is not
+    /// ready to serve. Without a value, the service has no check, and is as healthy as the node.
+    std::optional<ConsulHealth> health = {};
+    std::string address = {};    ///< An IP address or a host name. Empty: the node's address.
+    ConsulWeights weights = {};  ///< Relative to the other instances.
+};
+
+/// Which of the servers that gossip lists are asked if ConsulApi::address fails. They are dialed
+/// with its scheme and port. Any member can claim to be a server.
+enum class ConsulFailover : std::uint8_t {
+    /// All of them. But with a token or a password, only those whose TLS certificate is verified
+    /// for "server.DATACENTER.consul" or the configured host name.
+    verified,
+    any,  ///< All of them, even if that shows the token to a member that only poses as a server.
+    off,  ///< None.
 };
 
 /// How to reach the HTTP API of a Consul server or agent.
@@ -45,6 +76,10 @@ struct ConsulApi {
     transports::TlsOptions tls = {};
     /// Whether the server's certificate is checked at all. CONSUL_HTTP_SSL_VERIFY.
     bool verifies_server = true;
+    /// Who else is asked after an error, a timeout or a status of 500 and above.
+    ConsulFailover failover = ConsulFailover::verified;
+    /// Larger answers are refused. An instance of a watched service takes about 2 KB.
+    std::size_t answer_bytes_max = std::size_t{16} << 20;
 };
 
 /// Keeps services registered for as long as it exists, on a thread of its own. It holds a handle to
@@ -62,6 +97,21 @@ public:
     /// Whether status() has ever succeeded. Use it to say whether the program is ready, because an
     /// outage of Consul must not make all running instances unready. Thread-safe.
     virtual bool has_registered() const { return status().has_value(); }
+
+    /// Sets the health of the services with this name, or of the one with the id "NAME:PORT". A
+    /// service without a check gets one. Consul shows the first 4,096 bytes of `note` as the
+    /// check's output. It does not block: the last value is written in the background, if it is a
+    /// change. Thread-safe. Errors:
+    /// - `invalid_argument`: there is no such service.
+    virtual Result<void> set_health([[maybe_unused]] std::string_view name,
+                                    [[maybe_unused]] ConsulHealth health,
+                                    [[maybe_unused]] std::string_view note = {}) {
+        return Errc::invalid_argument;
+    }
+    /// Waits until Consul lists all services, and has what set_health() was given before this call,
+    /// or a later value. Use it before you stop serving. Thread-safe. Errors:
+    /// - `timed_out`: the detail says what is in the way. The registration goes on trying.
+    virtual Result<void> wait_until_synced([[maybe_unused]] Duration timeout) const { return status(); }
 };
 
 /// Registers `services` in the background, once Consul lists `node`, and again whenever they are
@@ -69,6 +119,13 @@ public:
 /// one call per node. Failures are retried and go to `log`, which may be null. Errors:
 /// - `invalid_argument`: `node` is not from consul_config(), or the detail names the field or file.
 Result<std::unique_ptr<ConsulRegistration>> register_services(
+    const Serf& node, std::vector<ConsulService> services,
+    const ConsulApi& api = ConsulApi::from_environment(), LogSink log = stderr_sink());
+
+/// Does what register_services() does, but removes the services and checks that others have
+/// registered for this node, where that function only warns. Those of a former Consul agent look
+/// healthy again once the node is back, although nobody checks them.
+Result<std::unique_ptr<ConsulRegistration>> register_and_prune_services(
     const Serf& node, std::vector<ConsulService> services,
     const ConsulApi& api = ConsulApi::from_environment(), LogSink log = stderr_sink());
 

@@ -1,179 +1,143 @@
 #include "consul/api_client.hpp"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
-#include <cstdlib>
+#include <random>
 
-#include "files/saved_text.hpp"
-#include "files/small_file.hpp"
-#include "memberlist/encoding.hpp"
-#include "transports/link.hpp"
+#include "consul/waiting.hpp"
 #include "transports/tls_contexts.hpp"
 
 namespace memberlist::consul {
 
 namespace {
 
-constexpr std::chrono::seconds dial_timeout{3};
 constexpr std::chrono::seconds answer_timeout{15};  // Consul waits 7 s for a leader
 
-bool is_visible_ascii(std::string_view text) {
-    return text.size() <= 4'096 && std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
+// Another server would send the same oversized answer.
+bool is_final(const Result<HttpAnswer>& answer) {
+    return answer || answer.error().code == Errc::shutting_down ||
+           answer.error().code == Errc::limit_exceeded;
 }
 
-struct Exchange {
-    std::vector<SocketAddress> addresses;
-    std::shared_ptr<transports::Tls> tls;
-    std::string request;
-    Result<HttpAnswer> answer = Errc::shutting_down;
-};
-
-asio::awaitable<void> read_answer(transports::Link& link, Exchange& exchange) {
-    AnswerReader reader;
-    for (Bytes bytes;; bytes.clear()) {
-        const std::error_code error = co_await link.read(bytes);
-        Result<std::optional<HttpAnswer>> read = reader.feed(bytes);
-        if (error && error != Errc::stream_closed) read = Error(error);
-        if (!read) exchange.answer = read.error();
-        if (read && *read) exchange.answer = std::move(**read);
-        if (!read || *read) co_return;
-    }
+// A server's answer or a fault of TLS says more than an address that nobody listens on.
+bool names_a_cause(const Error& error) {
+    return error.code == Errc::remote_error || transports::is_tls_failure(error.code);
 }
 
-asio::awaitable<void> perform(asio::io_context& io, Exchange& exchange) {
-    for (const SocketAddress& address : exchange.addresses) {
-        const auto link = std::make_shared<transports::Link>(io.get_executor());
-        link->expire_after(dial_timeout);
-        const std::error_code error = co_await link->dial(address, exchange.tls);
-        if (error) {
-            // A fault of TLS says more than another address that nobody listens on.
-            if (!transports::is_tls_failure(exchange.answer.error().code)) exchange.answer = Error(error);
-            continue;
-        }
-        link->expire_after(answer_timeout);
-        co_await link->write(as_bytes(exchange.request));  // after a failure, reading tells why
-        co_await read_answer(*link, exchange);
-        co_return;
-    }
+std::string advice_on(const Error& error) {
+    if (transports::is_tls_failure(error.code))
+        return "; see CONSUL_CACERT, CONSUL_TLS_SERVER_NAME and CONSUL_CLIENT_CERT";
+    if (error.code == Errc::remote_error) return {};
+    return "; set CONSUL_HTTP_ADDR to a server whose client_addr is not the default, localhost";
 }
 
-void run(const HostPort& server, Exchange& exchange, FunctionRef<bool()> gives_up) {
-    asio::io_context io;
-    std::error_code error;
-    for (const auto& entry : asio::ip::tcp::resolver(io).resolve(server.host, "", error))
-        exchange.addresses.push_back(
-            transports::address_of({entry.endpoint().address(), server.port.value_or(0)}));
-    if (error) exchange.answer = Error{Errc::resolve_failed, error.message()};
-    asio::co_spawn(io, perform(io, exchange), [](const std::exception_ptr& failure) {
-        if (failure) std::rethrow_exception(failure);
-    });
-    do {
-        io.run_for(std::chrono::milliseconds(500));
-    } while (!io.stopped() && !gives_up());
+std::string advice_on_failover(const FailoverRules& rules) {
+    if (rules.mode == serf::ConsulFailover::off)
+        return "; other servers are alive, but --consul-failover (ConsulApi::failover) is off";
+    return "; other servers get our secret only with verified TLS or --consul-failover any "
+           "(ConsulApi::failover)";
 }
 
 }  // namespace
 
-Result<ApiClient> ApiClient::create(serf::ConsulApi api) {
-    ApiClient client;
-    client.api_ = std::move(api);
-    if (auto read = client.read_address(); !read) return read.error();
-    if (auto read = client.read_token(true); !read) return read.error();
-    if (client.api_.basic_auth.size() > 4'096)
-        return Error{Errc::invalid_argument, "CONSUL_HTTP_AUTH must have at most 4096 bytes"};
-    if (!client.uses_tls_) return client;
-    transports::TlsOptions options = client.api_.tls;
-    if (options.server_name.empty()) options.server_name = client.server_.host;
-    auto tls = transports::TlsContexts::for_web(std::move(options), client.api_.verifies_server);
-    if (!tls) return tls.error();
-    client.tls_ = std::move(*tls);
-    return client;
+ApiClient::ApiClient(serf::Serf node, ApiSettings settings)
+    : node_(std::move(node)),
+      datacenter_(tag_of(node_.tags(), "dc")),
+      settings_(std::move(settings)),
+      rng_(std::random_device()()) {}
+
+Result<ApiClient> ApiClient::create(const serf::Serf& node, serf::ConsulApi api) {
+    if (auto checked = require_client(node.tags()); !checked) return checked.error();
+    auto settings = ApiSettings::create(std::move(api));
+    if (!settings) return settings.error();
+    return ApiClient(node, std::move(*settings));
 }
 
-// The error does not repeat the address, which may contain a password.
-Result<void> ApiClient::read_address() {
-    std::string_view rest = api_.address;
-    uses_tls_ = rest.starts_with("https://");
-    if (uses_tls_ || rest.starts_with("http://")) rest.remove_prefix(rest.find('/') + 2);
-    while (rest.ends_with('/')) rest.remove_suffix(1);
-    authority_ = rest.substr(0, rest.find('/'));
-    path_prefix_ = rest.substr(authority_.size());
-    const auto server = HostPort::parse(authority_);
-    if (!server || server->host.empty() || server->port == 0 || !is_visible_ascii(rest) ||
-        rest.find_first_of("@?#") != rest.npos || path_prefix_.starts_with("//"))
-        return Error{
-            Errc::invalid_argument,
-            "Consul's address (CONSUL_HTTP_ADDR) must be HOST:PORT, http://HOST:PORT or https://HOST:PORT"};
-    server_ = *server;
-    if (!server_.port) server_.port = static_cast<std::uint16_t>(uses_tls_ ? 443 : 80);
-    return {};
-}
-
-// If the file cannot be read again, as with a pipe, the last token stays.
-Result<void> ApiClient::read_token(bool is_first) {
-    if (!api_.token_file.empty()) {
-        auto token = read_text_file(api_.token_file, is_first ? Pipes::read : Pipes::refuse);
-        if (token) {
-            blank_comments(*token);
-            token = only_line(*token);
-        }
-        if (token) api_.token = std::move(*token);
-        if (!token && is_first)
-            return Error{Errc::invalid_argument, "CONSUL_HTTP_TOKEN_FILE: " + token.error().message()};
-    }
-    if (is_visible_ascii(api_.token)) return {};
-    return Error{Errc::invalid_argument, "Consul's token must be one word of at most 4096 ASCII characters"};
-}
-
+// A request may hang at a host that has vanished, or at a server that has passed it on to a
+// vanished leader. Gossip knows of that long before our timeout, so we then begin again.
 Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()> gives_up) {
-    if (auto read = read_token(false); !read) return read.error();
-    const std::string& token = api_.token;
-    HttpFields fields{{"Host", authority_}, {"Content-Type", "application/json"}};
-    if (!token.empty()) fields["X-Consul-Token"] = token;
-    if (!api_.basic_auth.empty()) fields["Authorization"] = "Basic " + to_base64(as_bytes(api_.basic_auth));
-    if (tls_) tls_->renew(std::chrono::system_clock::now());
-    Exchange exchange{{}, tls_, encode_request({path_prefix_ + request.target, request.body}, fields)};
-    run(server_, exchange, gives_up);
-    if (!exchange.answer) {
-        const Error& why = exchange.answer.error();
-        return Error{why.code, "cannot ask Consul at " + server_.host + ", port " +
-                                   std::to_string(server_.port.value_or(0)) + ": " + why.message() +
-                                   (transports::is_tls_failure(why.code)
-                                        ? "; see CONSUL_CACERT, CONSUL_TLS_SERVER_NAME and CONSUL_CLIENT_CERT"
-                                        : "; set CONSUL_HTTP_ADDR to the HTTP API of a server or an agent")};
+    const std::string last_token = settings_.token();
+    if (auto read = settings_.renew_token(); !read) return read.error();
+    if (settings_.token() != last_token) forget_server();  // it may have been chosen without one
+    const auto why_give_up = [&]() -> std::error_code {
+        if (gives_up()) return Errc::shutting_down;
+        return has_lost_a_server() ? Errc::operation_canceled : std::error_code();
+    };
+    if (connection_.is_open()) {
+        if (auto answer = exchange(request, why_give_up); is_final(answer)) return answer;
     }
-    HttpAnswer& answer = *exchange.answer;
-    if (answer.status != 200 && !token.empty() && answer.body.find(token) != std::string::npos)
-        answer.body = "with a text that repeats the token";
-    return std::move(answer);
+    for (;;) {
+        auto answer = ask_each(request, why_give_up);
+        if (is_final(answer) || !has_lost_a_server()) return answer;
+    }
+}
+
+Result<HttpAnswer> ApiClient::ask_each(const HttpRequest& request, WhyGiveUp why_give_up) {
+    list_servers();
+    const FailoverRules rules = settings_.rules(datacenter_);
+    const auto configured = connection_.resolve(settings_.host(), why_give_up);
+    FailoverPlan plan = plan_failover(rules, configured.value_or(std::vector<IpAddress>()), servers_);
+    // A server can hang or lack a leader while gossip finds it alive.
+    std::ranges::stable_partition(plan.destinations,
+                                  [&](const auto& any) { return any.address != last_failed_; });
+    Error cause = configured ? Error(Errc::resolve_failed) : configured.error();
+    for (const Destination& destination : plan.destinations) {
+        auto answer = ask_at(destination, request, why_give_up);
+        if (is_final(answer)) return answer;
+        if (!names_a_cause(cause) && (configured || names_a_cause(answer.error()))) cause = answer.error();
+    }
+    return Error{cause.code,
+                 "cannot ask Consul at " + settings_.host() + ", port " + std::to_string(rules.port) +
+                     (plan.destinations.size() > 1 ? ", or elsewhere: " : ": ") + cause.message() +
+                     advice_on(cause) + (plan.withheld > 0 ? advice_on_failover(rules) : "")};
+}
+
+Result<HttpAnswer> ApiClient::ask_at(const Destination& to, const HttpRequest& request,
+                                     WhyGiveUp why_give_up) {
+    connected_to_ = to.address;
+    for (const std::string& name : to.tls_names) {
+        auto tls = settings_.tls_for(name);
+        if (!tls) return tls.error();
+        const std::error_code error = connection_.open(to.address, std::move(*tls), why_give_up);
+        if (!error) return exchange(request, why_give_up);
+        if (error != transports::TlsErrc::wrong_name) return Error(error);
+    }
+    return Error(make_error_code(transports::TlsErrc::wrong_name));
+}
+
+Result<HttpAnswer> ApiClient::exchange(const HttpRequest& request, WhyGiveUp why_give_up) {
+    constexpr unsigned too_many_requests = 429;
+    auto answer = connection_.exchange(settings_.encode(request), answer_timeout + request.blocks_for,
+                                       settings_.answer_bytes_max(), why_give_up);
+    if (!answer && answer.error().code == std::errc::timed_out) last_failed_ = connected_to_;
+    if (!answer || answer->status == 200) return answer;
+    const std::string& token = settings_.token();
+    if (!token.empty() && answer->body.find(token) != std::string::npos)
+        answer->body = "with a text that repeats the token";
+    if (answer->status < 500 && answer->status != too_many_requests) return answer;
+    last_failed_ = connected_to_;
+    connection_.close();
+    return Error{Errc::remote_error, "Consul answers " + status_text(*answer)};
+}
+
+// In a random order, so that the clients of a failed server spread over the others.
+void ApiClient::list_servers() {
+    std::vector<serf::Member> members = node_.members();
+    std::erase_if(members, [&](const serf::Member& any) { return !claims_to_be_server(any, datacenter_); });
+    servers_.assign(members.begin(), members.end());
+    servers_listed_ = now();
+    rng_.shuffle(std::span(servers_));
+}
+
+bool ApiClient::has_lost_a_server() {
+    const auto is_lost = [&](const serf::Member& listed) {
+        if (listed.status != serf::MemberStatus::alive) return false;
+        const auto server = node_.find_member(listed.name);
+        return !server || server->status != serf::MemberStatus::alive;
+    };
+    if (std::ranges::any_of(servers_, is_lost)) return true;
+    // Listing copies all members, so we look for new servers only now and then.
+    if (now() - servers_listed_ >= std::chrono::seconds(servers_.empty() ? 1 : 30)) list_servers();
+    return false;
 }
 
 }  // namespace memberlist::consul
-
-namespace memberlist::serf {
-
-// Consul: api/api.go defaultConfig.
-ConsulApi ConsulApi::from_environment() {
-    const auto variable = [](const std::string& name, std::string_view otherwise = {}) {
-        const char* const value = std::getenv(("CONSUL_" + name).c_str());
-        return std::string(value == nullptr || *value == '\0' ? otherwise : trimmed(value));
-    };
-    const auto is_off = [](const std::string& text) {
-        return text == "0" || text == "f" || text == "F" || text == "false" || text == "False" ||
-               text == "FALSE";
-    };
-    ConsulApi api;
-    api.address = variable("HTTP_ADDR", api.address);
-    if (!is_off(variable("HTTP_SSL", "0")) && !api.address.starts_with("https://"))
-        api.address = "https://" + api.address.substr(api.address.starts_with("http://") ? 7 : 0);
-    api.token = variable("HTTP_TOKEN");
-    api.token_file = variable("HTTP_TOKEN_FILE");
-    api.basic_auth = variable("HTTP_AUTH");
-    api.tls = {variable("CLIENT_CERT"), variable("CLIENT_KEY"), variable("CACERT", variable("CAPATH")),
-               variable("TLS_SERVER_NAME")};
-    api.verifies_server = !is_off(variable("HTTP_SSL_VERIFY"));
-    return api;
-}
-
-}  // namespace memberlist::serf

@@ -1,37 +1,45 @@
-// ApiClient: blocking requests to Consul's HTTP API, each on a connection of its own. It follows no
-// redirect and uses no proxy, so the token goes only to the configured address. Not thread-safe.
+// ApiClient: blocking requests to Consul's HTTP API, at whichever server answers.
+//
+// It stays with a server for as long as that works. It follows no redirect and uses no proxy, so
+// the token goes only where plan_failover() allows. Only wake() is thread-safe.
 #pragma once
 
-#include "base/function_ref.hpp"
-#include "consul/http_text.hpp"
-#include "serf/consul_services.hpp"
-
-namespace memberlist::transports {
-class TlsContexts;
-}
+#include "base/rng.hpp"
+#include "consul/api_settings.hpp"
+#include "consul/http_connection.hpp"
 
 namespace memberlist::consul {
 
 class ApiClient {
 public:
     // Reads the files. Error: `invalid_argument`.
-    static Result<ApiClient> create(serf::ConsulApi api);
+    static Result<ApiClient> create(const serf::Serf& node, serf::ConsulApi api);
 
-    // Neither the answer nor the error contains the token. Calls `gives_up` twice a second,
-    // except during a name lookup.
+    // Neither the answer nor the error contains the token. A status that blames the server is an
+    // error. Ends with `shutting_down` once `gives_up` holds, which is asked once a second and
+    // after wake().
     Result<HttpAnswer> ask(const HttpRequest& request, FunctionRef<bool()> gives_up);
+    // The last answer was of no use, so the next request chooses its server anew.
+    void forget_server() { connection_.close(); }
+    void wake() { connection_.wake(); }
 
 private:
-    ApiClient() = default;
-    Result<void> read_address();
-    Result<void> read_token(bool is_first);
+    ApiClient(serf::Serf node, ApiSettings settings);
+    Result<HttpAnswer> ask_each(const HttpRequest& request, WhyGiveUp why_give_up);
+    Result<HttpAnswer> ask_at(const Destination& to, const HttpRequest& request, WhyGiveUp why_give_up);
+    Result<HttpAnswer> exchange(const HttpRequest& request, WhyGiveUp why_give_up);
+    void list_servers();
+    bool has_lost_a_server();
 
-    serf::ConsulApi api_;
-    std::string authority_;  // host and port, as written
-    std::string path_prefix_;
-    HostPort server_;
-    bool uses_tls_ = false;
-    std::shared_ptr<transports::TlsContexts> tls_;
+    serf::Serf node_;
+    std::string datacenter_;
+    ApiSettings settings_;
+    HttpConnection connection_;
+    SocketAddress connected_to_;
+    SocketAddress last_failed_;          // it took a request, but gave no answer of use
+    std::vector<serf::Member> servers_;  // as gossip last listed them
+    TimePoint servers_listed_{};
+    Rng rng_;
 };
 
 }  // namespace memberlist::consul

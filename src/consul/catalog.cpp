@@ -1,75 +1,21 @@
 #include "consul/catalog.hpp"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
-#include <set>
 #include <utility>
 
-#include "base/backoff.hpp"
-#include "files/saved_text.hpp"
-#include "memberlist/encoding.hpp"
-#include "memberlist/text.hpp"
+#include "consul/api_calls.hpp"
+#include "consul/failover.hpp"
 
 namespace memberlist::consul {
 
 namespace {
 
-using Json = nlohmann::json;
 using serf::ConsulService;
 
-// Tells our entries from those that others have made for this node.
-constexpr const char* marker_key = "registered-by";
 constexpr const char* marker_value = "memberlist";
+constexpr const char* gossip_check = "serfHealth";
 
-std::string in_quotes(std::string_view text) { return render_text(text, name_bytes_shown, TextForm::quoted); }
-
-std::string id_of(const ConsulService& service) { return service.name + ':' + std::to_string(service.port); }
-
-bool is_word_letter(char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
-}
-
-bool is_word(std::string_view text) {
-    return !text.empty() && text.size() <= 128 && std::ranges::all_of(text, is_word_letter);
-}
-
-bool is_utf8(std::string_view text) { return render_text(text, text.size(), TextForm::utf8) == text; }
-
-std::string url_encoded(std::string_view text) {
-    std::string encoded;
-    for (const char c : text) {
-        const std::string letter(1, c);
-        encoded += is_word_letter(c) ? letter : '%' + to_hex(as_bytes(letter));
-    }
-    return encoded;
-}
-
-// Consul: agent/structs/structs.go validateMetaPair.
-std::string fault_of(const ConsulService& service) {
-    if (!is_word(service.name) || service.name == "consul")
-        return "needs a name of 1 to 128 letters, digits, - and _, other than consul";
-    if (service.port == 0) return "needs a port from 1 to 65535";
-    if (!std::ranges::all_of(service.tags, is_utf8)) return "has a tag that is not UTF-8";
-    if (service.meta.size() > 63) return "has more than 63 pairs of metadata";
-    for (const auto& [key, value] : service.meta) {
-        if (key.starts_with("consul-") || key == marker_key) return "has the reserved key " + in_quotes(key);
-        if (!is_word(key)) return "has the key " + in_quotes(key) + "; use 1 to 128 letters, digits, - and _";
-        if (value.size() > 512 || !is_utf8(value))
-            return "needs at most 512 bytes of UTF-8 for " + in_quotes(key);
-    }
-    return {};
-}
-
-// Null if there is none.
-const Json& field(const Json& object, const std::string& name) {
-    static const Json none;
-    return object.contains(name) ? object[name] : none;
-}
-
-std::string text_field(const Json& object, const std::string& name) {
-    const Json& value = field(object, name);
-    return value.is_string() ? value.get<std::string>() : "";
-}
+std::string check_id_for(const std::string& service_id) { return "memberlist:" + service_id; }
 
 bool is_ours(const Json& entry) { return text_field(field(entry, "Meta"), marker_key) == marker_value; }
 
@@ -78,6 +24,8 @@ Json entry_of(const ConsulService& service) {
     meta[marker_key] = marker_value;
     return {{"ID", id_of(service)},
             {"Service", service.name},
+            {"Address", service.address},
+            {"Weights", {{"Passing", service.weights.passing}, {"Warning", service.weights.warning}}},
             {"Port", service.port},
             {"Tags", service.tags},
             {"Meta", std::move(meta)}};
@@ -92,9 +40,27 @@ bool is_as_wanted(const Json& entry, const Json& wanted) {
     });
 }
 
-class Catalog {
+ListedCheck listed_check(const Json& check) {
+    return {.service_id = text_field(check, "ServiceID"),
+            .service_name = text_field(check, "ServiceName"),
+            .health = health_of(check),
+            .output = text_field(check, "Output"),
+            .modify_index = number_field(check, "ModifyIndex").value_or(0)};
+}
+
+bool has_wanted_health(const ListedChecks& checks, const WantedService& wanted) {
+    if (!wanted.service.health) return true;
+    const auto found = checks.find(check_id_for(id_of(wanted.service)));
+    return found != checks.end() && found->second.health == wanted.service.health &&
+           found->second.output == wanted.note;
+}
+
+}  // namespace
+
+// The calls of the API that concern our node.
+class NodeCalls {
 public:
-    Catalog(const serf::Member& self, Ask ask) : self_(self), ask_(ask) {}
+    NodeCalls(const serf::Member& self, Ask ask) : self_(self), ask_(ask) {}
 
     // catalog/node would hide our entries, because it checks the token against their ids.
     Result<Json> read_node() const {
@@ -102,36 +68,57 @@ public:
         if (!found) return found;
         if (!field(*found, "Node").is_object()) return unlisted();
         const std::string id = text_field(field(*found, "Node"), "ID");
-        if (id.empty() || id == tag("id")) return found;
+        if (id.empty() || id == tag_of(self_.tags, "id")) return found;
         return Error{Errc::remote_error, "the catalog's node " + in_quotes(self_.name) +
                                              " has another id than this node; keep the id across restarts, "
                                              "or run 'consul force-leave' while this node is stopped"};
     }
 
-    // Without this check, DNS would give out the service even after a crash.
-    Result<void> require_health() const {
-        const auto checks = read("health/node/");
-        if (!checks) return checks.error();
-        const auto is_gossip = [](const Json& check) { return text_field(check, "CheckID") == "serfHealth"; };
-        return std::any_of(checks->begin(), checks->end(), is_gossip) ? Result<void>() : unlisted();
+    // Fails without serfHealth, because DNS would then give out a service even after a crash.
+    Result<ListedChecks> read_checks() const {
+        const auto listed = read("health/node/");
+        if (!listed) return listed.error();
+        ListedChecks checks;
+        for (const Json& check : *listed) checks[text_field(check, "CheckID")] = listed_check(check);
+        if (!checks.contains(gossip_check)) return unlisted();
+        return checks;
     }
 
-    Result<void> add(const Json& entry) const {
-        return write(
-            "register", entry,
-            {{"Address", self_.address.ip.to_string()}, {"SkipNodeUpdate", true}, {"Service", entry}});
+    // The check comes in the same request, so a critical service is not offered for a moment.
+    Result<void> add(const WantedService& wanted) const {
+        Json body{{"Address", self_.address.ip.to_string()},
+                  {"SkipNodeUpdate", true},
+                  {"Service", entry_of(wanted.service)}};
+        if (wanted.service.health) body["Check"] = check_of(wanted);
+        return write("register", wanted.service.name, std::move(body));
     }
 
-    // An empty id would remove the whole node.
-    Result<void> remove(const Json& entry) const {
-        const std::string id = text_field(entry, "ID");
-        return id.empty() ? Result<void>() : write("deregister", entry, {{"ServiceID", id}});
+    // Only if the check is still as we know it: a request that we have given up may linger in a
+    // stalled server, and must not undo a later one. It cannot bring back a removed node either.
+    bool replace_check(const WantedService& wanted, ListedCheck& known) const {
+        Json operation{{"Verb", "cas"}, {"Check", check_of(wanted)}};
+        operation["Check"]["ModifyIndex"] = known.modify_index;
+        const auto done = call("txn", Json::array({Json{{"Check", std::move(operation)}}}), "");
+        if (!done || field(*done, "Results").empty()) return false;
+        known = listed_check(field(field(*done, "Results").front(), "Check"));
+        return true;
+    }
+
+    // `kind` is "ServiceID" or "CheckID". An empty id would remove the whole node.
+    Result<void> remove(const char* kind, const std::string& id, const std::string& service) const {
+        return id.empty() ? Result<void>() : write("deregister", service, {{kind, id}});
     }
 
 private:
-    std::string tag(std::string_view name) const {
-        const auto found = self_.tags.find(name);
-        return found == self_.tags.end() ? "" : found->second;
+    Json check_of(const WantedService& wanted) const {
+        const ConsulService& service = wanted.service;
+        return {{"Node", self_.name},
+                {"CheckID", check_id_for(id_of(service))},
+                {"Name", "Health of " + service.name},
+                {"ServiceID", id_of(service)},
+                {"ServiceName", service.name},
+                {"Status", health_name(service.health.value_or(serf::ConsulHealth::critical))},
+                {"Output", wanted.note}};
     }
 
     std::string reading() const { return "node:read on " + in_quotes(self_.name); }
@@ -144,91 +131,133 @@ private:
     }
 
     Result<Json> read(const std::string& path) const {
-        return call({path + url_encoded(self_.name)}, reading());
+        return call(path + url_encoded(self_.name), nullptr, reading());
     }
 
-    Result<void> write(const std::string& verb, const Json& entry, Json body) const {
+    Result<void> write(const std::string& verb, const std::string& service, Json body) const {
         body["Node"] = self_.name;
-        body["Datacenter"] = tag("dc");
-        const auto done = call({"catalog/" + verb, body.dump(-1, ' ', false, Json::error_handler_t::replace)},
-                               "service:write on " + in_quotes(text_field(entry, "Service")));
+        body["Datacenter"] = tag_of(self_.tags, "dc");
+        const auto done = call("catalog/" + verb, body,
+                               service.empty() ? "node:write on " + in_quotes(self_.name)
+                                               : "service:write on " + in_quotes(service));
         return done ? Result<void>() : done.error();
     }
 
-    Result<Json> call(HttpRequest request, const std::string& permission) const {
-        request.target = "/v1/" + request.target + "?dc=" + url_encoded(tag("dc"));
-        if (!tag("ap").empty()) request.target += "&partition=" + url_encoded(tag("ap"));
-        const auto answer = ask_(request);
-        if (!answer) return answer.error();
-        if (answer->status == 200) {
-            Json parsed = Json::parse(answer->body, nullptr, false);
-            if (!parsed.is_discarded()) return parsed;
-            return Error{Errc::malformed_message, "the answer is not JSON; check CONSUL_HTTP_ADDR"};
-        }
-        const std::string said = "Consul answers " + std::to_string(answer->status) + " (" +
-                                 render_text(trimmed(answer->body), error_bytes_shown, TextForm::printable) +
-                                 ")";
-        if (answer->status != 403)
-            return Error{Errc::remote_error, said + (answer->status < 500 ? "; check CONSUL_HTTP_ADDR" : "")};
-        return Error{Errc::refused_by_policy, said + "; set CONSUL_HTTP_TOKEN to a token with " + permission};
+    Result<Json> call(const std::string& path, const Json& body, const std::string& permission) const {
+        const std::string text =
+            body.is_null() ? "" : body.dump(-1, ' ', false, Json::error_handler_t::replace);
+        return json_of(ask_({target_of(path, self_.tags), text}), permission);
     }
 
     const serf::Member& self_;
     const Ask ask_;
 };
 
-void keep_first_error(Result<void>& first, Result<void> next) {
-    if (first) first = std::move(next);
-}
+// One run of Catalog::sync(), given the services that Consul lists for our node.
+class Catalog::Sync {
+public:
+    Sync(Catalog& catalog, const NodeCalls& calls, Services wanted, const Json& listed)
+        : catalog_(catalog), calls_(calls), wanted_(wanted), listed_(listed) {}
 
-// If Consul has removed the node in between, registering has brought it back without its check.
-Result<void> add_all(const Catalog& catalog, const std::vector<Json>& entries) {
-    Result<void> result = catalog.require_health();
-    if (!result) return result;
-    for (const Json& entry : entries) keep_first_error(result, catalog.add(entry));
-    auto checked = catalog.require_health();
-    if (!checked && checked.error().code == Errc::unknown_node) {
-        for (const Json& entry : entries) keep_first_error(result, catalog.remove(entry));
+    Result<void> run() {
+        // A node without checks of its own that finds its services in order saves a request.
+        const bool is_settled = catalog_.checks_.size() == 1 && missing().empty();
+        if (!is_settled && !read_checks()) {
+            remove_unwanted_services();
+            return result_;
+        }
+        add(missing());
+        remove_unwanted_services();
+        remove_unwanted_checks();
+        return result_;
     }
-    keep_first_error(result, std::move(checked));
-    return result;
-}
 
-}  // namespace
-
-Result<void> check_services(Services services) {
-    std::set<std::string> ids;
-    for (const ConsulService& service : services) {
-        const std::string fault = ids.insert(id_of(service)).second ? fault_of(service) : "is listed twice";
-        if (!fault.empty())
-            return Error{Errc::invalid_argument, "the service " + in_quotes(service.name) + " " + fault};
+private:
+    void note(Result<void> outcome) {
+        if (result_) result_ = std::move(outcome);
     }
-    return {};
-}
 
-Result<void> sync_catalog(const serf::Member& self, Services services, Ask ask) {
-    const Catalog catalog(self, ask);
-    const auto node = catalog.read_node();
-    if (!node) return node.error();
-    const Json& listed = field(*node, "Services");
-    Result<void> result;
-    std::vector<Json> missing;
-    for (const ConsulService& service : services) {
-        const auto found = std::find_if(listed.begin(), listed.end(), [&](const Json& entry) {
-            return text_field(entry, "ID") == id_of(service);
-        });
-        if (found != listed.end() && !is_ours(*found)) {
-            result = Error{Errc::remote_error,
-                           "somebody else has registered " + id_of(service) + " for this node"};
-        } else if (Json wanted = entry_of(service); found == listed.end() || !is_as_wanted(*found, wanted)) {
-            missing.push_back(std::move(wanted));
+    Result<void> read_checks() {
+        const auto checks = calls_.read_checks();
+        catalog_.checks_ = checks.value_or(ListedChecks());
+        if (checks) return {};
+        note(checks.error());
+        return checks.error();
+    }
+
+    const WantedService* find_wanted(const std::string& id) const {
+        const auto found = std::ranges::find(wanted_, id, [](const auto& any) { return id_of(any.service); });
+        return found == wanted_.end() ? nullptr : &*found;
+    }
+
+    std::vector<WantedService> missing() {
+        std::vector<WantedService> all;
+        for (const WantedService& wanted : wanted_) {
+            const std::string id = id_of(wanted.service);
+            const auto found = std::find_if(listed_.begin(), listed_.end(),
+                                            [&](const Json& entry) { return text_field(entry, "ID") == id; });
+            if (found != listed_.end() && !is_ours(*found) && catalog_.foreign_ == Foreign::keep) {
+                note(Error{Errc::remote_error, "somebody else has registered " + id +
+                                                   " for this node; --service-prune replaces it"});
+            } else if (found == listed_.end() || !is_as_wanted(*found, entry_of(wanted.service)) ||
+                       !has_wanted_health(catalog_.checks_, wanted)) {
+                all.push_back(wanted);
+            }
+        }
+        return all;
+    }
+
+    // If Consul has removed the node in between, registering has brought it back without its check.
+    void add(Services services) {
+        if (services.empty()) return;
+        for (const WantedService& wanted : services) note(calls_.add(wanted));
+        if (const auto read = read_checks(); read || read.error().code != Errc::unknown_node) return;
+        for (const WantedService& wanted : services)
+            note(calls_.remove("ServiceID", id_of(wanted.service), wanted.service.name));
+    }
+
+    void remove_unwanted_services() {
+        for (const Json& entry : listed_) {
+            const std::string id = text_field(entry, "ID");
+            if (find_wanted(id) == nullptr)
+                dispose_of("ServiceID", id, text_field(entry, "Service"), is_ours(entry));
         }
     }
-    if (!missing.empty()) keep_first_error(result, add_all(catalog, missing));
-    for (const Json& entry : listed) {
-        if (is_ours(entry) && std::ranges::find(services, text_field(entry, "ID"), id_of) == services.end())
-            keep_first_error(result, catalog.remove(entry));
+
+    // The checks of other services share the fate of those services.
+    void remove_unwanted_checks() {
+        for (const auto& [id, check] : catalog_.checks_) {
+            const WantedService* const wanted = find_wanted(check.service_id);
+            if (id == gossip_check || (wanted == nullptr && !check.service_id.empty())) continue;
+            const bool is_our_check = wanted != nullptr && id == check_id_for(check.service_id);
+            if (!is_our_check || !wanted->service.health)
+                dispose_of("CheckID", id, check.service_name, is_our_check);
+        }
+        // A check that we have just removed must not pass for one that has the wanted health.
+        for (const WantedService& wanted : wanted_)
+            if (!wanted.service.health && result_)
+                catalog_.checks_.erase(check_id_for(id_of(wanted.service)));
     }
+
+    void dispose_of(const char* kind, const std::string& id, const std::string& service, bool is_our_entry) {
+        if (is_our_entry || catalog_.foreign_ == Foreign::prune)
+            return note(calls_.remove(kind, id, service));
+        catalog_.kept_foreign_.push_back(id);
+    }
+
+    Catalog& catalog_;
+    const NodeCalls& calls_;
+    const Services wanted_;
+    const Json& listed_;
+    Result<void> result_;  // the first error
+};
+
+Result<void> Catalog::sync(const serf::Member& self, Services services, Ask ask) {
+    const NodeCalls calls(self, ask);
+    const auto node = calls.read_node();
+    if (!node) return node.error();
+    kept_foreign_.clear();
+    Result<void> result = Sync(*this, calls, services, field(*node, "Services")).run();
     const auto address = IpAddress::parse(text_field(field(*node, "Node"), "Address"));
     if (result && address && *address != self.address.ip)
         return Error{Errc::unknown_node,
@@ -237,22 +266,14 @@ Result<void> sync_catalog(const serf::Member& self, Services services, Ask ask) 
     return result;
 }
 
-bool SyncSchedule::is_due(TimePoint now, std::uint32_t incarnation) {
-    if (std::exchange(incarnation_, incarnation).value_or(incarnation) != incarnation) {
-        if (!std::exchange(needs_second_look_, true)) due_ = now;
-        failures_ = std::min<std::size_t>(failures_, 1);
-        due_ = std::min(due_, now + std::chrono::seconds(5));
-    }
-    return now >= due_;
-}
-
-void SyncSchedule::on_synced(TimePoint now, bool has_succeeded) {
-    failures_ = has_succeeded ? 0 : failures_ + 1;
-    if (!has_succeeded) {
-        due_ = now + Backoff{.longest = idle_pause}.after(failures_);
-    } else {
-        due_ = now + (std::exchange(needs_second_look_, false) ? idle_pause / 6 : idle_pause);
-    }
+bool Catalog::write_health(const serf::Member& self, Services services, Ask ask) {
+    const NodeCalls calls(self, ask);
+    return std::ranges::all_of(services, [&](const WantedService& wanted) {
+        if (has_wanted_health(checks_, wanted)) return true;
+        const auto known = checks_.find(check_id_for(id_of(wanted.service)));
+        return known != checks_.end() && calls.replace_check(wanted, known->second) &&
+               has_wanted_health(checks_, wanted);
+    });
 }
 
 }  // namespace memberlist::consul

@@ -6,36 +6,47 @@
 
 #include "base/function_ref.hpp"
 #include "consul/http_text.hpp"
-#include "serf/consul_services.hpp"
+#include "consul/services.hpp"
 
 namespace memberlist::consul {
 
-using Services = std::span<const serf::ConsulService>;
+using Services = std::span<const WantedService>;
 using Ask = FunctionRef<Result<HttpAnswer>(const HttpRequest&)>;
 
-// Error: `invalid_argument`, with the service and what is allowed.
-Result<void> check_services(Services services);
+// A check of our node, as Consul last listed it.
+struct ListedCheck {
+    std::string service_id;  ///< Empty if it checks the node.
+    std::string service_name;
+    serf::ConsulHealth health = serf::ConsulHealth::critical;
+    std::string output;
+    std::uint64_t modify_index = 0;
+};
+using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
 
-// Takes one request if nothing has to change. `self` has the tags of consul_config(). After an
-// error with one service, the others are still tried. `unknown_node`: the node is not listed yet.
-Result<void> sync_catalog(const serf::Member& self, Services services, Ask ask);
-
-// When to call sync_catalog().
-class SyncSchedule {
+class Catalog {
 public:
-    static constexpr Duration idle_pause = std::chrono::minutes(1);
+    // What becomes of the services and checks that others have registered for our node.
+    enum class Foreign : std::uint8_t { keep, prune };
 
-    // A new incarnation shows that the node has left or was taken for dead, so Consul may have
-    // removed its entries.
-    bool is_due(TimePoint now, std::uint32_t incarnation);
-    void on_synced(TimePoint now, bool has_succeeded);
-    std::size_t failures() const { return failures_; }
+    explicit Catalog(Foreign foreign = Foreign::keep) : foreign_(foreign) {}
+
+    // If nothing has to change, it takes one request, or two if there are checks. `self` has the
+    // tags of consul_config(). After an error with one service, the others are still tried.
+    // `unknown_node`: the node is not listed yet.
+    Result<void> sync(const serf::Member& self, Services services, Ask ask);
+    // After a successful sync(): writes each changed check with a single request. Returns false if
+    // that was not enough, so that sync() must follow.
+    bool write_health(const serf::Member& self, Services services, Ask ask);
+
+    // The ids of the foreign entries that the last sync() has kept.
+    const std::vector<std::string>& kept_foreign() const { return kept_foreign_; }
 
 private:
-    TimePoint due_ = TimePoint::min();
-    std::optional<std::uint32_t> incarnation_;
-    std::size_t failures_ = 0;
-    bool needs_second_look_ = false;  // Consul may act on the old news after our first one
+    class Sync;
+
+    Foreign foreign_;
+    ListedChecks checks_;
+    std::vector<std::string> kept_foreign_;
 };
 
 }  // namespace memberlist::consul

@@ -3,20 +3,41 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
+#include <charconv>
 #include <sstream>
+
+#include "files/saved_text.hpp"
+#include "memberlist/text.hpp"
 
 namespace memberlist::consul {
 
 namespace http = boost::beast::http;
 
-constexpr std::size_t answer_bytes_max = std::size_t{4} << 20;
+namespace {
+
+HttpAnswer answer_of(http::response<http::string_body>& message) {
+    HttpAnswer answer{.status = message.result_int(), .body = std::move(message.body())};
+    const auto text = message["X-Consul-Index"];
+    const char* const end = text.data() + text.size();
+    std::uint64_t index = 0;
+    if (const auto read = std::from_chars(text.data(), end, index); read.ec == std::errc() && read.ptr == end)
+        answer.index = index;
+    answer.is_filtered = message["X-Consul-Results-Filtered-By-ACLs"] == "true";
+    return answer;
+}
+
+}  // namespace
+
+std::string status_text(const HttpAnswer& answer) {
+    return std::to_string(answer.status) + " (" +
+           render_text(trimmed(answer.body), error_bytes_shown, TextForm::printable) + ")";
+}
 
 std::string encode_request(const HttpRequest& request, const HttpFields& fields) {
     constexpr unsigned version = 11;
     http::request<http::string_body> message(request.body.empty() ? http::verb::get : http::verb::put,
                                              request.target, version, request.body);
     for (const auto& [name, value] : fields) message.set(name, value);
-    message.keep_alive(false);
     message.prepare_payload();
     std::ostringstream text;
     text << message;
@@ -27,11 +48,14 @@ struct AnswerReader::Parser {
     http::response_parser<http::string_body> beast;
 };
 
-AnswerReader::AnswerReader() : parser_(std::make_unique<Parser>()) {
-    parser_->beast.body_limit(answer_bytes_max);
+AnswerReader::AnswerReader(std::size_t bytes_max)
+    : parser_(std::make_unique<Parser>()), bytes_max_(bytes_max) {
+    parser_->beast.body_limit(bytes_max);
 }
 
 AnswerReader::~AnswerReader() = default;
+
+bool AnswerReader::can_take_another() const { return parser_->beast.keep_alive() && unread_.empty(); }
 
 Result<std::optional<HttpAnswer>> AnswerReader::feed(BytesView bytes) {
     auto& parser = parser_->beast;
@@ -41,10 +65,10 @@ Result<std::optional<HttpAnswer>> AnswerReader::feed(BytesView bytes) {
     while (!error && !unread_.empty() && !parser.is_done())
         unread_.erase(0, parser.put(boost::asio::buffer(unread_), error));
     if (bytes.empty() && parser.is_header_done()) parser.put_eof(error);
-    if (error == http::error::body_limit || fed_bytes_ > answer_bytes_max)
-        return Error{Errc::limit_exceeded, "the answer is larger than our limit of 4 MiB"};
-    if (!error && parser.is_done())
-        return std::optional(HttpAnswer{parser.get().result_int(), std::move(parser.get().body())});
+    if (error == http::error::body_limit || fed_bytes_ > bytes_max_)
+        return Error{Errc::limit_exceeded, "the answer has more than " + std::to_string(bytes_max_) +
+                                               " bytes (ConsulApi::answer_bytes_max)"};
+    if (!error && parser.is_done()) return std::optional(answer_of(parser.get()));
     if (bytes.empty()) return Error{Errc::stream_closed, "the connection ended before the answer did"};
     if (error && error != http::error::need_more)
         return Error{Errc::malformed_message, "the answer is not HTTP"};

@@ -8,18 +8,30 @@
 #include "base/upper_layer.hpp"
 #include "consul/api_client.hpp"
 #include "consul/catalog.hpp"
+#include "consul/sync_schedule.hpp"
+#include "consul/waiting.hpp"
 
 namespace memberlist::serf {
 
 namespace {
 
+using consul::now;
+
+// What the application wants Consul to list.
+struct Wanted {
+    std::vector<consul::WantedService> services;
+    std::uint64_t version = 1;  // grows with each change of health
+};
+
 class Registrar final : public ConsulRegistration {
 public:
-    Registrar(Serf node, std::vector<ConsulService> services, consul::ApiClient client, LogSink log)
+    Registrar(Serf node, Wanted wanted, consul::Catalog catalog, consul::ApiClient client, LogSink log)
         : node_(std::move(node)),
-          services_(std::move(services)),
+          service_count_(wanted.services.size()),
+          catalog_(std::move(catalog)),
           client_(std::move(client)),
-          log_(std::move(log), LogLevel::info, name_) {}
+          log_(std::move(log), LogLevel::info, name_),
+          wanted_(std::move(wanted)) {}
     Registrar(const Registrar&) = delete;
     Registrar& operator=(const Registrar&) = delete;
 
@@ -28,7 +40,8 @@ public:
             const std::lock_guard lock(mutex_);
             is_stopped_ = true;
         }
-        stopped_.notify_one();
+        changed_.notify_all();
+        client_.wake();
         thread_.join();
     }
 
@@ -39,21 +52,51 @@ public:
 
     bool has_registered() const override { return has_registered_; }
 
+    Result<void> set_health(std::string_view name, ConsulHealth health, std::string_view note) override {
+        const std::lock_guard lock(mutex_);
+        const auto has_changed = consul::set_health(wanted_.services, name, health, note);
+        if (!has_changed) return has_changed.error();
+        if (!*has_changed) return {};
+        ++wanted_.version;
+        changed_.notify_all();
+        return {};
+    }
+
+    Result<void> wait_until_synced(Duration timeout) const override {
+        std::unique_lock lock(mutex_);
+        const auto is_synced = [this, version = wanted_.version] {
+            return status_ && synced_version_ >= version;
+        };
+        if (changed_.wait_for(lock, consul::waitable(timeout), is_synced)) return {};
+        return Error{Errc::timed_out,
+                     status_ ? "Consul has not confirmed the health yet" : status_.error().message()};
+    }
+
 private:
     void run() {
         // Without services, the work is done once the old entries are gone.
-        while (!is_stopped_ && !(services_.empty() && has_succeeded_)) {
+        while (!is_stopped_ && !(service_count_ == 0 && has_succeeded_)) {
             try {
                 step();
             } catch (const std::exception&) {  // no memory or descriptors
                 schedule_.on_synced(now(), false);
             }
+            // While Consul lacks something, we must soon notice a join or the end of a pause.
             std::unique_lock lock(mutex_);
-            stopped_.wait_for(lock, std::chrono::seconds(1), [this] { return is_stopped_.load(); });
+            const bool was_behind = is_behind();
+            const bool is_urgent = was_behind && schedule_.failures() == 0 && !is_long_alone();
+            changed_.wait_for(lock, std::chrono::milliseconds(is_urgent ? 20 : 1'000),
+                              [&] { return is_stopped_ || is_behind() != was_behind; });
         }
     }
 
-    static TimePoint now() { return TimePoint(std::chrono::steady_clock::now().time_since_epoch()); }
+    bool is_behind() const { return synced_version_ < wanted_.version; }
+    bool is_long_alone() const { return now() - last_with_peers_ > std::chrono::seconds(10); }
+
+    Wanted copy_wanted() const {
+        const std::lock_guard lock(mutex_);
+        return wanted_;
+    }
 
     Result<Member> own_member() const {
         auto self = node_.find_member(name_);
@@ -63,8 +106,8 @@ private:
 
     // Without services, there is nothing that an operator would miss.
     void measure(std::uint64_t failed_syncs) const {
-        if (services_.empty()) return;
-        report_metrics(node_.memberlist(), [services = services_.size(), is_registered = has_succeeded_,
+        if (service_count_ == 0) return;
+        report_metrics(node_.memberlist(), [services = service_count_, is_registered = has_succeeded_,
                                             failed_syncs](const Metrics& metrics) {
             metrics.gauge("serf.consul.services", static_cast<double>(services));
             metrics.gauge("serf.consul.registered", is_registered ? 1 : 0);
@@ -79,18 +122,45 @@ private:
         const Memberlist& list = node_.memberlist();
         if (list.member_count() == 1) {
             schedule_ = {};
-            if (now() - last_with_peers_ > std::chrono::seconds(10))
+            if (is_long_alone())
                 report(Error{Errc::join_failed, "this node is alone; let it join a Consul server or agent"});
             return;
         }
         last_with_peers_ = now();
         has_added_ = false;
-        if (!schedule_.is_due(now(), list.local_node().incarnation)) return;
-        auto synced = consul::sync_catalog(*self, services_, std::bind_front(&Registrar::ask, this));
+        const Wanted wanted = copy_wanted();
+        const bool owes_health =
+            synced_version_ < wanted.version && std::ranges::any_of(wanted.services, [](const auto& any) {
+                return any.service.health.has_value();
+            });
+        const consul::SyncStep next = schedule_.next(now(), list.local_node().incarnation, owes_health);
+        if (next == consul::SyncStep::wait) return;
+        if (next == consul::SyncStep::write_health &&
+            catalog_.write_health(*self, wanted.services, std::bind_front(&Registrar::ask, this)))
+            return report({}, wanted.version);
+        sync(*self);
+    }
+
+    void sync(const Member& self) {
+        const Wanted wanted = copy_wanted();
+        auto synced = catalog_.sync(self, wanted.services, std::bind_front(&Registrar::ask, this));
         schedule_.on_synced(now(), synced.has_value());
+        if (!synced) client_.forget_server();
         if (is_stopped_) return;
-        report(std::move(synced));
+        warn_of_foreign_entries();
+        report(std::move(synced), wanted.version);
         measure(has_succeeded_ ? 0 : 1);
+    }
+
+    void warn_of_foreign_entries() {
+        const std::vector<std::string>& foreign = catalog_.kept_foreign();
+        if (std::exchange(reported_foreign_, foreign) == foreign || foreign.empty()) return;
+        std::string ids;
+        for (const std::string& id : foreign) ids.append(ids.empty() ? "" : ", ").append(id);
+        log_.warn(
+            "Consul lists {count} entries of others for this node, which we do not check: {entries}. If a "
+            "former Consul agent left them, use --service-prune or register_and_prune_services()",
+            {{"count", foreign.size()}, {"entries", ids}});
     }
 
     // A node that leaves adds nothing, but may take back what it has just added.
@@ -109,7 +179,7 @@ private:
     }
 
     // Consul needs a moment to list a new member, which is worth no warning.
-    void report(Result<void> outcome) {
+    void report(Result<void> outcome, std::uint64_t version = 0) {
         constexpr std::size_t quiet_failures = 3;
         if (outcome) {
             if (!has_succeeded_) log_.info("Consul lists all services of this node");
@@ -124,22 +194,28 @@ private:
         has_succeeded_ = outcome.has_value();
         const std::lock_guard lock(mutex_);
         status_ = std::move(outcome);
+        if (status_) synced_version_ = version;
+        changed_.notify_all();
     }
 
     const Serf node_;
     const std::string name_ = node_.memberlist().local_node().name;
-    const std::vector<ConsulService> services_;
+    const std::size_t service_count_;
+    consul::Catalog catalog_;
     consul::ApiClient client_;
     const Logger log_;
     consul::SyncSchedule schedule_;
     std::string last_warning_;
+    std::vector<std::string> reported_foreign_;
     bool has_succeeded_ = false;
     bool has_added_ = false;  // in this step
     TimePoint last_moment_ = TimePoint::max();
     TimePoint last_with_peers_ = now();
 
-    mutable std::mutex mutex_;  // guards `status_`
-    std::condition_variable stopped_;
+    mutable std::mutex mutex_;  // guards `wanted_`, `synced_version_` and `status_`
+    mutable std::condition_variable changed_;
+    Wanted wanted_;
+    std::uint64_t synced_version_ = 0;
     std::atomic<bool> is_stopped_ = false;
     std::atomic<bool> has_registered_ = false;
     Result<void> status_ =
@@ -147,23 +223,35 @@ private:
     std::thread thread_ = start_thread("consul", [this] { run(); });
 };
 
+Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
+                                                            std::vector<ConsulService> services,
+                                                            consul::Catalog::Foreign foreign,
+                                                            const ConsulApi& api, LogSink log) {
+    if (auto checked = consul::check_services(services); !checked) return checked.error();
+    try {
+        auto client = consul::ApiClient::create(node, api);
+        if (!client) return client.error();
+        Wanted wanted;
+        for (ConsulService& service : services) wanted.services.push_back({std::move(service)});
+        return std::unique_ptr<ConsulRegistration>(std::make_unique<Registrar>(
+            node, std::move(wanted), consul::Catalog(foreign), std::move(*client), std::move(log)));
+    } catch (const std::system_error& lack) {  // of threads
+        return Error{lack.code()};
+    }
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ConsulRegistration>> register_services(const Serf& node,
                                                               std::vector<ConsulService> services,
                                                               const ConsulApi& api, LogSink log) {
-    if (const Tags tags = node.tags(); !tags.contains("dc") || !tags.contains("id"))
-        return Error{Errc::invalid_argument,
-                     "the node is no client of Consul; create it from consul_config()"};
-    if (auto checked = consul::check_services(services); !checked) return checked.error();
-    auto client = consul::ApiClient::create(api);
-    if (!client) return client.error();
-    try {
-        return std::unique_ptr<ConsulRegistration>(
-            std::make_unique<Registrar>(node, std::move(services), std::move(*client), std::move(log)));
-    } catch (const std::system_error& lack) {  // of threads
-        return Error{lack.code()};
-    }
+    return start_registrar(node, std::move(services), consul::Catalog::Foreign::keep, api, std::move(log));
+}
+
+Result<std::unique_ptr<ConsulRegistration>> register_and_prune_services(const Serf& node,
+                                                                        std::vector<ConsulService> services,
+                                                                        const ConsulApi& api, LogSink log) {
+    return start_registrar(node, std::move(services), consul::Catalog::Foreign::prune, api, std::move(log));
 }
 
 }  // namespace memberlist::serf

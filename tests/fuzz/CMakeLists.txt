@@ -22,12 +22,15 @@ memberlist_test(unit "fuzz: corpora are as they would be made today"
 
 add_custom_target(fuzz)
 foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_framing push_pull endpoint
-        messaging tables serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings)
+        messaging tables serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings
+        consul_answer)
     set(support fuzz_support)
     if(target MATCHES "^serf")
         set(support memberlist_serf nlohmann_json::nlohmann_json)
     elseif(target MATCHES "^transport")
         set(support memberlist_transports)
+    elseif(target MATCHES "^consul")
+        set(support memberlist_consul)
     elseif(target STREQUAL "messaging")
         set(support memberlist)
     endif()

@@ -422,6 +422,19 @@ void add_serf(Corpora& corpora) {
     add("odd_lines", "# comment\ncoordinate: {}\nclock: x\nclock: 18446744073709551616\nalive:\nalive: cut");
 }
 
+void add_consul(Corpora& corpora) {
+    const auto add = [&](const std::string& name, const std::string& rest) {
+        corpora.add("consul_answer", name, as_bytes("HTTP/1.1 200 OK\r\nX-Consul-Index: 7\r\n" + rest));
+    };
+    add("chunked", "Transfer-Encoding: chunked\r\n\r\n2\r\n[]\r\n0\r\n\r\n");
+    add("instances", "\r\n"
+        R"([{"Node":{"Node":"a","Address":"10.0.0.1"},"Checks":[{"Status":"warning"}],"Service":)"
+        R"({"ID":"web","Port":80,"Tags":["v1"],"Meta":{"a":"b"},"Weights":{"Warning":2}}}])");
+    add("catalog", "\r\n"
+        R"({"Node":{"ID":""},"a":{"CheckID":"serfHealth"},"b":{"CheckID":"memberlist:web:80"},)"
+        R"("Services":[{"ID":"old"},{"ID":"web:80","Tags":[]}],"Results":[{"Check":{"ModifyIndex":1}}]})");
+}
+
 void add_frames(Corpora& corpora) {
     using namespace messaging;
     corpora.add("messaging", "greeting", encode_frame(Greeting{1, 2, "b"}));
@@ -494,6 +507,7 @@ void make_corpora(const std::filesystem::path& folder) {
     add_serf(corpora);
     add_serf_rpc(corpora);
     add_transports(corpora);
+    add_consul(corpora);
     for_each_recorded_seed([&](const std::string& target, const std::string& name, BytesView input) {
         corpora.add(target, name, input);
     });

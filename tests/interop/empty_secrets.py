@@ -94,7 +94,7 @@ def check_variables(closed_address):
     consul = f"{PLAIN} --consul --build 1.20.0 --node-id-file id --service web:80"
     for name in ("CONSUL_HTTP_TOKEN", "CONSUL_HTTP_SSL", "CONSUL_CACERT"):
         says(f"{name} is empty", consul, CONSUL_HTTP_ADDR=closed_address, **{name: ""})
-    refuses("CONSUL_HTTP_TOKEN_FILE", consul, CONSUL_HTTP_ADDR=closed_address, CONSUL_HTTP_TOKEN_FILE="file")
+    refuses("CONSUL_HTTP_TOKEN_FILE", consul, CONSUL_HTTP_ADDR=closed_address, CONSUL_HTTP_TOKEN_FILE="missing")
 
 
 def check_tools(closed_address):

@@ -1,8 +1,9 @@
 // Which requests keep services in Consul's catalog. `scripts/interop consul` uses a real server.
 #include <nlohmann/json.hpp>
 
-#include "consul/api_client.hpp"
+#include "consul/api_settings.hpp"
 #include "consul/catalog.hpp"
+#include "consul/sync_schedule.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::consul::services_test {
@@ -11,6 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 using Catch::Contains;
 using nlohmann::json;
+using serf::ConsulHealth;
 
 struct FakeConsul {
     json services = json::object();
@@ -19,6 +21,11 @@ struct FakeConsul {
     std::string address;
     std::string forbidden;
     int requests = 0;
+    json checks = json::object();
+    unsigned index = 0;
+    std::vector<HttpRequest> writes;
+    Catalog catalog;
+    std::vector<WantedService> wanted;
 
     Result<HttpAnswer> answer(const HttpRequest& request) {
         ++requests;
@@ -26,11 +33,17 @@ struct FakeConsul {
             return HttpAnswer{200, json{{"Node", {{"ID", node_id}, {"Address", address}}},
                                         {"Services", std::vector<json>(services.begin(), services.end())}}
                                        .dump()};
-        if (request.target == "/v1/health/node/a%2fb?dc=east")
-            return HttpAnswer{200, healthy_answers-- > 0 ? R"([{"CheckID":"serfHealth"}])" : "[]"};
+        if (request.target == "/v1/health/node/a%2fb?dc=east") {
+            json all = std::vector<json>(checks.begin(), checks.end());
+            if (healthy_answers-- > 0) all.push_back({{"CheckID", "serfHealth"}});
+            return HttpAnswer{200, all.dump()};
+        }
+        writes.push_back(request);
         json body = json::parse(request.body);
+        if (request.target == "/v1/txn?dc=east") return replace(body.at(0).at("Check"));
         if (request.target.starts_with("/v1/catalog/deregister")) {
-            services.erase(body.at("ServiceID").get<std::string>());
+            services.erase(body.value("ServiceID", ""));
+            checks.erase(body.value("CheckID", ""));
             return HttpAnswer{200, "true"};
         }
         CHECK(body.at("SkipNodeUpdate").get<bool>());
@@ -38,16 +51,40 @@ struct FakeConsul {
         if (entry["Service"] == forbidden) return HttpAnswer{403, "Permission denied\n"};
         if (entry["Tags"].empty()) entry["Tags"] = nullptr;
         services[entry.at("ID").get<std::string>()] = entry;
+        if (body.contains("Check")) store(body["Check"]);
         return HttpAnswer{200, "true"};
     }
 
-    Result<void> sync(const std::vector<serf::ConsulService>& wanted) {
+    json store(json check) {
+        check["ModifyIndex"] = ++index;
+        return checks[check.at("CheckID").get<std::string>()] = check;
+    }
+
+    HttpAnswer replace(const json& operation) {
+        const json& check = operation.at("Check");
+        const json& stored = checks.at(check.at("CheckID").get<std::string>());
+        if (operation.at("Verb") == "cas" && stored.at("ModifyIndex") != check.at("ModifyIndex")) return {409, "{}"};
+        return {200, json{{"Results", json::array({json{{"Check", store(check)}}})}}.dump()};
+    }
+
+    static serf::Member self() {
         serf::Member self;
         self.name = "a/b";
         self.tags = {{"dc", "east"}, {"id", "17"}};
-        requests = 0;
-        return sync_catalog(self, wanted, [this](const HttpRequest& request) { return answer(request); });
+        return self;
     }
+    Result<void> sync(const std::vector<serf::ConsulService>& all) {
+        wanted.clear();
+        for (const auto& service : all) wanted.push_back({service});
+        requests = 0;
+        return catalog.sync(self(), wanted, [this](const HttpRequest& request) { return answer(request); });
+    }
+    bool write(ConsulHealth health, std::string_view note = {}) {
+        REQUIRE(set_health(wanted, "web", health, note));
+        requests = 0;
+        return catalog.write_health(self(), wanted, [this](const HttpRequest& request) { return answer(request); });
+    }
+    std::string web_check(const char* name) const { return checks.at("memberlist:web:80").at(name); }
     std::string ids() const {
         std::string all;
         for (const auto& entry : services.items()) all += entry.key() + ' ';
@@ -92,24 +129,144 @@ TEST_CASE("the catalog is read once a minute, sooner after failures, and twice a
     SyncSchedule schedule;
     std::vector<int> times;
     for (int second = 0; second < 180; ++second) {
-        if (!schedule.is_due(TimePoint(second * 1s), second < 100 ? 1 : 2)) continue;
+        if (schedule.next(TimePoint(second * 1s), second < 100 ? 1 : 2, false) == SyncStep::wait) continue;
         times.push_back(second);
         schedule.on_synced(TimePoint(second * 1s), second > 5);
     }
     CHECK(times == std::vector{0, 1, 3, 7, 67, 100, 110, 170});
 }
 
+TEST_CASE("nothing is written before Consul has given the node serfHealth") {
+    FakeConsul server;
+    server.healthy_answers = 0;
+    CHECK(server.sync({{"web", 80}}).error().code == Errc::unknown_node);
+    CHECK(server.writes.empty());
+}
+
+TEST_CASE("a service comes with its check, and only a change of health is written") {
+    FakeConsul server;
+    REQUIRE(server.sync({{.name = "web", .port = 80, .health = ConsulHealth::critical}}));
+    REQUIRE(server.sync({{.name = "web", .port = 80, .health = ConsulHealth::critical}}));
+    CHECK(server.write(ConsulHealth::critical));
+    CHECK(server.writes.size() == 1);
+    CHECK(server.web_check("Status") == "critical");
+    for (const std::string note : {"slow", "slower"}) {
+        CHECK(server.write(ConsulHealth::warning, note));
+        CHECK(server.requests == 1);
+        CHECK(server.web_check("Status") == "warning");
+        CHECK(server.web_check("Output") == note);
+    }
+}
+
+TEST_CASE("a write of health that arrives late does not undo a later one") {
+    FakeConsul server;
+    REQUIRE(server.sync({{.name = "web", .port = 80, .health = ConsulHealth::critical}}));
+    REQUIRE(server.write(ConsulHealth::passing));
+    const HttpRequest late = server.writes.back();
+    REQUIRE(server.write(ConsulHealth::critical));
+    CHECK(server.answer(late)->status == 409);
+}
+
+TEST_CASE("a check that has changed behind our back is no success, and a sync repairs it") {
+    FakeConsul server;
+    const serf::ConsulService web{.name = "web", .port = 80, .health = ConsulHealth::critical};
+    REQUIRE(server.sync({web}));
+    server.checks["memberlist:web:80"].update({{"Status", "passing"}, {"ModifyIndex", 99}});
+    CHECK_FALSE(server.write(ConsulHealth::warning));
+    REQUIRE(server.sync({web}));
+    CHECK(server.web_check("Status") == "critical");
+}
+
+TEST_CASE("a run without a check removes that of the last run, and can get a new one") {
+    FakeConsul server;
+    REQUIRE(server.sync({{.name = "web", .port = 80, .health = ConsulHealth::critical}}));
+    server.catalog = Catalog();
+    REQUIRE(server.sync({{"web", 80}}));
+    CHECK(server.checks.empty());
+    CHECK_FALSE(server.write(ConsulHealth::critical));
+    REQUIRE(server.sync({server.wanted[0].service}));
+    CHECK(server.web_check("Status") == "critical");
+}
+
+TEST_CASE("the entries of a former agent are named, and removed only on request") {
+    FakeConsul server;
+    server.services["old"] = {{"ID", "old"}, {"Service", "web"}};
+    server.store({{"CheckID", "disk"}});
+    for (int i = 0; i < 2; ++i) REQUIRE(server.sync({{"web", 80}}));
+    CHECK(server.catalog.kept_foreign() == std::vector<std::string>{"old", "disk"});
+    server.services["web:80"]["Meta"] = nullptr;
+    CHECK_THAT(server.sync({{"web", 80}}).error().message(), Contains("somebody else"));
+    server.catalog = Catalog(Catalog::Foreign::prune);
+    REQUIRE(server.sync({{"web", 80}}));
+    CHECK(server.ids() == "web:80 ");
+    CHECK(server.checks.empty());
+}
+
+TEST_CASE("a service has its own address and weights, and loses them again") {
+    FakeConsul server;
+    REQUIRE(server.sync({{.name = "web", .port = 80, .address = "web.example", .weights = {9, 2}}}));
+    CHECK(server.services["web:80"]["Weights"].dump() == R"({"Passing":9,"Warning":2})");
+    CHECK(server.services["web:80"]["Address"].dump() == R"("web.example")");
+    REQUIRE(server.sync({{"web", 80}}));
+    CHECK(server.services["web:80"]["Address"].dump() == R"("")");
+}
+
+TEST_CASE("health is set by name or by id") {
+    std::vector<WantedService> all{{{"web", 80}}, {{"web", 81}}};
+    CHECK(set_health(all, "web:81", ConsulHealth::warning, "").value());
+    CHECK_FALSE(all[0].service.health);
+    CHECK(set_health(all, "web", ConsulHealth::warning, "").value());
+    CHECK_FALSE(set_health(all, "web", ConsulHealth::warning, "").value());
+    CHECK(set_health(all, "web", ConsulHealth::warning, std::string(9'000, 'x')).value());
+    CHECK(all[0].note.size() < 4'200);
+    CHECK_FALSE(set_health(all, "db", ConsulHealth::warning, ""));
+}
+
+TEST_CASE("a change of health is written at once, at a bounded rate, and soon after an outage") {
+    SyncSchedule schedule;
+    schedule.on_synced({}, true);
+    int writes = 0;
+    for (auto time = 0ms; time < 1s; ++time) writes += schedule.next(TimePoint(time), 1, true) == SyncStep::write_health;
+    CHECK(writes == 8);
+    for (int i = 0; i < 9; ++i) schedule.on_synced(TimePoint(10s), false);
+    CHECK(schedule.next(TimePoint(14s), 1, true) == SyncStep::wait);
+    CHECK(schedule.next(TimePoint(15s), 1, false) == SyncStep::wait);
+    CHECK(schedule.next(TimePoint(15s), 1, true) == SyncStep::sync);
+}
+
+TEST_CASE("Consul's variables mean what they mean to its commands") {
+    const auto settings = ApiSettings::create({.address = ":8500", .basic_auth = "me", .tls = {.server_name = "server.dc1.consul:8501"}});
+    CHECK(settings.value().host() == "localhost");
+    CHECK(settings->rules("dc1").tls_name == "server.dc1.consul");
+    CHECK(settings->rules("dc1").has_secret);
+    CHECK_THAT(settings->encode({"/"}), Contains("Basic bWU6\r\n"));
+    CHECK(ApiSettings::create({.address = "https://a", .verifies_server = false})->rules("").channel == Channel::unverified_tls);
+}
+
+TEST_CASE("an answer has an index only if that is a number, and has a limit") {
+    const auto read = [](const std::string& fields) {
+        return AnswerReader(100).feed(as_bytes("HTTP/1.1 200 OK\r\n" + fields + "\r\n\r\n"));
+    };
+    CHECK(read("x-consul-index: 7\r\nContent-Length: 0").value().value().index == 7U);
+    CHECK_FALSE(read("X-Consul-Index: 7x\r\nContent-Length: 0").value().value().index);
+    CHECK_THAT(read("Content-Length: 101").error().message(), Contains("answer_bytes_max"));
+}
+
 TEST_CASE("unusable services, addresses and tokens are refused without repeating a secret") {
     const auto why = [](const std::vector<serf::ConsulService>& all) {
         return check_services(all).error().detail;
     };
+    CHECK(check_services(std::vector<serf::ConsulService>{{"my.web", 80}}));
+    for (const char* const address : {"0.0.0.0", "host:80"})
+        CHECK_THAT(why({{.name = "web", .port = 80, .address = address}}), Contains("address"));
+    CHECK_THAT(why({{.name = "web", .port = 80, .weights = {0, 0}}}), Contains("weight"));
     CHECK_THAT(why({{"my web", 80}}), Contains("needs a name"));
     CHECK_THAT(why({{"web", 80}, {"web", 80}}), Contains("twice"));
     CHECK_THAT(why({{"web", 80, {}, {{"consul-x", ""}}}}), Contains("reserved"));
     for (const char* const address : {"unix:///secret", "http://me:secret@host", "host:0", "ftp://host", ""})
-        CHECK_THAT(ApiClient::create({.address = address}).error().detail,
+        CHECK_THAT(ApiSettings::create({.address = address}).error().detail,
                    Contains("HOST:PORT") && !Contains("secret"));
-    CHECK_THAT(ApiClient::create({.token = "secret\r\nX: 1"}).error().detail,
+    CHECK_THAT(ApiSettings::create({.token = "secret\r\nX: 1"}).error().detail,
                Contains("token") && !Contains("secret"));
 }
 
@@ -117,7 +274,7 @@ TEST_CASE("an answer is read in any pieces, and one that is cut short is an erro
     const std::string text =
         GENERATE("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ntrue",
                  "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\ntrue\r\n0\r\n\r\n");
-    AnswerReader reader;
+    AnswerReader reader(100);
     for (std::size_t i = 0; i + 1 < text.size(); ++i)
         REQUIRE_FALSE(reader.feed(as_bytes(text).subspan(i, 1)).value());
     SECTION("whole") { CHECK(reader.feed(as_bytes(text).last(1)).value().value().body == "true"); }

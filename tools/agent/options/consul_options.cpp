@@ -4,7 +4,7 @@
 #include <random>
 
 #include "agent/options/option_row.hpp"
-#include "consul/catalog.hpp"
+#include "consul/services.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "files/write_back.hpp"

@@ -1,0 +1,77 @@
+// The healthy instances of a service in Consul, without a Consul agent. Link memberlist::consul.
+//
+//   auto watch = memberlist::serf::watch_service(node, {.name = "db"});
+//   if (auto found = (*watch)->instances())
+//       for (const auto& instance : *found) call(instance.address, instance.port);
+//
+// docs/consul.md is the guide.
+#pragma once
+
+#include <functional>
+
+#include "serf/consul_services.hpp"
+
+namespace memberlist::serf {
+
+/// One instance of a service.
+struct ConsulInstance {
+    std::string node;                             ///< The name of its node.
+    std::string id;                               ///< Unique on that node.
+    std::string address;                          ///< Its own or its node's; may be a host name.
+    std::uint16_t port = 0;                       ///< Zero if it was registered without one.
+    std::vector<std::string> tags;                ///< As registered.
+    std::map<std::string, std::string> meta;      ///< As registered.
+    ConsulHealth health = ConsulHealth::passing;  ///< The worst of its checks and its node's.
+    std::uint16_t weight = 1;                     ///< For that health.
+
+    friend bool operator==(const ConsulInstance&, const ConsulInstance&) = default;
+};
+
+/// What Consul last said. Copies share the list, which never changes.
+struct ConsulInstances {
+    /// Sorted by node and id. Never null.
+    std::shared_ptr<const std::vector<ConsulInstance>> list = std::make_shared<std::vector<ConsulInstance>>();
+    /// The time since a server last confirmed the list, which it does about twice a minute.
+    Duration age{};
+    /// Fails while the list cannot be renewed, and says why.
+    Result<void> status = {};
+
+    auto begin() const { return list->begin(); }       ///< The first instance.
+    auto end() const { return list->end(); }           ///< Behind the last one.
+    std::size_t size() const { return list->size(); }  ///< How many there are.
+    bool empty() const { return list->empty(); }       ///< Whether Consul has said "none".
+    /// `index` must be below size().
+    const ConsulInstance& operator[](std::size_t index) const { return (*list)[index]; }
+};
+
+/// Which instances to watch.
+struct ConsulQuery {
+    std::string name;      ///< The service.
+    std::string tag = {};  ///< Only instances with this tag. Empty: all.
+    /// Leaves out instances with a warning, which Consul's DNS offers by default.
+    bool only_passing = false;
+    /// Gets the first list and each one that differs, on the watch's thread. May be null.
+    std::function<void(const ConsulInstances&)> on_change = {};
+};
+
+/// Follows a service for as long as it exists, with a thread and a connection of its own. It holds
+/// a handle to the node. The destructor waits only for a running `on_change`. Thread-safe.
+class ConsulWatch {
+public:
+    virtual ~ConsulWatch() = default;
+    /// Returns the last list, also during an outage. Does not block. An error means that the
+    /// instances are not known yet, and says why.
+    virtual Result<ConsulInstances> instances() const = 0;
+    /// Waits for the first list. Errors:
+    /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
+    virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
+};
+
+/// Starts to watch a service of the node's datacenter. The token needs service:read on the service,
+/// and node:read on its nodes. Failures are retried and go to `log`, which may be null. Errors:
+/// - `invalid_argument`: `node` is not from consul_config(), or the detail names the field or file.
+Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery query,
+                                                   const ConsulApi& api = ConsulApi::from_environment(),
+                                                   LogSink log = stderr_sink());
+
+}  // namespace memberlist::serf

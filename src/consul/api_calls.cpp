@@ -1,0 +1,83 @@
+#include "consul/api_calls.hpp"
+
+#include <algorithm>
+
+#include "consul/failover.hpp"
+#include "memberlist/encoding.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::consul {
+
+namespace {
+
+// A parsed list or object takes some fifty times the byte that opens it. Consul's answers have
+// fewer than one in forty bytes.
+bool is_too_dense(const std::string& text) {
+    const auto opened = std::ranges::count_if(text, [](char c) { return c == '[' || c == '{'; });
+    return static_cast<std::size_t>(opened) > 100'000 + text.size() / 16;
+}
+
+}  // namespace
+
+bool is_word_letter(char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+}
+
+std::string url_encoded(std::string_view text) {
+    std::string encoded;
+    for (const char c : text) {
+        const std::string letter(1, c);
+        encoded += is_word_letter(c) ? letter : '%' + to_hex(as_bytes(letter));
+    }
+    return encoded;
+}
+
+std::string in_quotes(std::string_view text) { return render_text(text, name_bytes_shown, TextForm::quoted); }
+
+std::string target_of(const std::string& path, const serf::Tags& tags) {
+    const std::string partition = tag_of(tags, "ap");
+    return "/v1/" + path + "?dc=" + url_encoded(tag_of(tags, "dc")) +
+           (partition.empty() ? "" : "&partition=" + url_encoded(partition));
+}
+
+Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission) {
+    if (!answer) return answer.error();
+    if (answer->status == 200) {
+        if (is_too_dense(answer->body))
+            return Error{Errc::malformed_message, "the answer has more lists and objects than Consul's do"};
+        Json parsed = Json::parse(answer->body, nullptr, false);
+        if (!parsed.is_discarded()) return parsed;
+        return Error{Errc::malformed_message, "the answer is not JSON; check CONSUL_HTTP_ADDR"};
+    }
+    const std::string said = "Consul answers " + status_text(*answer);
+    if (answer->status != 403) return Error{Errc::remote_error, said + "; check CONSUL_HTTP_ADDR"};
+    return Error{Errc::refused_by_policy, said + "; set CONSUL_HTTP_TOKEN to a token with " + permission};
+}
+
+const Json& field(const Json& object, const std::string& name) {
+    static const Json none;
+    return object.contains(name) ? object[name] : none;
+}
+
+std::string text_field(const Json& object, const std::string& name) {
+    const Json& value = field(object, name);
+    return value.is_string() ? value.get<std::string>() : "";
+}
+
+std::optional<std::uint64_t> number_field(const Json& object, const std::string& name) {
+    const Json& value = field(object, name);
+    return value.is_number_unsigned() ? std::optional(value.get<std::uint64_t>()) : std::nullopt;
+}
+
+const char* health_name(serf::ConsulHealth health) {
+    if (health == serf::ConsulHealth::passing) return "passing";
+    return health == serf::ConsulHealth::warning ? "warning" : "critical";
+}
+
+serf::ConsulHealth health_of(const Json& check) {
+    for (const auto health : {serf::ConsulHealth::passing, serf::ConsulHealth::warning})
+        if (text_field(check, "Status") == health_name(health)) return health;
+    return serf::ConsulHealth::critical;
+}
+
+}  // namespace memberlist::consul

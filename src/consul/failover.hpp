@@ -1,0 +1,45 @@
+// Which addresses a request to Consul may go to, and in which order. No I/O.
+//
+// Consul's agents take their servers from gossip, too (agent/router/manager.go), but call them by
+// RPC. Gossip does not tell a server's HTTP port, so we assume that of the configured address.
+#pragma once
+
+#include <span>
+
+#include "serf/consul_services.hpp"
+
+namespace memberlist::consul {
+
+// Empty if there is no such tag.
+std::string tag_of(const serf::Tags& tags, std::string_view name);
+// Error: `invalid_argument`, unless the tags are those of consul_config().
+Result<void> require_client(const serf::Tags& tags);
+bool claims_to_be_server(const serf::Member& member, std::string_view datacenter);
+
+enum class Channel : std::uint8_t { plain, unverified_tls, verified_tls };
+
+struct FailoverRules {
+    serf::ConsulFailover mode = serf::ConsulFailover::verified;
+    Channel channel = Channel::plain;
+    bool has_secret = false;    ///< Requests carry a token or a password.
+    std::string tls_name = {};  ///< What the certificate at the configured address must be for.
+    std::string datacenter = {};
+    std::uint16_t port = 0;
+};
+
+struct Destination {
+    SocketAddress address;
+    /// With TLS, the certificate must be for one of these. An empty one stands for `address`.
+    std::vector<std::string> tls_names;
+};
+
+struct FailoverPlan {
+    std::vector<Destination> destinations;
+    std::size_t withheld = 0;  ///< Live servers that the rules do not let us ask.
+};
+
+// `configured` is what the configured host resolves to. `servers` keep their order.
+FailoverPlan plan_failover(const FailoverRules& rules, std::span<const IpAddress> configured,
+                           std::span<const serf::Member> servers);
+
+}  // namespace memberlist::consul

@@ -1,0 +1,81 @@
+#include "consul/services.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "consul/api_calls.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::consul {
+
+using serf::ConsulService;
+
+namespace {
+
+bool is_word(std::string_view text) {
+    return !text.empty() && text.size() <= 128 && std::ranges::all_of(text, is_word_letter);
+}
+
+bool is_utf8(std::string_view text) { return render_text(text, text.size(), TextForm::utf8) == text; }
+
+bool is_dotted_name(std::string_view text, std::size_t bytes_max) {
+    return !text.empty() && text.size() <= bytes_max &&
+           std::ranges::all_of(text, [](char c) { return is_word_letter(c) || c == '.'; });
+}
+
+bool is_service_address(const std::string& text) {
+    const auto ip = IpAddress::parse(text);
+    return ip ? !ip->is_unspecified() : is_dotted_name(text, 253);
+}
+
+// Consul: agent/structs/structs.go validateMetaPair.
+std::string fault_of(const ConsulService& service) {
+    if (!is_dotted_name(service.name, 128) || service.name == "consul")
+        return "needs a name of 1 to 128 letters, digits, dots, - and _, other than consul";
+    if (service.port == 0) return "needs a port from 1 to 65535";
+    if (!service.address.empty() && !is_service_address(service.address))
+        return "needs an IP address or a host name without a port, not " + in_quotes(service.address);
+    if (service.weights.passing == 0) return "needs a weight of at least 1 while it is passing";
+    if (!std::ranges::all_of(service.tags, is_utf8)) return "has a tag that is not UTF-8";
+    if (service.meta.size() > 63) return "has more than 63 pairs of metadata";
+    for (const auto& [key, value] : service.meta) {
+        if (key.starts_with("consul-") || key == marker_key) return "has the reserved key " + in_quotes(key);
+        if (!is_word(key)) return "has the key " + in_quotes(key) + "; use 1 to 128 letters, digits, - and _";
+        if (value.size() > 512 || !is_utf8(value))
+            return "needs at most 512 bytes of UTF-8 for " + in_quotes(key);
+    }
+    return {};
+}
+
+}  // namespace
+
+std::string id_of(const ConsulService& service) { return service.name + ':' + std::to_string(service.port); }
+
+Result<void> check_services(std::span<const ConsulService> services) {
+    std::set<std::string> ids;
+    for (const ConsulService& service : services) {
+        const std::string fault = ids.insert(id_of(service)).second ? fault_of(service) : "is listed twice";
+        if (!fault.empty())
+            return Error{Errc::invalid_argument, "the service " + in_quotes(service.name) + " " + fault};
+    }
+    return {};
+}
+
+Result<bool> set_health(std::span<WantedService> all, std::string_view name, serf::ConsulHealth health,
+                        std::string_view note) {
+    constexpr std::size_t note_bytes_max = 4'096;  // Consul's check_output_max_size
+    const std::string output = render_text(note, note_bytes_max, TextForm::utf8);
+    bool is_known = false;
+    bool has_changed = false;
+    for (WantedService& wanted : all) {
+        if (wanted.service.name != name && id_of(wanted.service) != name) continue;
+        is_known = true;
+        has_changed = has_changed || wanted.service.health != health || wanted.note != output;
+        wanted.service.health = health;
+        wanted.note = output;
+    }
+    if (!is_known) return Error{Errc::invalid_argument, "this node has no service " + in_quotes(name)};
+    return has_changed;
+}
+
+}  // namespace memberlist::consul

@@ -1,0 +1,36 @@
+// SyncSchedule: when to talk to Consul's catalog, and about what. No I/O and no clock.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/rate_limit.hpp"
+
+namespace memberlist::consul {
+
+enum class SyncStep : std::uint8_t {
+    wait,
+    write_health,  ///< Catalog::write_health(), because nothing else has changed.
+    sync,          ///< Catalog::sync().
+};
+
+class SyncSchedule {
+public:
+    static constexpr Duration idle_pause = std::chrono::minutes(1);
+
+    // A new incarnation shows that the node has left or was taken for dead, so Consul may have
+    // removed its entries. `owes_health`: Consul has not confirmed the last health of a service.
+    SyncStep next(TimePoint now, std::uint32_t incarnation, bool owes_health);
+    void on_synced(TimePoint now, bool has_succeeded);
+    std::size_t failures() const { return failures_; }
+
+private:
+    TimePoint due_ = TimePoint::min();
+    TimePoint last_sync_{};
+    std::optional<std::uint32_t> incarnation_;
+    std::size_t failures_ = 0;
+    bool needs_second_look_ = false;  // Consul may act on the old news after our first one
+    RateLimit writes_{4, std::chrono::milliseconds(500)};  // each goes through the servers' Raft log
+};
+
+}  // namespace memberlist::consul

@@ -1,0 +1,151 @@
+// The thread behind watch_service().
+#include <condition_variable>
+#include <mutex>
+
+#include "base/logger.hpp"
+#include "base/start_thread.hpp"
+#include "consul/api_client.hpp"
+#include "consul/lookup.hpp"
+#include "consul/waiting.hpp"
+
+namespace memberlist::serf {
+
+namespace {
+
+// Shared by a watch and its thread, because `on_change` may destroy the watch.
+class WatchLoop {
+public:
+    WatchLoop(const Serf& node, ConsulQuery query, consul::ApiClient client, LogSink log)
+        : query_(std::move(query)),
+          client_(std::move(client)),
+          log_(std::move(log), LogLevel::info, node.memberlist().local_node().name),
+          lookup_(query_, node.tags()) {}
+
+    void run() {
+        for (Duration pause{}; sleep(pause);) {
+            try {
+                step();
+                pause = lookup_.due() - consul::now();
+            } catch (const std::exception&) {  // no memory or descriptors
+                pause = std::chrono::seconds(1);
+            }
+        }
+    }
+
+    void stop() {
+        const std::lock_guard lock(mutex_);
+        is_stopped_ = true;
+        changed_.notify_all();
+        client_.wake();
+    }
+
+    Result<ConsulInstances> instances() const {
+        const std::lock_guard lock(mutex_);
+        return lookup_.instances(consul::now());
+    }
+
+    void wait_until_known(Duration timeout) const {
+        std::unique_lock lock(mutex_);
+        changed_.wait_for(lock, consul::waitable(timeout),
+                          [this] { return lookup_.instances({}).has_value(); });
+    }
+
+private:
+    // Returns whether to go on.
+    bool sleep(Duration pause) {
+        std::unique_lock lock(mutex_);
+        return !changed_.wait_for(lock, consul::waitable(pause), [this] { return is_stopped_.load(); });
+    }
+
+    void step() {
+        const auto answer = client_.ask(lookup_.request(), [this] { return is_stopped_.load(); });
+        if (is_stopped_) return;
+        consul::Lookup next = lookup_;  // readers must not wait for the parser
+        const bool has_changed = next.on_answer(consul::now(), answer);
+        {
+            const std::lock_guard lock(mutex_);
+            std::swap(lookup_, next);
+        }
+        changed_.notify_all();
+        if (!lookup_.status()) client_.forget_server();
+        log_status();
+        if (has_changed && query_.on_change) notify();
+    }
+
+    // A node that has just started knows no other servers yet, which is worth no warning.
+    void log_status() {
+        const Result<void>& status = lookup_.status();
+        if (!status && !lookup_.instances({}) && consul::now() - started_ < std::chrono::milliseconds(500))
+            return;
+        const std::string warning = status ? "" : status.error().message();
+        if (std::exchange(last_warning_, warning) == warning) return;
+        if (status) return log_.info("the instances of {service} are up to date", {{"service", query_.name}});
+        log_.warn("cannot look up {service}, and will retry: {error}",
+                  {{"service", query_.name}, {"error", status.error()}});
+    }
+
+    void notify() const {
+        try {
+            query_.on_change(*instances());
+        } catch (...) {
+            log_.error("the watcher of {service} threw an exception", {{"service", query_.name}});
+        }
+    }
+
+    const ConsulQuery query_;
+    consul::ApiClient client_;
+    const Logger log_;
+    const TimePoint started_ = consul::now();
+    std::string last_warning_;
+
+    mutable std::mutex mutex_;  // guards `lookup_`, which only the thread changes
+    mutable std::condition_variable changed_;
+    consul::Lookup lookup_;
+    std::atomic<bool> is_stopped_ = false;
+};
+
+class Watch final : public ConsulWatch {
+public:
+    explicit Watch(std::shared_ptr<WatchLoop> loop) : loop_(std::move(loop)) {}
+    Watch(const Watch&) = delete;
+    Watch& operator=(const Watch&) = delete;
+
+    ~Watch() override {
+        loop_->stop();
+        if (thread_.get_id() == std::this_thread::get_id()) {
+            thread_.detach();
+        } else {
+            thread_.join();
+        }
+    }
+
+    Result<ConsulInstances> instances() const override { return loop_->instances(); }
+
+    Result<ConsulInstances> wait_until_known(Duration timeout) const override {
+        loop_->wait_until_known(timeout);
+        auto found = instances();
+        return found ? found : Error{Errc::timed_out, found.error().message()};
+    }
+
+private:
+    const std::shared_ptr<WatchLoop> loop_;
+    std::thread thread_ = start_thread("consul-watch", [loop = loop_] { loop->run(); });
+};
+
+}  // namespace
+
+Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery query, const ConsulApi& api,
+                                                   LogSink log) {
+    if (query.name.empty() || query.name.size() > 512 || query.tag.size() > 512)
+        return Error{Errc::invalid_argument, "a watch needs a name; it and the tag have at most 512 bytes"};
+    try {
+        auto client = consul::ApiClient::create(node, api);
+        if (!client) return client.error();
+        return std::unique_ptr<ConsulWatch>(std::make_unique<Watch>(
+            std::make_shared<WatchLoop>(node, std::move(query), std::move(*client), std::move(log))));
+    } catch (const std::system_error& lack) {  // of threads
+        return Error{lack.code()};
+    }
+}
+
+}  // namespace memberlist::serf

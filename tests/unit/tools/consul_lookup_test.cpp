@@ -1,0 +1,124 @@
+// The queries of a watch, and the servers that may be asked.
+#include "consul/failover.hpp"
+#include "consul/lookup.hpp"
+#include "support/catch.hpp"
+
+namespace memberlist::consul::lookup_test {
+namespace {
+
+using namespace std::chrono_literals;
+using Catch::Contains;
+using Names = std::vector<std::string>;
+
+std::string entry(const std::string& node, const std::string& status, const std::string& more = "") {
+    return R"({"Node":{"Address":"10.0.0.1","Node":")" + node + R"("},"Checks":[{"Status":")" + status +
+           R"("},{"Status":"passing"}],"Service":{"ID":"web","Weights":{"Passing":9,"Warning":2})" + more + "}}";
+}
+
+HttpAnswer listing(const std::string& entries, std::uint64_t index = 5) {
+    return {.status = 200, .body = '[' + entries + ']', .index = index};
+}
+
+TEST_CASE("a watch tells not known yet from none") {
+    Lookup lookup({.name = "web"}, {});
+    CHECK_FALSE(lookup.instances({}));
+    CHECK_FALSE(lookup.on_answer({}, HttpAnswer{.status = 200, .body = "[]", .index = 1, .is_filtered = true}));
+    CHECK_THAT(lookup.instances({}).error().message(), Contains("service:read"));
+    CHECK(lookup.on_answer({}, listing("")));
+    CHECK(lookup.instances({}).value().empty());
+    CHECK_FALSE(lookup.on_answer({}, listing("", 6)));
+}
+
+TEST_CASE("a watch offers what Consul's DNS offers") {
+    const bool only_passing = GENERATE(false, true);
+    Lookup lookup({.name = "web", .only_passing = only_passing}, {});
+    lookup.on_answer({}, listing(entry("b", "warning", R"(,"Address":"own")") + ',' + entry("c", "critical") + ',' +
+                                 entry("d", "unheard of") + ',' + entry("a", "passing", R"(,"Port":80,"Tags":["v1"])")));
+    const serf::ConsulInstances found = lookup.instances({}).value();
+    REQUIRE(found.size() == (only_passing ? 1 : 2));
+    CHECK(found[0] == serf::ConsulInstance{"a", "web", "10.0.0.1", 80, {"v1"}, {}, serf::ConsulHealth::passing, 9});
+    if (!only_passing) CHECK(found[1] == serf::ConsulInstance{"b", "web", "own", 0, {}, {}, serf::ConsulHealth::warning, 2});
+}
+
+TEST_CASE("a watch keeps its list through bad answers, and gives its age") {
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer(TimePoint(1s), listing(entry("a", "passing")));
+    for (const Result<HttpAnswer>& bad : std::vector<Result<HttpAnswer>>{
+             Errc::limit_exceeded, HttpAnswer{200, "[]"}, HttpAnswer{200, "null", 6}, HttpAnswer{403, "[]", 6}, listing("{"),
+             listing(entry("b", "passing") + ",{}"), listing(entry("b", "passing", R"(,"Port":65536)")),
+             listing(entry("b", "passing", R"(,"Tags":[1])")), listing(std::string(200'000, '['))}) {
+        CHECK_FALSE(lookup.on_answer(TimePoint(2s), bad));
+        const serf::ConsulInstances found = lookup.instances(TimePoint(8s)).value();
+        CHECK(found.list->at(0).node == "a");
+        CHECK(found.age == 7s);
+        CHECK_FALSE(found.status);
+        CHECK(lookup.due() > TimePoint(2s));
+    }
+    CHECK_THAT(lookup.request().target, !Contains("index"));
+    lookup.on_answer(TimePoint(9s), listing(entry("a", "passing")));
+    CHECK(lookup.instances(TimePoint(9s))->age == 0s);
+    CHECK(lookup.status());
+}
+
+TEST_CASE("a watch's index is never zero, and starts anew if it goes back") {
+    Lookup lookup({.name = "a/b", .tag = "x&y"}, {{"dc", "east"}});
+    const auto target_after = [&](std::uint64_t index) {
+        lookup.on_answer({}, listing("", index));
+        return lookup.request().target;
+    };
+    CHECK(target_after(0) == "/v1/health/service/a%2fb?dc=east&tag=x%26y&index=1&wait=30s");
+    CHECK(lookup.request().blocks_for == 30s);
+    CHECK_THAT(target_after(0), Contains("index=1&"));
+    CHECK_THAT(target_after(9), Contains("index=9&"));
+    CHECK_THAT(target_after(8), !Contains("index"));
+    CHECK_THAT(target_after(8), Contains("index=8&"));
+}
+
+TEST_CASE("a watch asks again at once, but only twice a second under constant change") {
+    Lookup lookup({.name = "web"}, {});
+    for (const TimePoint start : {TimePoint(100s), TimePoint(200s)}) {
+        std::vector<Duration> times;
+        for (TimePoint now = start; times.size() < 29; now = std::max(now, lookup.due())) {
+            times.push_back(now - start);
+            lookup.on_answer(now, listing(""));
+        }
+        CHECK(times[8] == 0s);
+        CHECK(times.back() == 10s);
+    }
+}
+
+IpAddress host(int number) { return IpAddress::parse("10.0.0." + std::to_string(number)).value(); }
+
+serf::Member server(int number, serf::MemberStatus status = serf::MemberStatus::alive) {
+    return {"", {host(number), 8301}, {{"role", "consul"}, {"dc", "dc1"}}, status, {}};
+}
+
+TEST_CASE("the configured addresses come first, then live servers, then addresses of failed ones") {
+    constexpr auto failed = serf::MemberStatus::failed;
+    const FailoverPlan plan = plan_failover({.port = 8500}, std::vector{host(1), host(2)},
+                                            std::vector{server(4), server(1, failed), server(2), server(3, failed)});
+    Names order;
+    for (const Destination& destination : plan.destinations) order.push_back(destination.address.to_string());
+    CHECK(order == Names{"10.0.0.2:8500", "10.0.0.4:8500", "10.0.0.1:8500"});
+    CHECK(claims_to_be_server(server(1), "dc1"));
+    CHECK_FALSE(claims_to_be_server(server(1), "dc2"));
+}
+
+TEST_CASE("a secret goes to a server from gossip only if a certificate proves that it is one") {
+    using enum serf::ConsulFailover;
+    const auto names = [](serf::ConsulFailover mode, Channel channel, const std::string& configured) {
+        const FailoverPlan plan = plan_failover({mode, channel, true, configured, "dc1"}, {}, std::vector{server(1)});
+        CHECK(plan.destinations.size() + plan.withheld == 1);
+        return plan.destinations.empty() ? Names() : plan.destinations[0].tls_names;
+    };
+    CHECK(names(verified, Channel::plain, "api").empty());
+    CHECK(names(verified, Channel::unverified_tls, "api").empty());
+    CHECK(names(off, Channel::verified_tls, "api").empty());
+    CHECK(names(verified, Channel::verified_tls, "api") == Names{"server.dc1.consul", "api"});
+    for (const char* const shared : {"127.0.0.1", "localhost", "client.dc1.consul"})
+        CHECK(names(verified, Channel::verified_tls, shared) == Names{"server.dc1.consul"});
+    CHECK(names(any, Channel::plain, "api") == Names{"server.dc1.consul", "api", ""});
+}
+
+}  // namespace
+}  // namespace memberlist::consul::lookup_test
