@@ -89,7 +89,7 @@ struct MEMBERLIST_API Config {
     /// Whether to follow the rules of a Consul client; consul_config() sets it. The node then
     /// refuses members whose tag `dc`, `segment`, `ap` or `fips` differs from the one that it
     /// started with, and members that share an `id`. It passes on, but does not report, events of
-    /// `consul event` that are for other nodes or for a service.
+    /// `consul event` that are for other nodes or for services that it has not registered.
     bool is_consul_client = false;
     /// The largest query that this node sends, in bytes on the wire; at most 9216. Unless it is
     /// direct, it must also fit into a gossip packet. Go: QuerySizeLimit.

@@ -32,6 +32,7 @@ public:
 
     // `config` is valid.
     static Result<std::shared_ptr<RunningSerf>> create(Config config, const Serf::Creator& creator);
+    static RunningSerf& of(const Serf& serf);
 
     // --- for Serf, on any thread ---
     // Around each join, after which we announce ourselves. `replays`: earlier events that the seeds

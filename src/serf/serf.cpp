@@ -107,6 +107,12 @@ Result<Serf> Serf::create(Config config, const Creator& creator) {
     return Serf(std::make_shared<SharedSerf>(std::move(*running), true));
 }
 
+RunningSerf& RunningSerf::of(const Serf& serf) { return *serf.impl_->running; }
+
+void set_local_services(const Serf& node, std::vector<LocalService> services) {
+    RunningSerf::of(node).with_core([&](Core& core, TimePoint) { core.set_services(std::move(services)); });
+}
+
 // --- blocking ------------------------------------------------------------------------------------
 
 Result<JoinSummary> Serf::join(std::vector<std::string> seeds, Duration timeout, bool replay) {

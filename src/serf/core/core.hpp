@@ -73,6 +73,7 @@ public:
     // --- what the application wants ---
     // `message_too_large`: the tags are unchanged. Memberlist has to announce them.
     Result<void> set_tags(Tags tags);
+    void set_services(std::vector<LocalService> services) { events_.set_services(std::move(services)); }
     void announce_ourselves(TimePoint now) { membership_.announce_ourselves(now); }
     // Before a join: a node that left is a member again.
     void begin_join();

@@ -61,21 +61,34 @@ bool UserEvents::receive(TimePoint now, const UserEventMessage& message, Lamport
     return true;
 }
 
-// Consul: user_event.go shouldProcessUserEvent, for an agent without services.
+// Consul: user_event.go shouldProcessUserEvent. It matches the id of a service, which is its name
+// by default. Our ids end with the port, so we match the name.
 bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
     if (!context_.config.is_consul_client) return true;
     const auto envelope = decode_consul_envelope(message.name, message.payload.bytes);
     if (!envelope) return true;
     if (envelope->name == "_rexec") return false;  // `consul exec`, which Consul hides from watches
-    if (!envelope->service_filter.empty()) return false;
-    if (envelope->node_filter.empty()) return true;
-    // The first filter of a second is always tried. The matcher bounds its cost.
-    const std::size_t time = search_time(envelope->node_filter, context_.config.name);
-    if (matching_.take(now, std::min(time, CoreLimits::matching_time_per_second)))
-        return context_.passes(matcher_.matches(envelope->node_filter, context_.config.name), matcher_,
-                               message.name);
-    context_.drop(Limit::matching_time, message.name);
-    return false;
+    // After a search that was refused we try no other, so that the event is counted only once.
+    bool was_refused = false;
+    const auto matches = [&](std::string_view filter, std::string_view text) {
+        if (was_refused) return false;
+        // The first search of a second is always tried. The matcher bounds its cost.
+        if (!matching_.take(now, std::min(search_time(filter, text), CoreLimits::matching_time_per_second))) {
+            was_refused = true;
+            context_.drop(Limit::matching_time, message.name);
+            return false;
+        }
+        const bool has_matched = matcher_.matches(filter, text);
+        was_refused = matcher_.refusal() != Matcher::Refusal::none;
+        return context_.passes(has_matched, matcher_, message.name);
+    };
+    const auto is_wanted_tag = [&](const std::string& tag) { return matches(envelope->tag_filter, tag); };
+    const auto is_wanted_service = [&](const LocalService& service) {
+        return matches(envelope->service_filter, service.name) &&
+               (envelope->tag_filter.empty() || std::ranges::any_of(service.tags, is_wanted_tag));
+    };
+    if (!envelope->node_filter.empty() && !matches(envelope->node_filter, context_.config.name)) return false;
+    return envelope->service_filter.empty() || std::ranges::any_of(services_, is_wanted_service);
 }
 
 }  // namespace memberlist::serf

@@ -2,6 +2,7 @@
 // handleUserEvent). A member that misses one gets it with the next push/pull. Not thread-safe.
 #pragma once
 
+#include "base/local_services.hpp"
 #include "memberlist/result.hpp"
 #include "serf/core/event_cutoff.hpp"
 #include "serf/core/event_delivery.hpp"
@@ -40,6 +41,7 @@ public:
     }
 
     EventCutoff& cutoff() { return cutoff_; }
+    void set_services(std::vector<LocalService> services) { services_ = std::move(services); }
     const History<Past>& history() const { return history_; }
     // Of the events that were received or are ignored.
     LamportTime last_time() const {
@@ -54,6 +56,7 @@ private:
     Context& context_;
     EventDelivery& delivery_;
     Matcher& matcher_;
+    std::vector<LocalService> services_;
     RateLimit matching_{CoreLimits::matching_time_per_second};
     const KeyedHash hash_;
     History<Past> history_;

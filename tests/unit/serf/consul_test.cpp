@@ -1,6 +1,7 @@
 // A client of a Consul datacenter: its settings, whom it refuses, and Consul's events.
 #include "serf/consul.hpp"
 
+#include "base/local_services.hpp"
 #include "serf_cluster.hpp"
 
 namespace memberlist::serf {
@@ -186,6 +187,53 @@ TEST_CASE("a Consul client reports the events that are for it, unchanged, and pa
     const std::vector<std::string> whole{"consul:event:deploy " + std::string(as_text(payload))};
     CHECK(behind.notes->events == whole);
     CHECK(us.notes->events == (is_for_us ? whole : std::vector<std::string>()));
+}
+
+TEST_CASE("an event for a service reaches a Consul client while one of its services passes both filters") {
+    const auto [fields, count] = GENERATE(table<std::map<std::string, std::string>, std::size_t>({
+        {{{"sf", "^web$"}}, 1},
+        {{{"sf", "cache"}}, 0},
+        {{{"sf", "("}}, 0},
+        {{{"sf", ".*"}, {"tf", "^v2$"}}, 1},
+        {{{"sf", "db"}, {"tf", ".*"}}, 0},
+        {{{"sf", "web"}, {"tf", "v3"}}, 0},
+        {{{"sf", "web"}, {"nf", "us"}}, 1},
+        {{{"sf", "web"}, {"nf", "them"}}, 0},
+    }));
+    Network network;
+    TestNode us = create(network, consul_client("us", '1'));
+    set_local_services(us.serf, {{.name = "db"}, {.name = "web", .tags = {"v1", "v2"}}});
+    REQUIRE(us.serf.user_event("consul:event:deploy", consul_envelope(fields), false));
+    set_local_services(us.serf, {});
+    REQUIRE(us.serf.user_event("consul:event:deploy", consul_envelope(fields), false));
+    network.run_for(1s);
+    CHECK(us.notes->events.size() == count);
+}
+
+TEST_CASE("each tag of a service counts against the time for filters, and a skipped event counts once") {
+    Network network;
+    TestNode us = create(network, consul_client("us", '1'));
+    LocalService web{.name = "web", .tags = std::vector<std::string>(1'000, "old")};
+    web.tags.emplace_back("new");
+    set_local_services(us.serf, {web});
+    REQUIRE(
+        us.serf.user_event("consul:event:deploy", consul_envelope({{"sf", "web"}, {"tf", "new"}}), false));
+    network.run_for(1s);
+    CHECK(us.notes->events.empty());
+    CHECK(us.serf.stats().excess_messages == 1);
+}
+
+// Consul turns the vote off only for servers (server_serf.go, but not client_serf.go).
+TEST_CASE("a Consul client that starts beside its namesake loses the vote and stops, as Consul's does") {
+    Network network;
+    const TestNode seed = create(network, consul_client("seed", '1'));
+    TestNode first = create(network, consul_client("twin", '2'));
+    REQUIRE(first.serf.join({"seed"}));
+    network.run_for(10s);
+    TestNode second = create(network, consul_client("twin", '2'));
+    CHECK_FALSE(second.serf.join({"seed"}));
+    CHECK(network.run_until([&] { return second.notes->lost_name; }, 2min));
+    CHECK_FALSE(first.notes->lost_name);
 }
 
 TEST_CASE("a flood of node filters takes a Consul client a bounded time, and the rest is counted") {

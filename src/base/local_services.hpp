@@ -1,0 +1,24 @@
+// LocalService: how the Consul component tells Serf which services this node has, so that Serf can
+// apply the filters of `consul event -service` and `-tag`.
+//
+// Not a public interface. The function is exported only because Serf is a library of its own.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "memberlist/export.hpp"
+
+namespace memberlist::serf {
+
+class Serf;
+
+struct LocalService {
+    std::string name;
+    std::vector<std::string> tags = {};
+};
+
+// Replaces the services of earlier calls. Any thread may call it. Does not wait for the node.
+MEMBERLIST_API void set_local_services(const Serf& node, std::vector<LocalService> services);
+
+}  // namespace memberlist::serf
