@@ -81,6 +81,7 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
             },
         },
         message);
+    push_pull_.catch_up_after_refutation(now, out);
     waits_.finish_broadcasts(out);
 }
 

@@ -39,6 +39,7 @@ void PushPull::on_tick(Effects& out) {
 
 void PushPull::on_merged(const wire::PushPull& remote, bool had_news) {
     peer_state_bytes_ = std::max(peer_state_bytes_, remote.user_state.size());
+    if (!remote.user_state.empty()) refutations_when_merged_ = context_.counters.refutations;
     if (had_news && last_round_ && context_.members.size() > members_without_scaling)
         last_round_->is_needed = true;
     // A table with less than half of our members does not show that we have caught up.
@@ -74,6 +75,17 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
     next_check_ = now + catch_up_share * between;
     jitter_ = draw_jitter();
     last_round_ = LastRound{.earliest = next_catch_up_, .is_needed = last_round_ && last_round_->is_needed};
+    exchange(out);
+}
+
+// Go waits for the next regular exchange (state.go refute, pushPull).
+void PushPull::catch_up_after_refutation(TimePoint now, Effects& out) {
+    if (context_.layer == nullptr || context_.counters.refutations == refutations_when_merged_) return;
+    if (!context_.config.catches_up || context_.config.push_pull_interval == 0s) return;
+    // While gossip is slow, catch_up() makes the exchanges, within its budget.
+    if (now < next_after_refutation_ || is_gossip_slow()) return;
+    if (context_.is_leaving || context_.members.count(NodeState::alive) < 2) return;
+    next_after_refutation_ = now + interval();
     exchange(out);
 }
 

@@ -48,6 +48,10 @@ public:
     // us nothing new. That peer may have missed the same news as we have. If these exchanges
     // brought news, one more follows when the queue is short again.
     void catch_up(TimePoint now, Effects& out);
+    // Begins an extra push/pull, at most one per interval(), if Serf runs on this node and we have
+    // refuted an accusation since we last merged its state. We may have missed a forced leave of
+    // ourselves, and members ignore our own leave until our Lamport clock has passed that one.
+    void catch_up_after_refutation(TimePoint now, Effects& out);
     // A node that misses a tick lacks CPU time. Its extra push/pulls would pile up, so they wait.
     void on_gossip_tick(TimePoint due, TimePoint now);
     // As long as the queue roughly fits a packet, all news travels in every one.
@@ -101,6 +105,8 @@ private:
     TimePoint next_catch_up_{};
     TimePoint next_check_{};               // of an exchange although there has been no news
     std::optional<LastRound> last_round_;  // while we catch up
+    std::uint64_t refutations_when_merged_ = 0;
+    TimePoint next_after_refutation_ = TimePoint::min();
 };
 
 // Appends the entry of a PUSH_PULL message about `member`.

@@ -109,3 +109,31 @@ TEST_CASE("in a large cluster, a node that has missed news makes one more push/p
     s.run_for(1min);
     CHECK(s.syncs.size() == (members > 32 && their_incarnation == 2 ? 1U : 0U));
 }
+
+TEST_CASE("under Serf, a refutation is followed by a push/pull, at most once per interval") {
+    struct Layer final : UpperLayer {
+        void on_answered(std::string_view, const SocketAddress&) override {}
+        bool has_given_up(std::string_view) override { return false; }
+        bool is_remembered_in(BytesView) override { return false; }
+        bool has_state_to_hand_over() override { return false; }
+    } layer;
+    const bool is_under_serf = GENERATE(true, false);
+    SwimScript s(only_catching_up());
+    if (is_under_serf)
+        s.swim.attach_layer(s.now, {.layer = &layer, .reconnect_interval = 1h, .previous = {}});
+    s.alive("n1");
+    const std::string self(s.swim.state().self_member().name());
+    const Bytes state(10);
+    for (const std::uint32_t incarnation : {10U, 20U}) {
+        s.syncs.clear();
+        s.alive("n1", incarnation);
+        CHECK(s.syncs.empty());
+        s.suspect(self, incarnation, "n1");
+        CHECK(s.syncs.size() == (is_under_serf ? 1 : 0));
+        s.syncs.clear();
+        s.dead(self, incarnation + 5, "n1");
+        CHECK(s.syncs.empty());
+        merge_reply(s, {.join = false, .nodes = {}, .user_state = state});
+        s.run_for(1h);
+    }
+}
