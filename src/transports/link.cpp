@@ -78,6 +78,7 @@ asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
     const auto role = dialed ? asio::ssl::stream_base::client : asio::ssl::stream_base::server;
     co_await secure_->stream.async_handshake(role, asio::redirect_error(asio::use_awaitable, error));
     error = explained(error);
+    if (error) TlsContexts::of(*tls).on_failed_handshake(error);
     if (error && dialed) TlsContexts::of(*tls).forget_session(*dialed);
     // A node without TLS takes our greeting for nonsense, and hangs up.
     const bool has_hung_up = error == Errc::stream_closed || error == std::errc::connection_reset;

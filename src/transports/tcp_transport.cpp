@@ -109,8 +109,11 @@ private:
         renewal_.emplace(executor_, pause).async_wait([this](std::error_code error) {
             if (error || !renewal_) return;
             renew_after(std::chrono::seconds(5));
+            // dskit reads its CA only at the start.
+            const auto policy =
+                channel_.framing == Framing::dskit ? NewAuthority::follow_peers : NewAuthority::use_at_once;
             std::string warning =
-                static_cast<TlsContexts&>(*channel_.tls).renew(std::chrono::system_clock::now());
+                static_cast<TlsContexts&>(*channel_.tls).renew(std::chrono::system_clock::now(), policy);
             if (!warning.empty())
                 node_.dropped(inbound_->address(),
                               {make_error_code(TlsErrc::bad_certificate), std::move(warning)});

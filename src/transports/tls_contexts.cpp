@@ -136,14 +136,16 @@ Result<std::shared_ptr<Tls>> TlsContexts::trusting_anybody() {
     return std::shared_ptr<Tls>(*tls);
 }
 
-Result<void> TlsContexts::reload() { return load(false); }
+Result<void> TlsContexts::reload() { return load(false, NewAuthority::use_at_once); }
 
-Result<void> TlsContexts::load(bool only_changes) {
+Result<void> TlsContexts::load(bool only_changes, NewAuthority policy) {
     const std::lock_guard files_lock(files_mutex_);
     const auto has_changed = files_.read();
     if (!has_changed) return has_changed.error();
     if (only_changes && !*has_changed) return {};
-    auto credentials = files_.load(only_changes);
+    // Only this function writes `credentials_`, so `files_mutex_` suffices to read them.
+    auto credentials =
+        files_.load(only_changes, policy == NewAuthority::follow_peers ? &credentials_ : nullptr);
     if (!credentials) return credentials.error();
     const std::lock_guard lock(mutex_);
     std::swap(credentials_, *credentials);
@@ -156,10 +158,11 @@ std::chrono::sys_seconds TlsContexts::expiry() const {
     return credentials_.expiry;
 }
 
-std::string TlsContexts::renew(std::chrono::system_clock::time_point now) {
+std::string TlsContexts::renew(std::chrono::system_clock::time_point now, NewAuthority policy) {
     using namespace std::chrono;
-    const auto loaded = load(true);
     const sys_seconds second = floor<seconds>(now);
+    const bool is_wait_over = has_met_other_ca_.exchange(false) || second + minutes(1) >= expiry();
+    const auto loaded = load(true, is_wait_over ? NewAuthority::use_at_once : policy);
     const std::lock_guard lock(mutex_);
     std::string warning =
         loaded ? credentials_.oddity : "keeping the previous certificates: " + loaded.error().message();

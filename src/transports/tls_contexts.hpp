@@ -3,6 +3,7 @@
 
 #include <openssl/ssl.h>
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -13,6 +14,13 @@
 #include "transports/tls_files.hpp"
 
 namespace memberlist::transports {
+
+// What a renewal does with files whose CA would cut us off from peers with the previous files.
+enum class NewAuthority : std::uint8_t {
+    use_at_once,
+    /// Waits until a handshake fails over a CA, or the previous certificates are about to expire.
+    follow_peers,
+};
 
 class TlsContexts final : public Tls {
 public:
@@ -28,7 +36,12 @@ public:
     Result<void> reload() override;
     std::chrono::sys_seconds expiry() const override;
     // Reloads if a file has changed. Returns a warning or nothing, and the same one once an hour.
-    std::string renew(std::chrono::system_clock::time_point now);
+    std::string renew(std::chrono::system_clock::time_point now,
+                      NewAuthority policy = NewAuthority::use_at_once);
+    // A stranger can cause this, too, but only makes us use our own files.
+    void on_failed_handshake(const std::error_code& error) const {
+        if (error == TlsErrc::unknown_ca || error == TlsErrc::refused_by_peer) has_met_other_ca_ = true;
+    }
 
     bool has_certificate() const { return !options_.certificate_file.empty(); }
     // Returns a connection, which the caller owns, or null if memory ran out. `dialed` is null for
@@ -53,11 +66,12 @@ private:
         std::chrono::steady_clock::time_point until;
     };
 
-    Result<void> load(bool only_changes);
+    Result<void> load(bool only_changes, NewAuthority policy);
 
     const TlsOptions options_;
     bool verifies_servers_ = true;
-    std::mutex files_mutex_;  // guards `files_`
+    mutable std::atomic<bool> has_met_other_ca_ = false;  // since the last renew()
+    std::mutex files_mutex_;                              // guards `files_`
     TlsFiles files_;
     mutable std::mutex mutex_;  // guards the members below
     TlsCredentials credentials_;

@@ -42,10 +42,20 @@ Result<std::string> read_pem(const std::string& path, Pipes pipes) {
     return decode_text(std::move(*bytes));
 }
 
+// As in Consul, subfolders count, and links to folders are not followed.
 Result<std::string> read_pem_folder(const std::string& path) {
+    constexpr std::size_t entries_max = 10'000;
+    constexpr int depth_max = 16;
     std::string all;
+    std::size_t entries = 0;
     std::error_code error;
-    for (fs::directory_iterator entry(path, error), end; !error && entry != end; entry.increment(error)) {
+    // Only subfolders may be closed to us, as `private` often is.
+    if (const fs::directory_iterator top(path, error); error) return Error(error);
+    fs::recursive_directory_iterator entry(path, fs::directory_options::skip_permission_denied, error);
+    for (; !error && entry != fs::end(entry); entry.increment(error)) {
+        if (++entries > entries_max) return Error{Errc::limit_exceeded, "it has more than 10,000 entries"};
+        if (entry.depth() > depth_max)
+            return Error{Errc::limit_exceeded, "it has more than 16 levels of subfolders"};
         all += read_pem(entry->path().string(), Pipes::refuse).value_or("") + '\n';
         if (all.size() > pem_bytes_max) return Error{Errc::limit_exceeded, "it is larger than 4 MiB"};
     }
@@ -231,6 +241,29 @@ std::string use_key(SSL_CTX* context, std::string_view text) {
     return {};
 }
 
+// Whether a CA of `client` has issued the certificate of `server`, whatever its dates and names.
+bool trusts(const TlsCredentials& client, const TlsCredentials& server) {
+    X509* const certificate = SSL_CTX_get0_certificate(server.server.get());
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_ctrl(server.server.get(), SSL_CTRL_GET_CHAIN_CERTS, 0, &chain);
+    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
+                                                                                X509_STORE_CTX_free);
+    bool is_trusted = false;
+    if (certificate != nullptr && check &&
+        X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(client.client.get()), certificate, chain) ==
+            1) {
+        X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_NO_CHECK_TIME);
+        is_trusted = X509_verify_cert(check.get()) == 1;
+    }
+    ERR_clear_error();
+    return is_trusted;
+}
+
+// Credentials that do not trust themselves tell nothing about those of the peers.
+bool would_cut_off(const TlsCredentials& ours, const TlsCredentials& of_peers) {
+    return trusts(of_peers, of_peers) && !(trusts(ours, of_peers) && trusts(of_peers, ours));
+}
+
 }  // namespace
 
 TlsFiles::~TlsFiles() {
@@ -274,7 +307,7 @@ Result<void> TlsFiles::read_one(const std::string& role, const std::string& path
     return {};
 }
 
-Result<TlsCredentials> TlsFiles::load(bool is_renewal) {
+Result<TlsCredentials> TlsFiles::load(bool is_renewal, const TlsCredentials* of_peers) {
     ERR_clear_error();
     TlsCredentials credentials;
     const auto server = load_context(options_.certificate_file, options_.key_file, credentials);
@@ -285,9 +318,13 @@ Result<TlsCredentials> TlsFiles::load(bool is_renewal) {
     if (!client) return client.error();
     if (is_renewal && !credentials.flaw.empty() && credentials.flaw != flaw_)
         return Error{Errc::invalid_argument, credentials.flaw};
-    flaw_ = credentials.flaw;
     credentials.server = *server;
     credentials.client = *client;
+    if (of_peers != nullptr && would_cut_off(credentials, *of_peers))
+        return Error{Errc::invalid_argument,
+                     "the files have another CA, which dskit's nodes load only when they restart. We follow "
+                     "when a peer has changed its CA, or on SIGHUP or Tls::reload()"};
+    flaw_ = credentials.flaw;
     has_changed_ = false;
     return credentials;
 }

@@ -37,8 +37,9 @@ public:
 
     // Reads all files, but a pipe only once. Returns whether they differ from what load() last saw.
     Result<bool> read();
-    // `is_renewal`: a new flaw is an error.
-    Result<TlsCredentials> load(bool is_renewal);
+    // `is_renewal`: a new flaw is an error. `of_peers`, if not null: so is a change of the CA that
+    // would cut us off from peers with these credentials.
+    Result<TlsCredentials> load(bool is_renewal, const TlsCredentials* of_peers);
 
 private:
     struct File {

@@ -136,6 +136,73 @@ TEST_CASE("expiry and a failed renewal are warned of, once an hour") {
     CHECK_THAT(tls.renew(tls.expiry()), Contains("has expired") && Contains("holds no private key"));
 }
 
+void replace_secret(const Authority& secret, const Authority& next) {
+    for (const char* const file : {"ca.pem", "node.pem", "node.key"})
+        secret.folder.write(next.folder.read(file), file);
+}
+
+TEST_CASE("with dskit's framing, a node keeps its CA until a peer has another one") {
+    const Authority ours;
+    const Authority next;
+    const TlsOptions secret = ours.issue("node");
+    TestNode restarted("restarted", Framing::dskit, load(next.issue("node")));
+    const TestNode host("host", Framing::dskit, load(secret));
+    const auto tls = load(secret);
+    TestNode guest("guest", Framing::dskit, tls);
+    next.issue("node", "subjectAltName=IP:127.0.0.1", 5);
+    const auto expiry = tls->expiry();
+    replace_secret(ours, next);
+    REQUIRE(guest.notes("keeping the previous certificates"));
+    CHECK_FALSE(guest.join(host));
+    CHECK(guest.join(restarted) == TlsErrc::unknown_ca);
+    REQUIRE(test::eventually([&] { return tls->expiry() > expiry; }));
+    CHECK_FALSE(restarted.join(guest));
+}
+
+TEST_CASE("a new CA waits only while the previous certificates serve, and nobody asks for it") {
+    constexpr auto policy = NewAuthority::follow_peers;
+    const Authority ours;
+    const Authority next;
+    TlsContexts tls(ours.issue("node"), false);
+    REQUIRE(tls.reload());
+    const auto expiry = tls.expiry();
+    const std::string both = ours.folder.read("ca.pem") + next.folder.read("ca.pem");
+    next.issue("node", "subjectAltName=IP:127.0.0.1", 5);
+    SECTION("the CA changes in steps") {
+        ours.folder.write(both, "ca.pem");
+        CHECK(tls.renew({}, policy).empty());
+        replace_secret(ours, next);
+        ours.folder.write(both, "ca.pem");
+        CHECK(tls.renew({}, policy).empty());
+        replace_secret(ours, next);
+    }
+    SECTION("it changes at once") {
+        tls.on_failed_handshake(TlsErrc::unknown_ca);
+        CHECK(tls.renew({}, policy).empty());
+        replace_secret(ours, next);
+        tls.on_failed_handshake(TlsErrc::plaintext_peer);
+        CHECK_THAT(tls.renew({}, policy), Contains("another CA"));
+        CHECK(tls.expiry() == expiry);
+        SECTION("a reload") { REQUIRE(tls.reload()); }
+        SECTION("the expiry") { tls.renew(expiry - std::chrono::seconds(30), policy); }
+        SECTION("a refusal") { tls.on_failed_handshake(TlsErrc::refused_by_peer); }
+        SECTION("another framing") { tls.renew({}); }
+    }
+    CHECK(tls.renew({}, policy).empty());
+    CHECK(tls.expiry() > expiry);
+}
+
+TEST_CASE("a folder of CAs is read with up to 16 levels of subfolders, and a link makes no loop") {
+    const int levels = GENERATE(1, 16, 17);
+    const test::ScratchFolder folder;
+    std::string inner;
+    for (int i = 0; i < levels; ++i) inner += "sub/";
+    std::filesystem::create_directories(folder.path(inner));
+    std::filesystem::create_directory_symlink(folder.path(""), folder.path("loop"));
+    folder.write(Authority().folder.read("ca.pem"), inner + "ca.pem");
+    CHECK(TlsContexts::for_web({"", "", folder.path("")}, true).has_value() == (levels <= 16));
+}
+
 TEST_CASE("a node with TLS and one without name each other's fault") {
     const Authority ours;
     TestNode secure("secure", Framing::dskit, load(ours.issue("node")));
