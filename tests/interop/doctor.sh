@@ -195,7 +195,7 @@ check_rings() {
     start_node old go-peer --state "$(ring_state old 127.0.0.1:9095 1000 1)"
     finds "a heartbeat of long ago" 1 "stale-heartbeat" "instance old of ring ring was [0-9]+d ago" "${address[old]}"
     start_node lone go-peer --state "$(ring_state gone 192.0.2.1:9095 "$fresh" 1)"
-    finds "an instance whose host is gone" 1 "instance-without-member" "instance gone" "${address[lone]}"
+    finds "an instance whose host is gone" 1 "alone instance-without-member" "instance gone" "${address[lone]}"
     start_node one go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 1)"
     start_node two go-peer --state "$(ring_state one 127.0.0.1:9095 "$fresh" 2)" --join "${address[one]}"
     finds "members with other tokens" 2 "rings-differ" "other tokens" "${address[one]}"

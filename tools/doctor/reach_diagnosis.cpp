@@ -98,6 +98,29 @@ Finding about_other_node(const Observations& seen, const ObservedMember& member)
     return finding;
 }
 
+// Several abandoned names at one address share a finding. Returns these addresses.
+std::set<SocketAddress> diagnose_restarts(const Observations& seen, std::vector<Finding>& findings) {
+    std::map<SocketAddress, std::vector<std::string>> former_names;
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_other_node) former_names[member.address].push_back(member.name);
+    }
+    std::set<SocketAddress> addresses;
+    for (const auto& [address, names] : former_names) {
+        if (names.size() < 2) continue;
+        addresses.insert(address);
+        findings.push_back(
+            {.severity = Severity::warning,
+             .kind = "other-name",
+             .members = names,
+             .problem = "The node at " + address.to_string() + " has probably restarted " +
+                        std::to_string(names.size()) +
+                        " times, each time with a new name: it no longer answers to " + shown(names) + ".",
+             .advice = "It may be in a crash loop: look at its log and at its count of restarts. The cluster "
+                       "soon forgets the old names."});
+    }
+    return addresses;
+}
+
 // Whether no member answers over UDP, but several do over TCP. Then the fault is not theirs.
 bool is_udp_blocked_for_all(const Observations& seen) {
     const auto answers_packets = [](const ObservedMember& member) { return member.answers_packets; };
@@ -320,9 +343,11 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
              "addresses are wrong, or their hosts have just failed. Run the doctor on a member's host."});
     const bool is_udp_blocked = seen.uses_udp && is_udp_blocked_for_all(seen);
     if (is_udp_blocked) findings.push_back(about_blocked_udp(seen));
+    const std::set<SocketAddress> restarting = diagnose_restarts(seen, findings);
     for (std::size_t i = 0; i < seen.members.size(); ++i) {
         const ObservedMember& member = seen.members[i];
         if (member.stream == StreamAnswer::too_large) continue;
+        if (member.is_other_node && restarting.contains(member.address)) continue;
         const bool answers_streams = member.stream == StreamAnswer::understood;
         if (answers_streams && (member.answers_packets || is_udp_blocked) && member.dials_back != false)
             continue;

@@ -248,6 +248,39 @@ private:
     std::vector<Finding>& findings_;
 };
 
+bool lists_only_itself(const ObservedMember& member) {
+    return member.last_view && std::ranges::none_of(*member.last_view, [&](const auto& entry) {
+               return entry.first != member.name && entry.second.is_live();
+           });
+}
+
+// A single node is no fault, unless its rings show that it has had company.
+void diagnose_lone_member(const Observations& seen, const Hosts& hosts,
+                          const std::map<std::string, NewestInstances>& rings,
+                          std::vector<Finding>& findings) {
+    const auto has_view = [](const ObservedMember& member) { return member.last_view.has_value(); };
+    const auto lone = std::ranges::find_if(seen.members, lists_only_itself);
+    if (lone == seen.members.end() || std::ranges::count_if(seen.members, has_view) > 1) return;
+    const auto is_elsewhere = [&](const NewestInstances::value_type& entry) {
+        const RingInstance& instance = *entry.second;
+        if (instance.state == RingInstance::left || hosts.ip_of(entry.first)) return false;
+        // A host name as the address tells nothing, but an instance of its own would be fresh.
+        return !hosts.stand_behind(entry.first, instance) ||
+               instance.heartbeat_age(seen.time) > seen.heartbeat_timeout;
+    };
+    const auto has_others = [&](const auto& ring) { return std::ranges::any_of(ring.second, is_elsewhere); };
+    if (std::ranges::none_of(rings, has_others)) return;
+    findings.push_back(
+        {.severity = Severity::warning,
+         .kind = "alone",
+         .members = {lone->name},
+         .problem = shown(*lone) +
+                    " is alone: it lists no other live member, although its rings have other instances.",
+         .advice = "If it was cut off, its rings are frozen, and those instances may be healthy. Ask another "
+                   "member. If that one runs, make this one join again; with -memberlist.rejoin-interval, "
+                   "dskit does so by itself."});
+}
+
 // A partition counts only if no member knows better, at either time.
 void diagnose_partitions(const Observations& seen, std::vector<Finding>& findings) {
     std::map<std::string, std::map<std::int32_t, bool>> is_sound;
@@ -302,6 +335,7 @@ void diagnose_rings(const Observations& seen, std::vector<Finding>& findings) {
     const auto rings = newest_instances(seen);
     if (rings.empty()) return;
     const Hosts hosts(seen);
+    diagnose_lone_member(seen, hosts, rings, findings);
     // The rings of a split cluster differ, too.
     const bool is_split = std::ranges::count(findings, "views-differ", &Finding::kind) > 1;
     for (const auto& [ring, newest] : rings) {

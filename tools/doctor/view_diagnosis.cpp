@@ -62,6 +62,16 @@ std::optional<bool> answers(const Observations& seen, const std::string& name) {
     return result;
 }
 
+// Whether the name is listed only where a node answers to another one. Members notice that one
+// after the other, so their lists differ although the network works.
+bool is_former_name(const Observations& seen, const std::string& name, const Opinions& opinion) {
+    if (opinion.addresses.size() != 1) return false;
+    return std::ranges::any_of(seen.members, [&](const ObservedMember& member) {
+        return opinion.addresses.contains(member.address) &&
+               (member.name == name ? member.is_other_node : member.answers_packets);
+    });
+}
+
 std::string answer_text(const std::vector<std::string>& names) {
     return names.size() == 1 ? "it answers and " : "they answer and ";
 }
@@ -73,6 +83,7 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
     std::set<std::string> answering;
     for (const auto& [name, opinion] : opinions) {
         if (opinion.seen_by.empty() || opinion.missed_by.empty()) continue;
+        if (is_former_name(seen, name, opinion)) continue;
         const auto answer = answers(seen, name);
         if (answer == false) continue;  // a finding of its own
         if (answer == true) answering.insert(name);

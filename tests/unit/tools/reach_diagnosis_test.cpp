@@ -107,6 +107,21 @@ TEST_CASE("an address that answers to another name is reported with that name", 
     CHECK(finding.problem == "The node at 10.0.0.2:7946 does not answer to the name old, but to b.");
 }
 
+TEST_CASE("a crash loop is one finding, although members disagree about the old names", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "old-1", "old-2", "old-3"});
+    const SocketAddress address = seen.members[1].address;
+    for (std::size_t i = 2; i < seen.members.size(); ++i) {
+        const std::string name = seen.members[i].name;
+        seen.members[i] = {
+            .name = name, .address = address, .is_other_node = true, .stream = StreamAnswer::understood};
+        change_views(seen.members[0], [&](View& view) { view[name].address = address; });
+        change_views(seen.members[1], [&](View& view) { view.erase(name); });
+    }
+    const Finding finding = only_finding(seen);
+    CHECK_THAT(finding.problem, Catch::Contains("10.0.0.2:7946 has probably restarted 3 times"));
+    CHECK(finding.members == std::vector<std::string>{"old-1", "old-2", "old-3"});
+}
+
 TEST_CASE("without UDP, the lists of others tell whether a silent member is cut off only from us",
           "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "c"});

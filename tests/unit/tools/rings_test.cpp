@@ -60,6 +60,19 @@ TEST_CASE("an instance lacks a member if neither its name nor its IP address bel
     CHECK(only_finding(seen).kind == "instance-without-member");
 }
 
+TEST_CASE("a single node is reported as alone, and first, if its ring has instances of others", "[tools]") {
+    Observations seen = healthy_cluster({"a-0f3c"});
+    seen.time = now;
+    auto& ring = seen.members[0].first_rings.rings["ring"];
+    ring["a"] = {.address = "a:9095", .zone = "", .heartbeat = now};
+    CHECK(diagnose(seen).empty());
+    SECTION("at another address") { ring["x"] = {.address = "192.0.2.9:9095", .zone = "", .heartbeat = now}; }
+    SECTION("without heartbeats") { ring["x"] = {.address = "x:9095", .zone = "", .heartbeat = now - 700}; }
+    CHECK(diagnose(seen).at(0).kind == "alone");
+    ring["x"].state = RingInstance::left;
+    CHECK(diagnose(seen).empty());
+}
+
 TEST_CASE("rings differ only if a member has not caught up by the second look", "[tools]") {
     Observations seen = cluster_with_ring();
     seen.members[1].first_rings.rings["ring"].erase("a");
