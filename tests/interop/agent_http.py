@@ -48,8 +48,8 @@ ARGUMENTS = {
     "/v1/tags/delete": {"name": ["role"]},
     "/v1/rtt": {"from": "a"},
 }
-# What these arguments lead to, where it is not success: there is no such seed, member, key or
-# query.
+# What these arguments lead to, where it is not success: there is no such seed, member, key,
+# query or service.
 FAILURES = {
     "/v1/join": 500,
     "/v1/force-leave": 404,
@@ -57,6 +57,9 @@ FAILURES = {
     "/v1/keys/use": 400,
     "/v1/keys/remove": 400,
     "/v1/respond": 404,
+    "/v1/maint": 400,
+    "/v1/maint/enable": 400,
+    "/v1/maint/disable": 400,
 }
 # The same with --serf: the agent uses no topics, has no keys and no other live member.
 SERF_FAILURES = {"/v1/broadcast": 400, "/v1/send": 400, "/v1/keys": 500, "/v1/reachability": 400,

@@ -94,6 +94,9 @@ def check_variables(closed_address):
     consul = f"{PLAIN} --consul --build 1.20.0 --node-id-file id --service web:80"
     for name in ("CONSUL_HTTP_TOKEN", "CONSUL_HTTP_SSL", "CONSUL_CACERT"):
         says(f"{name} is empty", consul, CONSUL_HTTP_ADDR=closed_address, **{name: ""})
+    for text in ("", " \n", "# a comment\n", "token"):
+        says(None if text == "token" else "CONSUL_HTTP_TOKEN_FILE is empty", consul, file=text,
+             CONSUL_HTTP_ADDR=closed_address, CONSUL_HTTP_TOKEN_FILE="file")
     refuses("CONSUL_HTTP_TOKEN_FILE", consul, CONSUL_HTTP_ADDR=closed_address, CONSUL_HTTP_TOKEN_FILE="missing")
 
 

@@ -384,12 +384,15 @@ def check_guests(cluster: Cluster) -> None:
     seed = cluster.start("seed", "--consul", "--build", "1.20.0", "--node-id-file", "seed-id")
     check("memberlist-debug-members", seed.address)
     address, writes = serve_catalog(cluster, token="stored-consul-token")
-    cluster.start("client", "--config", "services.toml", "--join", seed.address,
-                  CONSUL_HTTP_ADDR=address, CONSUL_HTTP_TOKEN_FILE="consul-token")
+    client = cluster.start("client", "--config", "services.toml", "--join", seed.address,
+                           CONSUL_HTTP_ADDR=address, CONSUL_HTTP_TOKEN_FILE="consul-token")
     wait_until(lambda: {"api:81", "cache:82", "former:80"} - set(writes))
     expect("only our former entry is removed", [name for name, entry in writes.items() if entry is None], ["former:80"])
     expect("the tags of services", [writes[name]["Tags"] for name in ("api:81", "cache:82")], [["all", "x,y"], ["all"]])
     expect("their metadata", [writes["cache:82"]["Meta"][key] for key in ("registered-by", "rule")], ["memberlist", "a=b"])
+    check_route(released, client, "POST /v1/maint/enable", service="api", reason="text")
+    check_route(released, client, "GET /v1/maint")
+    check_route(released, client, "POST /v1/maint/disable", service="api:81")
     released.finish()
 
 

@@ -19,6 +19,7 @@ constexpr std::size_t cell_bytes_max = 64;
 
 // Tags and the answers to a query are what the user has asked for, and the protocol limits them.
 std::size_t cell_bytes(const std::string& column) {
+    if (column == "note") return message_bytes_shown;  // a check's result follows its URL
     return column == "tags" || column == "answer" ? std::numeric_limits<std::uint16_t>::max()
                                                   : cell_bytes_max;
 }
@@ -65,7 +66,8 @@ void add_table(const Json& rows, std::vector<std::string>& lines) {
     for (const Json& row : rows) {
         tools::TextRow& line = cells.emplace_back();
         for (const auto& [name, value] : columns.items())
-            line.push_back(shown(row.value(name, Json("")), cell_bytes(name)));
+            line.push_back(shown(row.value(name, Json("")), cell_bytes(name),
+                                 name == "note" ? TextForm::sentence : TextForm::field));
     }
     for (std::string& line : tools::text_table(cells)) lines.push_back(std::move(line));
 }

@@ -11,9 +11,11 @@ namespace {
 
 std::vector<Command> all_subjects() {
     const std::pair<std::string_view, std::vector<Command>> subjects[] = {
-        {"Members", member_commands()}, {"Members", joining_commands()}, {"Messages", message_commands()},
-        {"Messages", query_commands()}, {"Tables", table_commands()},    {"Keys", key_commands()},
-        {"Serf", tag_commands()},       {"Serf", serf_commands()},       {"Diagnosis", diagnosis_commands()},
+        {"Members", member_commands()},   {"Members", joining_commands()},
+        {"Messages", message_commands()}, {"Messages", query_commands()},
+        {"Tables", table_commands()},     {"Keys", key_commands()},
+        {"Serf", tag_commands()},         {"Serf", serf_commands()},
+        {"Consul", service_commands()},   {"Diagnosis", diagnosis_commands()},
     };
     std::vector<Command> all;
     for (const auto& [topic, rows] : subjects) {

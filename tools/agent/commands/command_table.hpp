@@ -140,6 +140,7 @@ std::vector<Command> table_commands();
 std::vector<Command> key_commands();
 std::vector<Command> tag_commands();
 std::vector<Command> serf_commands();
+std::vector<Command> service_commands();
 std::vector<Command> diagnosis_commands();
 
 // The value of an argument; empty if it is absent.

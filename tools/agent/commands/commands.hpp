@@ -13,6 +13,7 @@
 
 namespace memberlist::agent {
 
+class AgentServices;
 class AgentTables;
 class EventFeed;
 class LogHistory;
@@ -43,7 +44,8 @@ struct Controlled {
     std::function<std::string()> why_no_topics = {};
     /// Answers `doctor`, see cluster_access.hpp. Null except on the control socket.
     std::function<Result<Json>()> cluster_access = {};
-    AgentTables* tables = nullptr;  ///< Null with --serf.
+    AgentTables* tables = nullptr;      ///< Null with --serf.
+    AgentServices* services = nullptr;  ///< With --service.
 };
 
 }  // namespace memberlist::agent

@@ -8,6 +8,7 @@
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "files/write_back.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 
@@ -78,15 +79,94 @@ Result<std::string> parse_service_meta(const std::string& text) {
     return text;
 }
 
+Result<serf::ConsulWeights> parse_weights(const std::string& text) {
+    const std::size_t comma = text.find(',');
+    const auto passing = parse_number_in({1, 65'535}, text.substr(0, comma));
+    const auto warning = parse_number_in({0, 65'535}, comma == text.npos ? "1" : text.substr(comma + 1));
+    if (!passing || !warning)
+        return must_be(
+            "[NAME:]PASSING[,WARNING], with the NAME of a --service, PASSING from 1 and both up to 65535",
+            text);
+    return serf::ConsulWeights{static_cast<std::uint16_t>(*passing), static_cast<std::uint16_t>(*warning)};
+}
+
+Result<void> use_failover(Options& to, const std::string& text) {
+    const std::map<std::string, serf::ConsulFailover> modes{{"verified", serf::ConsulFailover::verified},
+                                                            {"any", serf::ConsulFailover::any},
+                                                            {"off", serf::ConsulFailover::off}};
+    const auto found = modes.find(tools::in_lower_case(text));
+    if (found == modes.end()) return must_be("verified, any or off", text);
+    to.serf.consul.failover = found->second;
+    return {};
+}
+
+Result<void> use_pruning(Options& to, const std::string&) {
+    to.serf.consul.prunes = true;
+    return {};
+}
+
+// A value written as [NAME:]VALUE.
+struct ServiceValue {
+    std::string name;  // empty: it is for all services
+    std::string value;
+
+    bool is_for(const serf::ConsulService& service) const { return name.empty() || name == service.name; }
+};
+
+// Values may have colons, too, so only the name of a service counts as NAME.
+ServiceValue split_service_value(const std::vector<serf::ConsulService>& services, const std::string& text) {
+    for (const serf::ConsulService& service : services) {
+        if (text.starts_with(service.name + ':')) return {service.name, text.substr(service.name.size() + 1)};
+    }
+    return {"", text};
+}
+
 // Calls `use` for the services that `text` names before a colon, or else for all.
 template <class Use>
 void for_services(std::vector<serf::ConsulService>& services, const std::string& text, const Use& use) {
-    const auto is_named = [&](const serf::ConsulService& any) { return text.starts_with(any.name + ':'); };
-    const bool names_one = std::ranges::any_of(services, is_named);
+    const ServiceValue given = split_service_value(services, text);
     for (serf::ConsulService& service : services) {
-        if (!names_one || is_named(service))
-            use(service, text.substr(names_one ? service.name.size() + 1 : 0));
+        if (given.is_for(service)) use(service, given.value);
     }
+}
+
+// A service has only one address and one pair of weights. Its own replace those for all.
+Result<void> set_addresses_and_weights(ConsulOptions& options) {
+    const auto is_for_all = [&](const std::string& text) {
+        return split_service_value(options.services, text).name.empty();
+    };
+    std::ranges::stable_partition(options.service_addresses, is_for_all);
+    std::ranges::stable_partition(options.service_weights, is_for_all);
+    for (const std::string& text : options.service_addresses) {
+        for_services(options.services, text,
+                     [](auto& service, const std::string& host) { service.address = host; });
+        if (const auto checked = consul::check_services(options.services); !checked)
+            return Error{Errc::invalid_argument, "--service-address: " + checked.error().detail};
+    }
+    for (const std::string& text : options.service_weights) {
+        const auto weights = parse_weights(split_service_value(options.services, text).value);
+        if (!weights) return Error{Errc::invalid_argument, "--service-weights: " + weights.error().detail};
+        for_services(options.services, text,
+                     [&](auto& service, const std::string&) { service.weights = *weights; });
+    }
+    return {};
+}
+
+Result<void> add_service_check(ConsulOptions& options, const std::string& text) {
+    // A service may be called "http".
+    const ServiceValue given =
+        CheckUrl::parse(text) ? ServiceValue{"", text} : split_service_value(options.services, text);
+    const auto url = CheckUrl::parse(given.value);
+    if (!url && tools::in_lower_case(given.value) != "tcp")
+        return Error{Errc::invalid_argument,
+                     "--service-check: must be [NAME:]tcp or [NAME:]URL, with the NAME of a --service; " +
+                         url.error().detail};
+    for (std::size_t index = 0; index < options.services.size(); ++index) {
+        if (!given.is_for(options.services[index])) continue;
+        options.services[index].health = serf::ConsulHealth::critical;
+        options.checks.push_back({.service = index, .url = url ? std::optional(*url) : std::nullopt});
+    }
+    return {};
 }
 
 Result<void> complete_services(ConsulOptions& options) {
@@ -98,7 +178,11 @@ Result<void> complete_services(ConsulOptions& options) {
             service.meta[pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);
         });
     const auto checked = consul::check_services(options.services);
-    return checked ? checked : Error{Errc::invalid_argument, "--service: " + checked.error().detail};
+    if (!checked) return Error{Errc::invalid_argument, "--service: " + checked.error().detail};
+    for (const std::string& text : options.service_checks) {
+        if (auto added = add_service_check(options, text); !added) return added;
+    }
+    return set_addresses_and_weights(options);
 }
 
 template <class Value>
@@ -135,6 +219,28 @@ OptionRows consul_options() {
          "A tag of the service NAME, or of all services", {.needs = "--service"}},
         {"Consul", "--service-meta", takes_each("[NAME:]KEY=VALUE", parse_service_meta, adds_to(&ConsulOptions::service_meta)),
          "Metadata of the service NAME, or of all services", {.needs = "--service"}},
+        {"Consul", "--service-address",
+         takes_each("[NAME:]HOST", parse_path, adds_to(&ConsulOptions::service_addresses)),
+         "Address of the service NAME, or of all services, if it is not the node's", {.needs = "--service"}},
+        {"Consul", "--service-weights",
+         takes_each("[NAME:]PASSING[,WARNING]", parse_path, adds_to(&ConsulOptions::service_weights)),
+         "Weights in SRV records of the service NAME, or of all services, by its health. Each is 1 unless "
+         "it is given", {.needs = "--service"}},
+        {"Consul", "--service-check",
+         takes_each("[NAME:]CHECK", parse_path, adds_to(&ConsulOptions::service_checks)),
+         "Check the service NAME, or all services: tcp, or an http:// or https:// URL. tcp dials the "
+         "service's address and port. A URL is passing with a status of 2xx, and warning with 429. A "
+         "service begins as critical, and its worst check counts", {.needs = "--service"}},
+        {"Consul", "--service-check-interval",
+         takes("DURATION", tools::parse_duration, &ConsulOptions::check_interval),
+         "Pause between two runs of a check", {.needs = "--service-check"}},
+        {"Consul", "--service-prune", {"", use_pruning},
+         "Remove the services and checks that others have registered for this node. Those of a former "
+         "Consul agent would look healthy, although nobody checks them", {.needs = "--consul"}},
+        {"Consul", "--consul-failover", {"MODE", use_failover, "verified"},
+         "Which servers from gossip to ask if CONSUL_HTTP_ADDR fails: verified, any or off. With verified, "
+         "they get a token or password only over verified TLS. With any, a member that poses as a server "
+         "can get it", {.needs = "--consul"}},
     };
     // clang-format on
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "agent/options/check_url.hpp"
 #include "memberlist/result.hpp"
 #include "serf/consul.hpp"
 #include "serf/consul_services.hpp"
@@ -13,13 +14,27 @@ namespace memberlist::agent {
 
 struct Options;
 
+struct ServiceCheck {
+    std::size_t service = 0;           ///< An index into ConsulOptions::services.
+    std::optional<CheckUrl> url = {};  ///< Absent: a TCP check.
+};
+
 struct ConsulOptions {
     bool is_on = false;
     serf::ConsulClient client;
     std::string new_id_file;  ///< Where save_node_id() writes the new id; empty: it is not new.
     std::vector<serf::ConsulService> services;
-    std::vector<std::string> service_tags;  ///< As given; apply_consul() adds them to `services`.
-    std::vector<std::string> service_meta;  ///< Likewise.
+    std::vector<std::string> service_tags;       ///< As given; apply_consul() adds them to `services`.
+    std::vector<std::string> service_meta;       ///< Likewise.
+    std::vector<std::string> service_addresses;  ///< Likewise.
+    std::vector<std::string> service_weights;    ///< Likewise.
+    std::vector<std::string> service_checks;     ///< As given; apply_consul() makes `checks` of them.
+    std::vector<ServiceCheck> checks;
+    Duration check_interval = std::chrono::seconds(2);
+    bool prunes = false;
+    serf::ConsulFailover failover = serf::ConsulFailover::verified;
+
+    bool needs_api() const { return prunes || !services.empty(); }
 };
 
 // Sets the tags that Consul expects, and Consul's defaults. Error: `invalid_argument`.

@@ -60,9 +60,9 @@ template <class Owner>
 Owner& part_of(Options& options) {
     serf::Config& serf_config = options.serf;
     return std::get<Owner&>(std::tie(options, options.config, options.config.limits, options.http,
-                                     options.serf, serf_config, options.serf.consul.client,
-                                     options.transport_limits, options.route_options.tls,
-                                     options.table_limits));
+                                     options.serf, serf_config, options.serf.consul,
+                                     options.serf.consul.client, options.transport_limits,
+                                     options.route_options.tls, options.table_limits));
 }
 
 // `parse` turns the text into a Result, and `store(options, value)` keeps it.

@@ -234,10 +234,24 @@ bool is_set_but_empty(const std::string& variable) {
     return value != nullptr && trimmed(value).empty();
 }
 
+// A pipe is left alone, because it gives its content only once.
+bool names_empty_file(const char* variable) {
+    const char* const value = std::getenv(variable);
+    const std::string path(trimmed(value == nullptr ? "" : value));
+    std::error_code error;  // the registration says what is wrong
+    if (!std::filesystem::is_regular_file(path, error)) return false;
+    auto text = read_text_file(path);
+    if (text) blank_comments(*text);
+    return text && trimmed(*text).empty();
+}
+
 void note_empty_variables(Options& options) {
     if (is_set_but_empty("MEMBERLIST_ENCRYPT")) note_empty_key("--encrypt", "MEMBERLIST_ENCRYPT", options);
     if (is_set_but_empty("SERF_RPC_AUTH")) note_empty_key("--rpc-auth", "SERF_RPC_AUTH", options);
-    if (options.serf.consul.services.empty()) return;
+    if (!options.serf.consul.needs_api()) return;
+    if (names_empty_file("CONSUL_HTTP_TOKEN_FILE"))
+        options.sources.warnings.emplace_back(
+            "the file in CONSUL_HTTP_TOKEN_FILE is empty, so it gives no token");
     for (const std::string variable :
          {"CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_AUTH", "CONSUL_HTTP_SSL",
           "CONSUL_CACERT", "CONSUL_CAPATH", "CONSUL_CLIENT_CERT", "CONSUL_CLIENT_KEY"}) {

@@ -8,9 +8,11 @@
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_handlers.hpp"
 #include "agent/events/log_history.hpp"
+#include "agent/node/agent_services.hpp"
 #include "agent/node/consul_hints.hpp"
 #include "agent/node/consul_watch.hpp"
 #include "agent/node/reachability_answers.hpp"
+#include "agent/node/unsaved_keys.hpp"
 #include "agent/options/json_files.hpp"
 #include "agent/rpc/rpc_server.hpp"
 #include "agent/run/agent_node.hpp"
@@ -25,10 +27,15 @@ serf::Config serf_config(const Options& options) {
     const serf::Config& settings = options.serf;
     serf::Config config = settings;
     config.node = options.config;
-    if (!options.serf.keyring_file.empty())
+    if (!options.serf.keyring_file.empty()) {
         config.save_keys = [path = options.serf.keyring_file](const std::vector<Bytes>& keys) {
             return write_keyring_file(path, keys);
         };
+    } else if (options.config.keyring != nullptr) {
+        config.save_keys = UnsavedKeys(options.config.keyring->keys(),
+                                       options.keys_file.empty() ? "--encrypt" : "--keys-file",
+                                       Logger(options.config.log, LogLevel::warn, options.config.name));
+    }
     return config;
 }
 
@@ -85,13 +92,14 @@ public:
         config.on_event = [this](serf::Serf& serf, const serf::Event& event) { on_event(serf, event); };
         serf_ = serf::Serf::create(std::move(config));
         if (!serf_) return serf_.error();
-        if (auto registered = register_services(); !registered) return registered.error();
+        if (auto started = start_services(); !started) return started.error();
         Controlled node = process_.control(serf_->memberlist(), options_);
         node.serf = *serf_;
         node.tags_file = options_.serf.tags_file;
         node.is_in_consul = options_.serf.consul.is_on;
         node.handlers = [this] { return *handlers_.current(); };
         node.log = &log_;
+        if (!options_.serf.consul.services.empty()) node.services = services_.get();
         return node;
     }
 
@@ -128,7 +136,7 @@ public:
     }
 
     Result<void> leave() override {
-        services_.reset();
+        if (services_ != nullptr) services_->stop();
         return has_lost_name_ || has_left_ ? Result<void>() : serf_->leave();
     }
 
@@ -141,33 +149,22 @@ public:
         handlers_.wait_until_idle(end);
         if (const auto unhandled = handlers_.stop(); unhandled && !options_.serf.snapshot.empty())
             rewind_snapshot(options_.serf.snapshot, *unhandled);
+        if (services_ != nullptr) services_->stop();
         rpc_.reset();
         return has_lost_name_ ? ExitCode::failure : ExitCode::success;
     }
 
 private:
-    // Without --service, it only removes what an earlier run has left, if it can.
-    Result<void> register_services() {
-        const ConsulOptions& consul = options_.serf.consul;
-        const bool is_wanted = !consul.services.empty();
-        if (!consul.is_on || (!is_wanted && std::getenv("CONSUL_HTTP_ADDR") == nullptr)) return {};
-        auto registered =
-            serf::register_services(*serf_, consul.services, serf::ConsulApi::from_environment(),
-                                    is_wanted ? options_.config.log : nullptr);
-        if (registered) services_ = std::move(*registered);
-        if (registered && is_wanted) process_.readiness.require([this] { return why_unregistered(); });
-        if (registered || !is_wanted) return {};
-        if (serf_->memberlist().member_count() > 1) std::ignore = serf_->leave();
-        return Error{registered.error().code, "--service: " + registered.error().message()};
-    }
-
-    std::string why_unregistered() const {
-        const Result<void> status = services_->status();
-        if (status || services_->has_registered()) return {};
-        std::string names;
-        for (const serf::ConsulService& service : options_.serf.consul.services)
-            names.append(names.empty() ? "" : ", ").append(service.name);
-        return "Consul does not list all services yet (" + names + "): " + status.error().message();
+    Result<void> start_services() {
+        auto started = AgentServices::start(*serf_, options_.serf.consul, options_.config.log);
+        if (!started) {
+            if (serf_->memberlist().member_count() > 1) std::ignore = serf_->leave();
+            return started.error();
+        }
+        services_ = std::move(*started);
+        if (services_ != nullptr)
+            process_.readiness.require([this] { return services_->why_unregistered(); });
+        return {};
     }
 
     serf::Tags with_consul_tags(serf::Tags tags) const {
@@ -226,9 +223,9 @@ private:
     serf::Tags configured_tags_ = options_.serf.tags;
     std::atomic<bool> has_lost_name_{false};
     std::atomic<bool> has_left_{false};
+    std::unique_ptr<AgentServices> services_;  // the RPC's commands use them
     std::unique_ptr<RpcServer> rpc_;
     Result<serf::Serf> serf_ = Errc::shutting_down;
-    std::unique_ptr<serf::ConsulRegistration> services_;
 };
 
 }  // namespace

@@ -1,0 +1,142 @@
+#include "agent/node/agent_services.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "agent/node/service_checker.hpp"
+#include "agent/system/worker.hpp"
+#include "consul/api_calls.hpp"
+#include "consul/services.hpp"
+
+namespace memberlist::agent {
+
+// Without --service or --service-prune, it only removes what an earlier run has left, if it can.
+Result<std::unique_ptr<AgentServices>> AgentServices::start(const serf::Serf& node,
+                                                            const ConsulOptions& options,
+                                                            const LogSink& log) {
+    if (!options.is_on || (!options.needs_api() && std::getenv("CONSUL_HTTP_ADDR") == nullptr))
+        return std::unique_ptr<AgentServices>();
+    serf::ConsulApi api = serf::ConsulApi::from_environment();
+    api.failover = options.failover;
+    const auto register_all = options.prunes ? serf::register_and_prune_services : serf::register_services;
+    auto registration = register_all(node, options.services, api, options.needs_api() ? log : nullptr);
+    if (!registration && !options.needs_api()) return std::unique_ptr<AgentServices>();
+    if (!registration) {
+        const std::string option = options.services.empty() ? "--service-prune" : "--service";
+        return Error{registration.error().code, option + ": " + registration.error().message()};
+    }
+    const Node self = node.memberlist().local_node();
+    try {
+        return std::make_unique<AgentServices>(std::move(*registration), options, self.address.ip,
+                                               Logger(log, LogLevel::info, self.name));
+    } catch (const std::system_error& lack) {  // of threads
+        return Error{lack.code(), "--service-check: " + lack.code().message()};
+    }
+}
+
+AgentServices::AgentServices(std::unique_ptr<serf::ConsulRegistration> registration,
+                             const ConsulOptions& options, const IpAddress& advertised, Logger log)
+    : log_(std::move(log)), registration_(std::move(registration)) {
+    for (const serf::ConsulService& service : options.services)
+        services_.push_back({.name = service.name, .id = consul::id_of(service)});
+    const std::lock_guard lock(mutex_);  // no result counts before all checks are listed
+    for (const ServiceCheck& check : options.checks) {
+        const serf::ConsulService& service = options.services.at(check.service);
+        ServiceState& state = services_.at(check.service);
+        const auto checker = std::make_shared<ServiceChecker>(
+            service.address.empty() ? advertised.to_string() : service.address, service.port, check.url);
+        const std::size_t index = state.checks.size();
+        state.checks.push_back({serf::ConsulHealth::critical, "not checked yet"});
+        checkers_.push_back(start_worker(
+            [this, checker, &state, index, interval = options.check_interval](const std::stop_token& end) {
+                do {
+                    HealthReport result = checker->run(end);
+                    if (!end.stop_requested()) on_checked(state, index, std::move(result));
+                } while (pause_for(end, interval));
+            }));
+    }
+}
+
+std::vector<ServiceState> AgentServices::states() const {
+    const std::lock_guard lock(mutex_);
+    return services_;
+}
+
+std::string AgentServices::why_unregistered() const {
+    const std::shared_lock use(in_use_);
+    if (is_stopped_ || services_.empty()) return {};
+    const Result<void> status = registration_->status();
+    if (status || registration_->has_registered()) return {};
+    return "Consul does not list all services yet (" + names() + "): " + status.error().message();
+}
+
+Result<void> AgentServices::set_maintenance(const std::optional<std::string>& service,
+                                            const std::optional<std::string>& reason, Duration timeout) {
+    const std::shared_lock use(in_use_);
+    if (is_stopped_) return Errc::shutting_down;
+    const auto is_meant = [&](const ServiceState& any) {
+        return !service || service == any.name || service == any.id;
+    };
+    if (std::ranges::none_of(services_, is_meant))
+        return Error{
+            Errc::invalid_argument,
+            "this agent has no service " + consul::in_quotes(service.value_or("")) + ", only " + names()};
+    {
+        const std::lock_guard lock(mutex_);
+        for (ServiceState& state : services_) {
+            if (!is_meant(state)) continue;
+            const HealthReport before = state.report();
+            state.maintenance = reason;
+            publish(state, before);
+        }
+    }
+    return await_consul(timeout);
+}
+
+void AgentServices::stop() {
+    is_stopped_ = true;
+    const std::lock_guard use(in_use_);
+    checkers_.clear();
+    registration_.reset();
+}
+
+void AgentServices::on_checked(ServiceState& service, std::size_t check, HealthReport result) {
+    const std::lock_guard lock(mutex_);
+    const HealthReport before = service.report();
+    service.checks.at(check) = std::move(result);
+    publish(service, before);
+}
+
+// The caller holds `mutex_`, so that the registration gets the changes in their order.
+void AgentServices::publish(const ServiceState& service, const HealthReport& before) {
+    const HealthReport report = service.report();
+    if (report == before) return;
+    std::ignore = registration_->set_health(service.id, report.health, report.note);  // it has the id
+    const std::string health(consul::health_name(report.health));
+    const bool is_as_intended = service.maintenance || report.health == serf::ConsulHealth::passing;
+    const LogField fields[] = {{"service", service.id}, {"health", health}, {"note", report.note}};
+    log_.write(is_as_intended ? LogLevel::info : LogLevel::warn, "the service {service} is {health}: {note}",
+               fields);
+}
+
+// The registration's wait cannot be interrupted, so short ones keep stop() quick.
+Result<void> AgentServices::await_consul(Duration timeout) const {
+    constexpr Duration slice = std::chrono::milliseconds(100);
+    for (Duration left = timeout; !is_stopped_; left -= slice) {
+        const auto synced = registration_->wait_until_synced(std::min(left, slice));
+        if (synced) return {};
+        if (left <= slice)
+            return Error{Errc::timed_out,
+                         "Consul has not confirmed the change, and the agent keeps trying: " +
+                             synced.error().message()};
+    }
+    return Errc::shutting_down;
+}
+
+std::string AgentServices::names() const {
+    std::string all;
+    for (const ServiceState& service : services_) all.append(all.empty() ? "" : ", ").append(service.name);
+    return all;
+}
+
+}  // namespace memberlist::agent

@@ -1,0 +1,63 @@
+// AgentServices: the services of --service, with their registration, checks and maintenance.
+//
+// Each check has a thread, so that one that hangs delays no other. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+#include <shared_mutex>
+#include <thread>
+
+#include "agent/node/service_health.hpp"
+#include "agent/options/consul_options.hpp"
+#include "base/logger.hpp"
+
+namespace memberlist::agent {
+
+struct ServiceState {
+    std::string name;
+    std::string id;
+    std::optional<std::string> maintenance = {};  ///< Its reason, which may be empty.
+    std::vector<HealthReport> checks = {};        ///< The last result of each.
+
+    HealthReport report() const { return decide_health(maintenance, checks); }
+};
+
+class AgentServices {
+public:
+    // Returns null if there is nothing to register or remove. Errors: as for register_services().
+    static Result<std::unique_ptr<AgentServices>> start(const serf::Serf& node, const ConsulOptions& options,
+                                                        const LogSink& log);
+    // Starts the checks. `registration` has the services of `options`.
+    AgentServices(std::unique_ptr<serf::ConsulRegistration> registration, const ConsulOptions& options,
+                  const IpAddress& advertised, Logger log);
+
+    std::vector<ServiceState> states() const;
+    // Returns an empty text once Consul has listed all services.
+    std::string why_unregistered() const;
+    // Begins maintenance, or ends it if there is no `reason`, and waits until Consul has the
+    // result. `service` is a name or an id; without one, all are meant. Errors:
+    // - `invalid_argument`: there is no such service.
+    // - `timed_out`: the change holds, and is written later.
+    // - `shutting_down`
+    Result<void> set_maintenance(const std::optional<std::string>& service,
+                                 const std::optional<std::string>& reason, Duration timeout);
+    // Ends the checks and the registration. Call it before the node leaves.
+    void stop();
+
+private:
+    void on_checked(ServiceState& service, std::size_t check, HealthReport result);
+    void publish(const ServiceState& service, const HealthReport& before);
+    Result<void> await_consul(Duration timeout) const;
+    std::string names() const;
+
+    const Logger log_;
+    mutable std::shared_mutex in_use_;  // shared by public calls, so that stop() waits for them
+    std::atomic<bool> is_stopped_ = false;
+    std::unique_ptr<serf::ConsulRegistration> registration_;
+    mutable std::mutex mutex_;  // guards the maintenance and the checks in `services_`
+    std::vector<ServiceState> services_;
+    std::vector<std::jthread> checkers_;
+};
+
+}  // namespace memberlist::agent
