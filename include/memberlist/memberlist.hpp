@@ -281,7 +281,8 @@ public:
     // packet is repeated on a connection, except to Go nodes and releases up to 0.2. Errors besides
     // those of send():
     // - `invalid_argument`: `timeout` is not positive.
-    // - `limit_exceeded`: too many requests are open (Config::limits.open_calls).
+    // - `limit_exceeded`: too many requests are open (Config::limits.open_calls), or the member
+    //   is overloaded. The request was not handled.
     // - `unhandled_topic`: the member has no handler for requests on this topic.
     // - `unknown_node`: the member is leaving, and has not handled the request. Ask another.
     // - `remote_error`: the handler called TopicRequest::fail(), threw, or its reply was refused.

@@ -20,6 +20,7 @@
 //   memberlist.size.remote       sample   size of each encrypted stream message that we receive, in
 //                                         bytes
 //   memberlist.probeNode         sample   ms, a probe from its ping to its verdict
+//   memberlist.request_duration  sample   ms, a successful request until its reply; not in Go
 //   memberlist.pushPullNode      sample   ms, a push/pull that we began, from dialing to its end,
 //                                         successful or not
 //   memberlist.gossip            sample   ms, a round of gossip, including sending its packets and

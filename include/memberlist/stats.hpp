@@ -133,6 +133,13 @@ struct Stats {
     std::uint64_t requests_failed = 0;  ///< Those of them that ended without a reply.
     /// Those of them that were repeated on a connection, because no reply came soon.
     std::uint64_t requests_repeated = 0;
+    std::uint64_t requests_open = 0;  ///< Those of them that wait for their replies now.
+    /// Requests of others that wait for their handlers or for our answers now.
+    std::uint64_t requests_unanswered = 0;
+    /// Requests of others that were not handled, because this node was overloaded or leaving.
+    std::uint64_t requests_refused = 0;
+    /// Requests of others whose timeouts ended before we had answered.
+    std::uint64_t requests_expired = 0;
 
     /// The open tables. At most 256 are listed by name. Those that were opened beyond that number
     /// are added up in one entry with an empty name, which is caught up if all of them are.

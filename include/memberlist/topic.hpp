@@ -29,12 +29,14 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "memberlist/callback.hpp"
 #include "memberlist/node.hpp"
 #include "memberlist/result.hpp"
+#include "memberlist/time.hpp"
 
 namespace memberlist {
 
@@ -62,7 +64,8 @@ enum class SendMode : std::uint8_t {
     stream,
     /// As a packet if it fits into Config::udp_buffer_size, so that the network need not fragment
     /// it; otherwise over a stream. Small messages take the connection, too, during a burst, behind
-    /// messages that wait for it, and while requests in packets go unanswered.
+    /// messages that wait for it, while many requests are open, and while requests in packets go
+    /// unanswered.
     automatic,
 };
 
@@ -90,7 +93,8 @@ struct TopicMessage {
 
 /// Handles the messages of a topic. Takes `const TopicMessage&`, or `Memberlist&` and `const
 /// TopicMessage&` (callback.hpp). Called on the node's thread, like Config::on_event. May call the
-/// Memberlist. Must not throw.
+/// Memberlist. Must not throw. Messages wait for their handlers in a queue, so a message may be
+/// handled after the event of its sender's leave.
 using MessageHandler = NodeCallback<TopicMessage>;
 
 /// A received request. To answer later, keep a copy; it does not keep the node running. If
@@ -104,11 +108,17 @@ struct TopicRequest : TopicMessage {
     /// Answers with an error instead: the caller gets `remote_error`, with the first 512 bytes of
     /// `text` as its detail. Errors: `invalid_argument` after an answer, and `shutting_down`.
     Result<void> fail(std::string_view text) const { return failer(text); }
+    /// Returns how much longer the caller waits. At zero, an answer succeeds but is not sent.
+    /// Returns nullopt if the caller has not said: Go and releases up to 0.3 never do, and others
+    /// only once they have connected to us.
+    std::optional<Duration> time_left() const { return timer ? timer() : std::nullopt; }
 
     /// What reply() calls. A test of a handler may set it.
     std::function<Result<void>(BytesView)> replier;
     /// What fail() calls.
     std::function<Result<void>(std::string_view)> failer{};
+    /// What time_left() calls.
+    std::function<std::optional<Duration>()> timer{};
 };
 
 /// Handles the requests of a topic, under the rules for a MessageHandler. It may throw, however:

@@ -10,8 +10,8 @@ public:
     EndpointWire(RunningNode& node, endpoint::Endpoint& endpoint, TimePoint now, endpoint::Actions& out)
         : node_(node), endpoint_(endpoint), now_(now), out_(out) {}
 
-    void send_packet(const Node& to, BytesView message) override {
-        if (const auto sent = endpoint_.send_best_effort(now_, to, message, out_); !sent)
+    void send_packet(const Node& to, BytesView preface, BytesView message) override {
+        if (const auto sent = endpoint_.send_best_effort(now_, to, message, out_, preface); !sent)
             endpoint_.state().log.warn("a user message to {to} was dropped: {error}",
                                        {{"to", to.address}, {"error", sent.error()}});
     }
@@ -21,6 +21,13 @@ public:
         return single;
     }
     void cancel_single(OpId single) override { endpoint_.cancel(now_, single, out_); }
+    OpId ping_over_stream(const Node& to, Duration timeout) override {
+        const OpId ping = node_.reserve();
+        endpoint_.begin(now_, ping,
+                        endpoint::Ping{.to = to, .path = {.over_stream = true}, .ack_timeout = timeout},
+                        out_);
+        return ping;
+    }
 
     std::optional<StreamId> dial(const Node& to) override { return endpoint_.dial_kept(now_, to, out_); }
     void send_frame(StreamId connection, BytesView frame, bool may_compress) override {

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "messaging/topic_envelope.hpp"
+#include "api/table_topics.hpp"
 
 namespace memberlist::api {
 
@@ -43,7 +43,7 @@ public:
         for (const std::string_view wanted : {topic, std::string_view()}) {
             const auto handler = handlers_.find(wanted);
             if (handler != handlers_.end()) return handler->second;
-            if (messaging::is_of_table(topic)) break;
+            if (is_of_table(topic)) break;
         }
         return nullptr;
     }

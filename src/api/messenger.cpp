@@ -12,8 +12,8 @@
 namespace memberlist::api {
 
 using messaging::CallPart;
+using messaging::Kind;
 using messaging::Outgoing;
-using messaging::Route;
 
 namespace {
 
@@ -36,6 +36,7 @@ Messenger::Messenger(RunningNode& node, const Config& config, const frame::Frame
       stream_bytes_max_(frames.limits.user_message_bytes),
       uses_topics_(config.topics),
       requires_node_names_(config.require_node_names),
+      clock_(config.clock),
       context_(config, hash_key, *this, std::move(telemetry)),
       core_(context_, gossip_bytes_max()) {
     for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
@@ -44,7 +45,7 @@ Messenger::Messenger(RunningNode& node, const Config& config, const frame::Frame
 
 void Messenger::set_handler(std::string topic, MessageHandler handler) {
     // A handler of all messages may belong to a node that only watches a cluster of Go nodes.
-    if (handler && !topic.empty() && !messaging::is_of_table(topic)) core_.broadcasts().numbers().note_use();
+    if (handler && !topic.empty() && !is_of_table(topic)) core_.broadcasts().numbers().note_use();
     message_handlers_.set(std::move(topic), std::move(handler));
 }
 
@@ -75,15 +76,28 @@ Result<Outgoing> Messenger::prepare(const Draft& draft) {
     if (!member && draft.former_member == nullptr)
         return Error{Errc::unknown_node, "no member is called '" + std::string(draft.member) + "'"};
     const std::size_t bytes = topic_overhead(*envelope) + draft.payload.size();
-    Outgoing message{member ? member->to_node() : *draft.former_member, {}, Route::stream};
-    if (draft.mode == SendMode::packet) message.route = Route::packet;
-    if (draft.mode == SendMode::automatic && bytes <= budget_.packet_payload_bytes_max())
-        message.route = Route::packet_unless_busy;
+    Outgoing message{.to = member ? member->to_node() : *draft.former_member,
+                     .message = {},
+                     .mode = draft.mode,
+                     .traffic = traffic_of(draft.topic)};
+    if (draft.part.role != CallPart::none)
+        message.kind = draft.part.is_answer() ? Kind::answer : Kind::request;
+    fit_to_packet(message, bytes);
     if (auto admitted = admit(message, bytes); !admitted) return admitted.error();
     if (draft.timeout != no_timeout)
         message.deadline = node_.engine().now() + std::min(draft.timeout, longest_timer);
     message.message = encode_topic_envelope(*envelope);
     return message;
+}
+
+// A preface must not be the reason that the network fragments a packet.
+void Messenger::fit_to_packet(Outgoing& message, std::size_t bytes) const {
+    const std::size_t usual = budget_.packet_payload_bytes_max();
+    if (message.mode == SendMode::automatic && bytes > usual) message.mode = SendMode::stream;
+    if (message.mode == SendMode::stream || !message.takes_preface()) return;
+    const std::size_t room = bytes <= usual ? usual : budget_.datagram_payload_bytes_max();
+    message.lacks_room_for_preface =
+        bytes + messaging::preface_overhead(context_.name, message.to.name) > room;
 }
 
 // Checks the size, and takes the message's share of its quota.
@@ -108,7 +122,7 @@ void Messenger::post(Outgoing message) {
 }
 
 Result<void> Messenger::send_best_effort(const Node& to, BytesView payload) {
-    Outgoing message{to, {}, Route::packet};
+    Outgoing message{to, {}, SendMode::packet, Kind::datagram};
     if (auto admitted = admit(message, payload.size()); !admitted) return admitted;
     if (auto named = endpoint::check_node_name(requires_node_names_, to.name); !named) return named;
     message.message = to_bytes(payload);
@@ -124,7 +138,7 @@ OpId Messenger::start(OpId id, Result<Outgoing> message, Done done) {
         Outgoing& outgoing = **shared;
         outgoing.operation = id;
         const TimePoint now = engine().now();
-        if (messaging::is_of_call(outgoing.message)) return core_.request(now, std::move(outgoing));
+        if (outgoing.kind == Kind::request) return core_.request(now, std::move(outgoing));
         core_.send(now, std::move(outgoing));
         return {};
     });
@@ -186,11 +200,14 @@ void Messenger::wake() try {
 }
 
 void Messenger::take_turn() try {
+    // The answer of one slow handler must not wait for the next.
+    if (is_behind_ && core_.outbox().next_deadline() == TimePoint::min()) flush();
     TimePoint now = engine().now();
     const TimePoint end = now + turn_time;
     int handled = 0;
     for (; handled < handlers_per_turn && now < end && core_.deliver_next(now); ++handled)
         now = engine().now();
+    is_behind_ = now >= end;
     if (handled > 0) node_.wake_gossip_if_needed();
     core_.advance(now);
     flush();
@@ -232,7 +249,7 @@ void Messenger::on_kept(endpoint::KeptReport& report) {
         core_.inbox().on_closed(report.id);
         core_.outbox().on_closed(now, report.id, report.end);
     } else if (report.is_accepted) {
-        core_.inbox().on_frame(now, report.id, report.from, std::move(report.message));
+        core_.inbox().on_frame(now, report.id, report.from, report.message);
     } else {
         core_.outbox().on_frame(now, report.id, report.message);
     }
@@ -241,7 +258,7 @@ void Messenger::on_kept(endpoint::KeptReport& report) {
 
 void Messenger::on_finish(const endpoint::Finish& finish) {
     if (finish.operation == timer_) timer_due_ = TimePoint::max();
-    core_.outbox().on_written(finish.operation, finish.error);
+    core_.outbox().on_single_over(engine().now(), finish.operation, finish.error);
     wake();
 }
 
@@ -271,12 +288,13 @@ bool Messenger::handle_message(const TopicMessage& message) {
 }
 
 // The text of an exception stays in our log, because it may hold more than the caller should see.
-bool Messenger::handle_request(TopicMessage request, messaging::RequestId id, SendMode reply_mode) {
+bool Messenger::handle_request(TopicMessage request, const messaging::RequestTerms& terms) {
     const auto handler = request_handlers_.find(request.topic);
     if (handler == nullptr) return false;
-    const auto open = std::make_shared<OpenRequest>(node_.weak_from_this(), request, id, reply_mode);
+    const auto open = std::make_shared<OpenRequest>(node_.weak_from_this(), request, terms);
     const TopicRequest handed{std::move(request), std::bind_front(&OpenRequest::reply, open),
-                              std::bind_front(&OpenRequest::fail, open)};
+                              std::bind_front(&OpenRequest::fail, open),
+                              std::bind_front(&OpenRequest::time_left, open)};
     const auto on_exception = [&](std::string_view what) {
         std::ignore = open->fail("the handler threw an exception");
         context_.log.write(LogLevel::error, "the handler of requests on {topic} threw: {error}",

@@ -84,13 +84,23 @@ private:
     std::optional<core::CompactNode> find_member(std::string_view name) const override;
     std::size_t member_count() const override;
     bool has_left() const override;
+    std::chrono::system_clock::time_point time_of_day() const override {
+        return clock_ != nullptr ? clock_->time_of_day() : std::chrono::system_clock::now();
+    }
+    messaging::Traffic traffic_of(std::string_view topic) const override {
+        return is_of_table(topic) ? messaging::Traffic::background : messaging::Traffic::application;
+    }
+    bool handles_requests(std::string_view topic) const override {
+        return request_handlers_.find(topic) != nullptr;
+    }
     bool handle_message(const TopicMessage& message) override;
-    bool handle_request(TopicMessage request, messaging::RequestId id, SendMode reply_mode) override;
+    bool handle_request(TopicMessage request, const messaging::RequestTerms& terms) override;
     bool watches_restarts() const override { return restart_handlers_.find({}) != nullptr; }
     void on_restart(std::string_view member) override;
     void finish(OpId operation, Error error, Bytes reply) override;
 
     Result<messaging::TopicEnvelope> envelope_for(std::string_view topic, BytesView payload);
+    void fit_to_packet(messaging::Outgoing& message, std::size_t bytes) const;
     Result<void> admit(messaging::Outgoing& message, std::size_t bytes) const;
     net::Engine& engine();
     void take_turn();
@@ -101,6 +111,7 @@ private:
     const std::size_t stream_bytes_max_;
     const bool uses_topics_;
     const bool requires_node_names_;
+    const std::shared_ptr<Clock> clock_;  // before `context_`, which asks for the time of day
     messaging::Context context_;
     messaging::Messaging core_;
     HandlerTable<MessageHandler> message_handlers_;
@@ -109,7 +120,8 @@ private:
     // Shared with tasks, which the engine may hold for longer than this object lives.
     const std::shared_ptr<std::atomic<std::uint64_t>> never_queued_ =
         std::make_shared<std::atomic<std::uint64_t>>(0);
-    bool has_turn_ = false;  // one is posted or running
+    bool has_turn_ = false;   // one is posted or running
+    bool is_behind_ = false;  // the handlers have used up the last one
     OpId timer_{};
     TimePoint timer_due_ = TimePoint::max();
 };

@@ -1,5 +1,6 @@
 #include "api/open_request.hpp"
 
+#include <algorithm>
 #include <new>
 #include <tuple>
 
@@ -40,6 +41,12 @@ Result<void> OpenRequest::reply(BytesView answer) {
         messenger.core().responder().answer(now, id, std::move(reply));
     });
     return {};
+}
+
+std::optional<Duration> OpenRequest::time_left() const {
+    if (!deadline_) return std::nullopt;
+    const auto node = node_.lock();
+    return node == nullptr ? Duration::zero() : std::max(*deadline_ - node->engine().now(), Duration::zero());
 }
 
 void OpenRequest::on_reply_refused(RunningNode& node, const Error& why) {

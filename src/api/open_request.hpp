@@ -14,9 +14,14 @@ class RunningNode;
 
 class OpenRequest : public std::enable_shared_from_this<OpenRequest> {
 public:
-    OpenRequest(std::weak_ptr<RunningNode> node, const TopicMessage& request, messaging::RequestId id,
-                SendMode mode)
-        : node_(std::move(node)), sender_(request.sender), topic_(request.topic), id_(id), mode_(mode) {}
+    OpenRequest(std::weak_ptr<RunningNode> node, const TopicMessage& request,
+                const messaging::RequestTerms& terms)
+        : node_(std::move(node)),
+          sender_(request.sender),
+          topic_(request.topic),
+          id_(terms.id),
+          mode_(terms.reply_mode),
+          deadline_(terms.deadline) {}
     ~OpenRequest();
     OpenRequest(const OpenRequest&) = delete;
     OpenRequest& operator=(const OpenRequest&) = delete;
@@ -24,6 +29,7 @@ public:
     // See TopicRequest.
     Result<void> reply(BytesView answer);
     Result<void> fail(std::string_view text) { return end(messaging::Verdict::failed, text); }
+    std::optional<Duration> time_left() const;
 
 private:
     Result<void> end(messaging::Verdict verdict, std::string_view text);
@@ -35,6 +41,7 @@ private:
     const std::string topic_;
     const messaging::RequestId id_;
     const SendMode mode_;
+    const std::optional<TimePoint> deadline_;
     std::atomic<bool> is_answered_{false};
     std::atomic<const char*> refusal_{nullptr};  // why the last reply was not sent
 };

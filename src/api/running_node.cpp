@@ -264,12 +264,13 @@ bool RunningNode::offer_to_relay(TimePoint now, BytesView message) {
 // Streams receive the event before the callback, so their readers need not wait for it.
 void RunningNode::on_event(Event event, const core::MemberTable& members) {
     if (auto* message = std::get_if<UserMessage>(&event)) {
-        counters_.count<&Stats::user_messages_received>();
         if (uses_topics_ && messaging::has_topic_envelope(message->payload)) {
-            messenger_.core().receiver().on_message(engine_->now(), *message);
+            if (!messenger_.core().receiver().on_user_message(engine_->now(), *message)) return;
+            counters_.count<&Stats::user_messages_received>();
             messenger_.wake();
             return wake_gossip_if_needed();
         }
+        counters_.count<&Stats::user_messages_received>();
     }
     EventRecord record{++last_event_, std::move(event)};
     view_.apply(record, members);  // which counts it

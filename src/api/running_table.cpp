@@ -6,9 +6,7 @@
 
 namespace memberlist::api {
 
-std::string topic_of_table(std::string_view name) {
-    return std::string(messaging::table_prefix).append(name);
-}
+std::string topic_of_table(std::string_view name) { return std::string(table_prefix).append(name); }
 
 RunningTable::RunningTable(RunningNode& node, std::string_view name, std::string_view label,
                            tables::Context context, Result<void> status)

@@ -115,6 +115,14 @@ inline constexpr CounterRow counter_rows[] = {
      "Requests that were sent and ended without a reply."},
     {&Stats::requests_repeated, "requests_repeated", "memberlist.requests_repeated",
      "Requests repeated on a connection, because their packet was not answered soon."},
+    {&Stats::requests_open, "requests_open", "memberlist.requests_open",
+     "Our requests that wait for their replies.", CounterRow::polled_gauge},
+    {&Stats::requests_unanswered, "requests_unanswered", "memberlist.requests_unanswered",
+     "Received requests that wait for their handlers or for our answers.", CounterRow::polled_gauge},
+    {&Stats::requests_refused, "requests_refused", "memberlist.requests_refused",
+     "Received requests that were refused, because this node was overloaded or leaving."},
+    {&Stats::requests_expired, "requests_expired", "memberlist.requests_expired",
+     "Received requests whose callers stopped waiting before we had answered."},
 };
 
 // The index of a field's row, and its metric. A field without a row does not compile.

@@ -42,7 +42,7 @@ public:
         values_[row_of<field>].store(value, std::memory_order_relaxed);
         if constexpr (counter_rows[row_of<field>].kind == CounterRow::counter) {
             metrics_.count(metric_of<field>, value - before);
-        } else {
+        } else if constexpr (counter_rows[row_of<field>].kind != CounterRow::polled_gauge) {
             metrics_.gauge(metric_of<field>, static_cast<double>(value));
         }
     }

@@ -275,13 +275,15 @@ void Swim::update(TimePoint now, OpId operation, Effects& out) {
     waits_.finish_broadcasts(out);
 }
 
-void Swim::ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out) {
-    pings_.start_ping(now, operation, target, path, out);
+void Swim::ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out,
+                std::optional<Duration> ack_timeout) {
+    pings_.start_ping(now, operation, target, path, out, ack_timeout);
 }
 
-void Swim::send_user_message(const Node& to, BytesView payload, Effects& out) {
+void Swim::send_user_message(const Node& to, BytesView payload, Effects& out, BytesView preface) {
     context_.counters.count<&Stats::user_messages_sent>();
     out.begin_packet(to.address, understands_crc(to.versions));
+    if (!preface.empty()) out.add_message(wire::UserData{preface});
     out.add_message(wire::UserData{payload});
 }
 

@@ -97,7 +97,8 @@ public:
     // known.
     bool remove_failed_node(TimePoint now, std::string_view name, Effects& out);
     void update(TimePoint now, OpId operation, Effects& out);
-    void ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
+    void ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out,
+              std::optional<Duration> ack_timeout = {});
     void introduce(TimePoint now, OpId operation, const Node& target, Effects& out) {
         pings_.start_introduction(now, operation, target, out);
     }
@@ -107,8 +108,9 @@ public:
     }
     // Pings the member, so that it can come to count as one that has answered.
     void verify(TimePoint now, MemberId id, Effects& out) { pings_.verify_by_packet(now, id, out); }
-    // Sends a user message in a packet of its own, without gossip (Go: SendBestEffort).
-    void send_user_message(const Node& to, BytesView payload, Effects& out);
+    // Sends a user message in a packet of its own, without gossip (Go: SendBestEffort). A `preface`
+    // that is not empty goes before it, as another user message.
+    void send_user_message(const Node& to, BytesView payload, Effects& out, BytesView preface = {});
     // Ignores an operation that is over or unknown.
     void cancel(OpId operation, std::error_code error, Effects& out);
     void cancel_all(std::error_code error, Effects& out);

@@ -125,13 +125,14 @@ void Endpoint::on_transport_drop(const SocketAddress& peer, const Error& why) {
     swim_.peer_log().say(LogLevel::warn, "transport: {peer}: {error}", {{"peer", peer}, {"error", why}});
 }
 
-Result<void> Endpoint::send_best_effort(TimePoint now, const Node& to, BytesView payload, Actions& out) {
+Result<void> Endpoint::send_best_effort(TimePoint now, const Node& to, BytesView payload, Actions& out,
+                                        BytesView preface) {
     if (auto named = check_node_name(config_.require_node_names, to.name); !named) return named;
     if (auto fits = budget_.check_datagram_payload(payload.size()); !fits) {
         swim_.peer_log().count(Errc::message_too_large);
         return fits;
     }
-    swim_.send_user_message(to, payload, effects_);
+    swim_.send_user_message(to, payload, effects_, preface);
     complete_step(now, out);
     return {};
 }

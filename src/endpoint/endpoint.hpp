@@ -104,8 +104,9 @@ public:
 
     // Sends a user message in a datagram; nothing tells whether it arrives. `message_too_large`: no
     // datagram can hold it. That is counted, since the caller may have been told that it fits
-    // before a key was installed.
-    Result<void> send_best_effort(TimePoint now, const Node& to, BytesView payload, Actions& out);
+    // before a key was installed. `preface`: see Swim::send_user_message().
+    Result<void> send_best_effort(TimePoint now, const Node& to, BytesView payload, Actions& out,
+                                  BytesView preface = {});
 
     // Dials a KeptStream. nullopt: too many streams are open.
     std::optional<StreamId> dial_kept(TimePoint now, const Node& to, Actions& out);

@@ -79,7 +79,7 @@ Result<void> Ping::start(OperationContext& context, OpId id) const {
     if (introduces_us) {
         context.swim.introduce(context.now, id, to, context.effects);
     } else {
-        context.swim.ping(context.now, id, to, path, context.effects);
+        context.swim.ping(context.now, id, to, path, context.effects, ack_timeout);
     }
     return {};
 }

@@ -90,7 +90,8 @@ struct Ping {
     Node to;
     Duration timeout{};
     PingPath path{};
-    bool introduces_us = false;  ///< Sends our alive message, too. Ignores `path`.
+    bool introduces_us = false;             ///< Sends our alive message, too. Ignores `path`.
+    std::optional<Duration> ack_timeout{};  ///< In place of the probe timeout.
 
     Result<void> start(OperationContext& context, OpId id) const;
 };

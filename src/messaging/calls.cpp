@@ -19,8 +19,10 @@ Error error_of(Verdict verdict, const std::string& member, BytesView text = {}) 
             return about_member(Errc::no_response, member, " has restarted, or has forgotten the request");
         case Verdict::dropped:
             return about_member(Errc::no_response, member, " has dropped the request without an answer");
-        case Verdict::accepted:
-        case Verdict::failed: break;
+        case Verdict::overloaded:
+            return about_member(Errc::limit_exceeded, member,
+                                " is overloaded, and has not handled the request");
+        default: break;  // later releases may know more verdicts
     }
     return {Errc::remote_error, render_text(as_text(text), failure_text_bytes_max, TextForm::printable)};
 }
@@ -41,6 +43,7 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
     const OpId operation = request.operation;
     Call fresh{.member = request.to,
                .topic = std::string(decode_topic_envelope(request.message).value().topic),
+               .traffic = request.traffic,
                .number = context_.next_token() << 1,  // see understands_verdicts()
                .started = now,
                .deadline = request.deadline};
@@ -48,10 +51,12 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
     if (request.may_be_packet()) fresh.request = request.message;
     std::size_t& count = count_by_member_[request.to.name];
     Call& call = open_.emplace(operation, std::move(fresh)).first->second;
-    if (++count > in_packets_max && request.route == Route::packet_unless_busy)
-        request.route = Route::connection_first;
-    if (!is_of_table(call.topic)) context_.counters.count<&Stats::requests>();
+    if (++count > unbatched_max) request.pressure = count > in_packets_max ? Pressure::high : Pressure::some;
     try {
+        if (call.traffic == Traffic::application) {
+            context_.counters.set<&Stats::requests_open>(++of_application_);
+            context_.counters.count<&Stats::requests>();
+        }
         by_number_.emplace(call.number, operation);
         schedule(operation, call, now + std::min(context_.probe_timeout * 2 / 5, (call.deadline - now) / 3));
         call.ticket = outbox_.add(now, std::move(request));
@@ -68,7 +73,10 @@ bool Calls::end(OpId operation, Error error, Bytes reply) {
     by_number_.erase(call.number);
     timers_.cancel(call.timer);
     if (--count_by_member_.at(call.member.name) == 0) count_by_member_.erase(call.member.name);
-    if (error.code && !is_of_table(call.topic)) context_.counters.count<&Stats::requests_failed>();
+    if (call.traffic == Traffic::application) {
+        context_.counters.set<&Stats::requests_open>(--of_application_);
+        if (error.code) context_.counters.count<&Stats::requests_failed>();
+    }
     context_.host.finish(operation, std::move(error), std::move(reply));
     if (call.ticket != 0) outbox_.withdraw(call.member.name, call.ticket, Errc::operation_canceled);
     return true;
@@ -78,10 +86,10 @@ void Calls::end_all(const Error& why) {
     while (!open_.empty()) end(open_.begin()->first, why);
 }
 
-void Calls::end_those_of_tables() {
+void Calls::end_background() {
     for (auto next = open_.begin(); next != open_.end();) {
         const auto& [operation, call] = *next++;
-        if (is_of_table(call.topic)) end(operation, Errc::shutting_down);
+        if (call.traffic == Traffic::background) end(operation, Errc::shutting_down);
     }
 }
 
@@ -96,19 +104,21 @@ void Calls::on_outcome(const Outcome& outcome) {
     if (outcome.verdict != Verdict::accepted) {
         end(outcome.operation, error_of(outcome.verdict, call.member.name));
     } else if (outcome.error.code && !call.is_repeated) {
-        if (!is_of_table(call.topic)) context_.counters.count<&Stats::posts_failed>();
-        // The caller of a small request does not expect the errors of a stream.
+        if (call.traffic == Traffic::application) context_.counters.count<&Stats::posts_failed>();
+        // The caller of a small request does not expect the errors of a stream, and to any caller,
+        // `limit_exceeded` means that the request was not handled.
         const std::error_code& code = outcome.error.code;
-        const bool is_small =
-            !call.request.empty() && (code.category() != error_category() || code == Errc::stream_closed);
-        end(outcome.operation, is_small ? about_member(Errc::no_response, call.member.name,
-                                                       " was not reached: " + outcome.error.message())
-                                        : outcome.error);
+        const bool is_of_stream = code.category() != error_category() || code == Errc::stream_closed;
+        const bool would_mislead = (is_of_stream && !call.request.empty()) ||
+                                   (code == Errc::limit_exceeded && outcome.stage != Stage::unsent);
+        end(outcome.operation, would_mislead ? about_member(Errc::no_response, call.member.name,
+                                                            " was not reached: " + outcome.error.message())
+                                             : outcome.error);
     }
 }
 
 // An answer that comes late or twice is no fault.
-void Calls::on_answer(CallPart part, TopicMessage answer) {
+void Calls::on_answer(TimePoint now, CallPart part, TopicMessage answer) {
     const auto found = by_number_.find(part.call);
     if (found == by_number_.end()) return;
     const OpId operation = found->second;
@@ -120,6 +130,8 @@ void Calls::on_answer(CallPart part, TopicMessage answer) {
         const auto verdict = payload.empty() ? Verdict::no_handler : static_cast<Verdict>(payload.front());
         if (!payload.empty()) payload.erase(payload.begin());
         error = error_of(verdict, call.member.name, payload);
+    } else if (call.traffic == Traffic::application) {
+        context_.telemetry.metrics.sample("memberlist.request_duration", now - call.started);
     }
     end(operation, std::move(error), std::move(payload));
 }
@@ -178,7 +190,10 @@ void Calls::check(TimePoint now, OpId operation, Call& call) {
     call.is_repeated = true;
     call.ticket = outbox_.add(now, {.to = call.member,
                                     .message = call.request,
-                                    .route = Route::repeat,
+                                    .mode = SendMode::stream,
+                                    .kind = Kind::repeat,
+                                    .traffic = call.traffic,
+                                    .deadline = call.deadline,
                                     .operation = operation,
                                     .first_sent = call.started});
 }

@@ -14,7 +14,8 @@ namespace memberlist::messaging {
 
 class Calls {
 public:
-    // With more open calls to a member, further ones take the connection.
+    // With more open calls to a member, there is some Pressure, and then a high one.
+    static constexpr std::size_t unbatched_max = 8;
     static constexpr std::size_t in_packets_max = 64;
 
     // Both outlive this object.
@@ -26,10 +27,11 @@ public:
     // Returns false if the operation is not an open call.
     bool end(OpId operation, Error error, Bytes reply = {});
     void end_all(const Error& why);
-    void end_those_of_tables();
+    void end_background();
 
     void on_outcome(const Outcome& outcome);
-    void on_answer(CallPart part, TopicMessage answer);
+    bool awaits(CallPart part) const { return by_number_.contains(part.call); }
+    void on_answer(TimePoint now, CallPart part, TopicMessage answer);
     void on_gone(TimePoint now, const std::string& member, bool has_left);
     void on_new_run(const std::string& member, std::uint64_t run);
     void on_deadline(TimePoint now);
@@ -40,6 +42,7 @@ private:
     struct Call {
         Node member;
         std::string topic;
+        Traffic traffic = Traffic::application;
         std::uint64_t number = 0;
         TimePoint started;
         TimePoint deadline;
@@ -60,6 +63,7 @@ private:
     std::map<OpId, Call> open_;
     std::unordered_map<std::uint64_t, OpId> by_number_;
     std::map<std::string, std::size_t> count_by_member_;
+    std::size_t of_application_ = 0;  // among `open_`
     DeadlineIndex<OpId> timers_;
 };
 

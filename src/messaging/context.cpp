@@ -13,11 +13,10 @@ Context::Context(const Config& config, const HashKey& key, Host& node, Telemetry
       probe_timeout(config.probe_timeout),
       hash_key(key),
       host(node),
-      telemetry(std::move(sinks)),
-      clock_(config.clock) {}
+      telemetry(std::move(sinks)) {}
 
 std::uint64_t Context::time_of_day() const {
-    const auto time = clock_ != nullptr ? clock_->time_of_day() : std::chrono::system_clock::now();
+    const auto time = host.time_of_day();
     return static_cast<std::uint64_t>(
         std::max<std::int64_t>(1, time.time_since_epoch() / std::chrono::microseconds(1)));
 }
@@ -31,6 +30,11 @@ void Context::drop(const Error& error, const SocketAddress& from) {
     telemetry.metrics.count("memberlist.drops", {"reason", errc_name(reason)});
     const std::lock_guard lock(drops_mutex_);
     drops_.count(reason);
+}
+
+// Background traffic goes to members that may not take part in it.
+void Context::drop_unhandled(const std::string& topic, const SocketAddress& from) {
+    if (host.traffic_of(topic) == Traffic::application) drop({Errc::unhandled_topic, topic}, from);
 }
 
 DropCounters Context::drops() const {

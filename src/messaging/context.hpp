@@ -12,6 +12,7 @@
 #include "base/log_limit.hpp"
 #include "base/telemetry.hpp"
 #include "memberlist/config.hpp"
+#include "messaging/frames.hpp"
 #include "messaging/host.hpp"
 #include "messaging/quota.hpp"
 
@@ -27,9 +28,12 @@ public:
     std::uint64_t hash(std::string_view text) const { return siphash::hash<1, 3>(secret_, text); }
     // Returns a new number that only who has seen it can know. Never 0.
     std::uint64_t next_token();
+    // Tells this run of the node from all others.
+    std::uint64_t run() const { return run_; }
 
     // Counts a received message that is not handled.
     void drop(const Error& error, const SocketAddress& from);
+    void drop_unhandled(const std::string& topic, const SocketAddress& from);
     DropCounters drops() const;
 
     const std::string name;
@@ -50,10 +54,10 @@ public:
         {.messages = std::max<std::size_t>(limits.broadcasts, 1'024), .bytes = 2 << 20}};
 
 private:
-    const std::shared_ptr<Clock> clock_;
     // Differs from run to run, even with a Config::random_seed.
     const HashKey secret_{siphash::hash<1, 3>(hash_key, name), time_of_day()};
     std::uint64_t tokens_ = 0;
+    const std::uint64_t run_ = extended_run(next_token());
     mutable std::mutex drops_mutex_;
     DropCounters drops_;
 };

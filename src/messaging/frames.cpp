@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "messaging/topic_envelope.hpp"
 #include "wire/big_endian.hpp"
 
 namespace memberlist::messaging {
@@ -11,6 +12,11 @@ namespace {
 constexpr std::size_t frame_head_bytes = 16;
 constexpr std::size_t batch_head_bytes = frame_head_bytes + 8;
 constexpr std::size_t record_head_bytes = 20;
+constexpr std::size_t extension_bytes = 16;
+constexpr std::uint64_t message_bytes_max = 20 << 20;
+// The last 24 bits of an extended run: "ML2". The runs of release 0.3 are odd.
+constexpr std::uint64_t run_mark = 0x4d4c32;
+constexpr std::uint64_t run_mark_mask = 0xffffff;
 constexpr std::int64_t no_age = std::numeric_limits<std::int64_t>::min();
 constexpr Duration age_max = std::chrono::hours(2 * 365 * 24);
 
@@ -24,7 +30,36 @@ Bytes begin_frame(std::uint64_t first, std::uint64_t second, std::size_t more_by
 
 Tokens read_tokens(BytesView frame) { return {wire::read_u64(frame), wire::read_u64(frame.subspan(8))}; }
 
+// Returns false if `rest` does not begin with a record.
+bool take_record(BytesView& rest, Dialect dialect, Record& record) {
+    const std::size_t fixed_bytes = record_head_bytes + (dialect == Dialect::extended ? extension_bytes : 0);
+    if (rest.size() < fixed_bytes) return false;
+    record.number = wire::read_u64(rest);
+    if (const Duration age(static_cast<std::int64_t>(wire::read_u64(rest.subspan(8))));
+        age.count() != no_age) {
+        if (std::chrono::abs(age) > age_max) return false;
+        record.age = age;
+    }
+    const std::size_t bytes = wire::read_u32(rest.subspan(16));
+    if (dialect == Dialect::extended) {
+        if (!read_time_left(rest.subspan(20), record.time_left)) return false;
+        record.bytes_before = wire::read_u32(rest.subspan(28));
+        record.bytes_after = wire::read_u32(rest.subspan(32));
+        if (std::uint64_t{record.bytes_before} + bytes + record.bytes_after > message_bytes_max) return false;
+    }
+    if (bytes > rest.size() - fixed_bytes) return false;
+    record.envelope = rest.subspan(fixed_bytes, bytes);
+    rest = rest.subspan(fixed_bytes + bytes);
+    return true;
+}
+
 }  // namespace
+
+Dialect dialect_of(std::uint64_t run) {
+    return (run & run_mark_mask) == run_mark ? Dialect::extended : Dialect::basic;
+}
+
+std::uint64_t extended_run(std::uint64_t random) { return (random & ~run_mark_mask) | run_mark; }
 
 Bytes encode_frame(const Greeting& greeting) {
     Bytes frame = begin_frame(greeting.run, greeting.token, greeting.name.size());
@@ -34,13 +69,21 @@ Bytes encode_frame(const Greeting& greeting) {
 
 Bytes encode_frame(const Batch& batch) {
     std::size_t bytes = batch_head_bytes - frame_head_bytes;
-    for (const Record& record : batch.records) bytes += record_head_bytes + record.envelope.size();
-    Bytes frame = begin_frame(batch.tokens.returned, batch.tokens.fresh, bytes);
+    for (const Record& record : batch.records)
+        bytes += record_head_bytes + extension_bytes + record.envelope.size();
+    const bool is_extended = batch.dialect == Dialect::extended;
+    Bytes frame =
+        begin_frame(is_extended ? ~batch.tokens.returned : batch.tokens.returned, batch.tokens.fresh, bytes);
     wire::append_u64(batch.channel, frame);
     for (const Record& record : batch.records) {
         wire::append_u64(record.number, frame);
         wire::append_u64(static_cast<std::uint64_t>(record.age ? record.age->count() : no_age), frame);
         wire::append_u32(static_cast<std::uint32_t>(record.envelope.size()), frame);
+        if (is_extended) {
+            append_time_left(record.time_left, frame);
+            wire::append_u32(static_cast<std::uint32_t>(record.bytes_before), frame);
+            wire::append_u32(static_cast<std::uint32_t>(record.bytes_after), frame);
+        }
         append(frame, record.envelope);
     }
     return frame;
@@ -60,24 +103,18 @@ std::optional<Greeting> decode_greeting(BytesView frame) {
     return Greeting{.token = token, .run = run, .name = as_text(frame.subspan(frame_head_bytes))};
 }
 
-std::optional<Batch> decode_batch(BytesView frame) {
+std::optional<Batch> decode_batch(BytesView frame, std::uint64_t token) {
     if (frame.size() < batch_head_bytes) return std::nullopt;
-    Batch batch{read_tokens(frame), wire::read_u64(frame.subspan(frame_head_bytes)), {}};
+    const auto [returned, fresh] = read_tokens(frame);
+    if (returned != token && returned != ~token) return std::nullopt;
+    Batch batch{{token, fresh},
+                wire::read_u64(frame.subspan(frame_head_bytes)),
+                {},
+                returned == token ? Dialect::basic : Dialect::extended};
     for (BytesView rest = frame.subspan(batch_head_bytes); !rest.empty();) {
-        if (rest.size() < record_head_bytes || batch.records.size() == Batch::records_max)
+        if (batch.records.size() == Batch::records_max ||
+            !take_record(rest, batch.dialect, batch.records.emplace_back()))
             return std::nullopt;
-        Record& record = batch.records.emplace_back();
-        record.number = wire::read_u64(rest);
-        if (const Duration age(static_cast<std::int64_t>(wire::read_u64(rest.subspan(8))));
-            age.count() != no_age) {
-            if (std::chrono::abs(age) > age_max) return std::nullopt;
-            record.age = age;
-        }
-        const std::size_t bytes = wire::read_u32(rest.subspan(16));
-        rest = rest.subspan(record_head_bytes);
-        if (bytes > rest.size()) return std::nullopt;
-        record.envelope = rest.first(bytes);
-        rest = rest.subspan(bytes);
     }
     return batch;
 }

@@ -11,16 +11,27 @@
 
 namespace memberlist::messaging {
 
-// What the receiver did with a message. All but the first concern requests. The values are those on
-// the wire.
+// What the receiver did with a message. The values are those on the wire, and 1 to 6 concern
+// requests.
 enum class Verdict : std::uint8_t {
     accepted = 0,
     no_handler = 1,
-    leaving = 2,    ///< It was not handled.
-    forgotten = 3,  ///< A repeat of a request that may have been handled.
-    failed = 4,     ///< The handler reports an error.
-    dropped = 5,    ///< The handler let go of it without an answer.
+    leaving = 2,     ///< It was not handled.
+    forgotten = 3,   ///< A repeat of a request that may have been handled.
+    failed = 4,      ///< The handler reports an error.
+    dropped = 5,     ///< The handler let go of it without an answer.
+    overloaded = 6,  ///< It was not handled.
+    // Only in the confirmation of an extended batch:
+    held = 7,   ///< The message waits for its handler.
+    piece = 8,  ///< The receiver waits for the next piece.
+    full = 9,   ///< There is no room for it now, nor for the records behind it.
 };
+
+// Extended records have deadlines and come in pieces. A node says by the form of its run that it
+// reads these, and prefaces, because release 0.3 has left no other room in the greeting.
+enum class Dialect : std::uint8_t { basic, extended };
+Dialect dialect_of(std::uint64_t run);
+std::uint64_t extended_run(std::uint64_t random);
 
 // Each frame returns the token of the frame that it answers. So a peer has to read what we write,
 // and a recorded frame cannot be replayed.
@@ -41,7 +52,13 @@ struct Record {
     // Only for a repeated request: how long before the dialer received our last frame it was first
     // sent. May be negative.
     std::optional<Duration> age;
-    BytesView envelope;
+    BytesView envelope;  // or a piece of it; empty to ask about a message that is held
+    // Only in the extended dialect:
+    std::optional<Duration> time_left{};
+    std::size_t bytes_before = 0;  // of the envelope, in earlier pieces
+    std::size_t bytes_after = 0;
+
+    std::size_t total_bytes() const { return bytes_before + envelope.size() + bytes_after; }
 };
 
 struct Batch {
@@ -50,6 +67,7 @@ struct Batch {
     Tokens tokens;
     std::uint64_t channel = 0;  // the same on all connections from one run of a node to one member
     std::vector<Record> records;
+    Dialect dialect = Dialect::basic;
 };
 
 struct Confirmation {
@@ -63,7 +81,8 @@ Bytes encode_frame(const Confirmation& confirmation);
 
 // nullopt: malformed.
 std::optional<Greeting> decode_greeting(BytesView frame);
-std::optional<Batch> decode_batch(BytesView frame);
+// The batch must return `token`, and the way in which it does tells its dialect.
+std::optional<Batch> decode_batch(BytesView frame, std::uint64_t token);
 std::optional<Confirmation> decode_confirmation(BytesView frame);
 
 }  // namespace memberlist::messaging

@@ -20,6 +20,20 @@ struct RequestId {
     friend auto operator<=>(const RequestId&, const RequestId&) = default;
 };
 
+// What the handler of a request needs besides its message.
+struct RequestTerms {
+    RequestId id;
+    SendMode reply_mode = SendMode::automatic;
+    std::optional<TimePoint> deadline{};
+};
+
+enum class Traffic : std::uint8_t {
+    application,
+    /// Of a part of the library, which repairs its own losses. It is in no counter of requests,
+    /// holds up no leave, and does not wait behind the application's handlers.
+    background,
+};
+
 struct Host {
     virtual ~Host() = default;
 
@@ -27,11 +41,14 @@ struct Host {
     virtual std::optional<core::CompactNode> find_member(std::string_view name) const = 0;
     virtual std::size_t member_count() const = 0;
     virtual bool has_left() const = 0;
+    virtual std::chrono::system_clock::time_point time_of_day() const = 0;
+    virtual Traffic traffic_of(std::string_view topic) const = 0;
+    virtual bool handles_requests(std::string_view topic) const = 0;
 
     // Both return false if the topic has no handler. A request that has one is later passed to
     // Responder::answer() or fail(), once.
     virtual bool handle_message(const TopicMessage& message) = 0;
-    virtual bool handle_request(TopicMessage request, RequestId id, SendMode reply_mode) = 0;
+    virtual bool handle_request(TopicMessage request, const RequestTerms& terms) = 0;
     // See Memberlist::on_restart().
     virtual bool watches_restarts() const = 0;
     virtual void on_restart(std::string_view member) = 0;
@@ -42,11 +59,14 @@ struct Host {
 struct Wire {
     virtual ~Wire() = default;
 
-    virtual void send_packet(const Node& to, BytesView message) = 0;
-    // Sends a message on a stream of its own. Outbox::on_written() hears the result, also after
-    // cancel_single().
+    // A `preface` that is not empty precedes the message in the same packet.
+    virtual void send_packet(const Node& to, BytesView preface, BytesView message) = 0;
+    // Sends a message on a stream of its own. Outbox::on_single_over() hears the result, also
+    // after cancel_single().
     virtual OpId send_single(const Node& to, Bytes message) = 0;
     virtual void cancel_single(OpId single) = 0;
+    // Its result goes to Outbox::on_single_over(), too.
+    virtual OpId ping_over_stream(const Node& to, Duration timeout) = 0;
 
     // Connections, on which both sides take turns. nullopt: too many streams are open.
     virtual std::optional<StreamId> dial(const Node& to) = 0;

@@ -1,50 +1,83 @@
 #include "messaging/inbox.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace memberlist::messaging {
 
-void Inbox::on_frame(TimePoint now, StreamId id, const SocketAddress& from, Bytes frame) {
+void Inbox::on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame) {
+    owed_.insert(id);
     const auto [entry, is_new] = connections_.try_emplace(id, Connection{from});
-    if (is_new) return answers_.push_back(id);
-    Connection& connection = entry->second;
-    connection.received = now;
-    connection.frame = std::move(frame);
-    connection.batch = decode_batch(connection.frame);
-    if (connection.batch && connection.batch->tokens.returned == connection.token)
-        return (connection.batch->records.empty() ? answers_ : turns_).push_back(id);
-    connections_.erase(entry);
-    answers_.push_back(id);
-    context_.drop({Errc::malformed_message, "a connection has brought a malformed batch"}, from);
+    if (is_new) return;
+    // Taken out, so that flush() closes the connection unless the batch is read to its end.
+    auto taken = connections_.extract(entry);
+    const auto batch = decode_batch(frame, taken.mapped().token);
+    if (!batch || !are_pieces_valid(taken.mapped(), *batch))
+        return context_.drop({Errc::malformed_message, "a connection has brought a malformed batch"}, from);
+    read_batch(now, taken.mapped(), *batch);
+    connections_.insert(std::move(taken));
 }
 
-bool Inbox::deliver_next(TimePoint now, Reader read) {
-    if (turns_.empty()) return false;
-    const StreamId id = turns_.front();
-    turns_.pop_front();
-    const auto found = connections_.find(id);
-    if (found == connections_.end() || !found->second.batch) return true;
-    Connection& connection = found->second;
-    const auto verdict = deliver(connection, *connection.batch, read);
-    if (verdict) connection.verdicts.push_back(static_cast<std::uint8_t>(*verdict));
-    const bool goes_on = verdict && connection.verdicts.size() < connection.batch->records.size() &&
-                         now - connection.received < confirm_within;
-    (goes_on ? turns_ : answers_).push_back(id);
-    return true;
+bool Inbox::are_pieces_valid(const Connection& connection, const Batch& batch) const {
+    const std::optional<Assembly>& begun = connection.assembly;
+    return std::ranges::all_of(batch.records, [&](const Record& record) {
+        if (record.bytes_before == 0)
+            return record.bytes_after == 0 || record.total_bytes() <= context_.limits.held_bytes;
+        return begun && begun->number == record.number && begun->bytes.size() == record.bytes_before &&
+               begun->total_bytes == record.total_bytes();
+    });
 }
 
-std::optional<Verdict> Inbox::deliver(Connection& connection, const Batch& batch, Reader read) {
-    const Record& record = batch.records[connection.verdicts.size()];
-    std::uint64_t& last = last_number(batch.channel);
-    if (record.number <= last) return Verdict::accepted;
-    Arrival arrival{.is_on_connection = true};
+void Inbox::read_batch(TimePoint now, Connection& connection, const Batch& batch) {
+    Receipt receipt{
+        .received = now, .token = batch.tokens.fresh, .channel = batch.channel, .dialect = batch.dialect};
+    receipt.verdicts.reserve(batch.records.size());
+    receipt.numbers.reserve(batch.records.size());
+    std::optional<Verdict> verdict;
+    for (const Record& record : batch.records) {
+        verdict = read_record(now, connection, {batch.channel, record.number}, record);
+        if (!verdict || (verdict == Verdict::full && batch.dialect == Dialect::basic)) break;
+        receipt.verdicts.push_back(static_cast<std::uint8_t>(*verdict));
+        receipt.numbers.push_back(record.number);
+        if (verdict == Verdict::full || verdict == Verdict::piece) break;
+    }
+    if (verdict != Verdict::piece) connection.assembly.reset();  // its sender has given it up
+    connection.receipt = std::move(receipt);
+}
+
+// Returns nullopt if we do not list the sender.
+std::optional<Verdict> Inbox::read_record(TimePoint now, Connection& connection, RecordId id,
+                                          const Record& record) {
+    std::uint64_t& last = last_number(id.channel);
+    if (id.number <= last || record.total_bytes() == 0)
+        return deliveries_.holds(id) ? Verdict::held : Verdict::accepted;
+
+    UserMessage message{{}, connection.from};
+    std::optional<Assembly>& assembly = connection.assembly;
+    if (record.envelope.size() == record.total_bytes()) {
+        message.payload = to_bytes(record.envelope);
+    } else {
+        // Room for the whole is set aside at once. Otherwise, halves could fill it, and none end.
+        if (record.bytes_before == 0) {
+            assembly.reset();
+            assembly = {id.number, record.total_bytes(),
+                        assemblies_.take(connection.from.ip.to_string(), record.total_bytes())};
+        }
+        if (!assembly || !assembly->share) return Verdict::full;
+        assembly->bytes.reserve(assembly->total_bytes);
+        append(assembly->bytes, record.envelope);
+        if (record.bytes_after > 0) return Verdict::piece;
+        message.payload = std::move(assembly->bytes);
+        assembly.reset();
+    }
+
+    Arrival arrival{.record = id, .time_left = record.time_left};
     // The two clocks may differ in speed.
     if (record.age)
         arrival.first_sent = connection.answered - *record.age - std::chrono::abs(*record.age) / 1'024;
-    UserMessage message{to_bytes(record.envelope), connection.from};
-    const auto verdict = read(message, arrival);
-    if (verdict == Verdict::accepted) last = record.number;
-    if (verdict) context_.counters.count<&Stats::user_messages_received>();
+    const auto verdict = receiver_.on_message(now, message, arrival);
+    if (verdict == Verdict::accepted || verdict == Verdict::held) last = id.number;
+    if (verdict && verdict != Verdict::full) context_.counters.count<&Stats::user_messages_received>();
     return verdict;
 }
 
@@ -55,22 +88,42 @@ std::uint64_t& Inbox::last_number(std::uint64_t channel) {
     return numbers_[channel] = older.empty() ? 0 : older.mapped();
 }
 
+// Returns nullopt while the confirmation waits for handlers.
+std::optional<BytesView> Inbox::due_verdicts(TimePoint now, Receipt& receipt) const {
+    const BytesView all = receipt.verdicts;
+    for (std::size_t& i = receipt.settled; i < all.size(); ++i) {
+        if (static_cast<Verdict>(all[i]) != Verdict::held) continue;
+        if (deliveries_.holds({receipt.channel, receipt.numbers[i]})) break;
+        receipt.verdicts[i] = static_cast<std::uint8_t>(Verdict::accepted);
+    }
+    if (receipt.settled == all.size()) return all;
+    if (now - receipt.received < confirm_within) return std::nullopt;
+    if (receipt.dialect == Dialect::extended) return all;
+    // A confirmation without verdicts would say that we do not list the sender.
+    return receipt.settled > 0 ? std::optional(all.first(receipt.settled)) : std::nullopt;
+}
+
 void Inbox::flush(TimePoint now, Wire& wire) {
-    while (!answers_.empty()) {
-        const StreamId id = answers_.front();
-        answers_.pop_front();
+    for (auto next = owed_.begin(); next != owed_.end();) {
+        const StreamId id = *next++;
         const auto found = connections_.find(id);
         if (found == connections_.end()) {
+            owed_.erase(id);
             wire.close(id);
             continue;
         }
         Connection& connection = found->second;
-        const std::uint64_t token = context_.next_token();
+        std::optional<Receipt>& receipt = connection.receipt;
+        const auto verdicts = receipt ? due_verdicts(now, *receipt) : BytesView();
+        if (!verdicts) continue;
+        connection.token = context_.next_token();
         const Bytes frame =
-            connection.batch
-                ? encode_frame(Confirmation{{connection.batch->tokens.fresh, token}, connection.verdicts})
-                : encode_frame(Greeting{.token = token, .run = run_, .name = context_.name});
-        connection = {.from = connection.from, .token = token, .answered = now};
+            receipt ? encode_frame(Confirmation{{receipt->token, connection.token}, *verdicts})
+                    : encode_frame(
+                          Greeting{.token = connection.token, .run = context_.run(), .name = context_.name});
+        connection.answered = now;
+        receipt.reset();
+        owed_.erase(id);
         wire.send_frame(id, frame, false);
     }
 }

@@ -1,64 +1,73 @@
-// Inbox: the connections that other nodes have opened to us, and their batches.
+// Inbox: the connections that other nodes have opened to us.
 //
-// Messages are handed on one at a time, and the connections take turns. A batch is confirmed when
-// its handlers have run. Until then its sender sends no other, so a slow receiver holds one batch
-// per connection. Not thread-safe.
+// A batch goes to the Receiver as soon as it arrives, so its messages outlive the connection. It is
+// confirmed when their handlers have run, and until then, its sender sends no other. Not
+// thread-safe.
 #pragma once
 
-#include <deque>
 #include <map>
+#include <set>
 
-#include "base/function_ref.hpp"
-#include "messaging/context.hpp"
-#include "messaging/frames.hpp"
+#include "messaging/receiver.hpp"
 
 namespace memberlist::messaging {
 
-// How a message has reached us.
-struct Arrival {
-    bool is_on_connection = false;
-    // For a repeated request: a time on our clock before which it was not first sent.
-    std::optional<TimePoint> first_sent{};
-};
-
 class Inbox {
 public:
-    // A batch that takes longer is confirmed in part, so that its sender does not give up.
+    // A batch that takes longer is confirmed in part, so that its sender sees progress.
     static constexpr Duration confirm_within = std::chrono::milliseconds(500);
     // At least this many senders' channels are remembered.
     static constexpr std::size_t channels_min = 16'384;
 
-    // Returns nullopt if the sender is to try again later.
-    using Reader = FunctionRef<std::optional<Verdict>(UserMessage& message, const Arrival& arrival)>;
+    // All outlive this object.
+    Inbox(Context& context, Receiver& receiver, const Deliveries& deliveries)
+        : context_(context), receiver_(receiver), deliveries_(deliveries) {}
 
-    explicit Inbox(Context& context) : context_(context), run_(context.next_token()) {}
-
-    void on_frame(TimePoint now, StreamId id, const SocketAddress& from, Bytes frame);
+    void on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame);
     void on_closed(StreamId id) { connections_.erase(id); }
-    // Hands at most one message to `read`. Returns false if none was waiting.
-    bool deliver_next(TimePoint now, Reader read);
     void flush(TimePoint now, Wire& wire);
-    bool has_work() const { return !turns_.empty() || !answers_.empty(); }
+    // A confirmation that is not due yet waits for deliveries, which are work, too.
+    bool has_work() const { return !owed_.empty(); }
 
 private:
+    // A batch that we have read and not yet confirmed.
+    struct Receipt {
+        TimePoint received;
+        std::uint64_t token = 0;
+        std::uint64_t channel = 0;
+        Dialect dialect = Dialect::basic;
+        Bytes verdicts{};
+        std::vector<std::uint64_t> numbers{};  // of the records that have a verdict
+        std::size_t settled = 0;               // so many of the first verdicts are not `held`
+    };
+    // The first pieces of a message.
+    struct Assembly {
+        std::uint64_t number = 0;
+        std::size_t total_bytes = 0;
+        Quota::Share share;
+        Bytes bytes{};
+    };
     struct Connection {
         SocketAddress from;
         std::uint64_t token = 0;  // of our last frame; 0 before the greeting
         TimePoint answered{};
-        TimePoint received{};
-        Bytes frame{};
-        std::optional<Batch> batch{};  // refers to `frame`
-        Bytes verdicts{};
+        std::optional<Receipt> receipt{};
+        std::optional<Assembly> assembly{};
     };
 
-    std::optional<Verdict> deliver(Connection& connection, const Batch& batch, Reader read);
+    bool are_pieces_valid(const Connection& connection, const Batch& batch) const;
+    void read_batch(TimePoint now, Connection& connection, const Batch& batch);
+    std::optional<Verdict> read_record(TimePoint now, Connection& connection, RecordId id,
+                                       const Record& record);
     std::uint64_t& last_number(std::uint64_t channel);
+    std::optional<BytesView> due_verdicts(TimePoint now, Receipt& receipt) const;
 
     Context& context_;
-    const std::uint64_t run_;
+    Receiver& receiver_;
+    const Deliveries& deliveries_;
+    const Quota assemblies_{{.messages = channels_min, .bytes = context_.limits.held_bytes}};
     std::map<StreamId, Connection> connections_;
-    std::deque<StreamId> turns_;
-    std::deque<StreamId> answers_;
+    std::set<StreamId> owed_;  // a greeting, a confirmation or the end
     // The last accepted record of each channel. The older map is dropped when the newer is full.
     std::map<std::uint64_t, std::uint64_t> numbers_;
     std::map<std::uint64_t, std::uint64_t> older_numbers_;

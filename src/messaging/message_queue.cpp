@@ -13,6 +13,7 @@ void MessageQueue::end(Ticket ticket, Outcome outcome) {
     const Outgoing& message = found->second;
     outcome.operation = message.operation;
     outcome.ticket = ticket;
+    outcome.stage = message.stage;
     if (outcome.error.code) outcome.member = message.to.name;
     if ((outcome.error.code && !message.is_spare) || message.operation != OpId{})
         outcomes_.push_back(std::move(outcome));
@@ -37,13 +38,10 @@ void MessageQueue::expire(TimePoint now) {
     }
 }
 
-void MessageQueue::move_packets_to(MessageQueue& other, FunctionRef<bool(Outgoing&)> is_chosen) {
-    for (auto next = messages_.begin(); next != messages_.end();) {
-        const auto entry = next++;
-        if (!entry->second.may_be_packet() || !is_chosen(entry->second)) continue;
-        other.deadlines_.insert(deadlines_.extract({entry->second.deadline, entry->first}));
-        other.messages_.insert(messages_.extract(entry));
-    }
+void MessageQueue::move_to(MessageQueue& other, Ticket ticket) {
+    auto entry = messages_.extract(ticket);
+    other.deadlines_.insert(deadlines_.extract({entry.mapped().deadline, ticket}));
+    other.messages_.insert(std::move(entry));
 }
 
 }  // namespace memberlist::messaging

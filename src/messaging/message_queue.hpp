@@ -10,6 +10,8 @@
 #include "memberlist/operation.hpp"
 #include "memberlist/topic.hpp"
 #include "messaging/frames.hpp"
+#include "messaging/host.hpp"
+#include "messaging/path.hpp"
 #include "messaging/quota.hpp"
 
 namespace memberlist::messaging {
@@ -17,26 +19,38 @@ namespace memberlist::messaging {
 // Numbers our messages from 1, in the order in which they were queued.
 using Ticket = std::uint64_t;
 
-enum class Route : std::uint8_t {
-    packet,
-    packet_unless_busy,  ///< On the connection during a burst, or while packets get lost.
-    connection_first,    ///< In a packet if there is no connection to be had.
-    stream,              ///< On the connection, or else on a stream of its own.
-    repeat,              ///< Only on the connection, whose peer recognizes repeated requests.
+enum class Stage : std::uint8_t {
+    unsent,
+    sent,  ///< It may have arrived.
+    held,  ///< It has arrived, and waits for its handler.
 };
 
 struct Outgoing {
     Node to;
     Bytes message;
-    Route route = Route::packet;
+    SendMode mode = SendMode::packet;  // `automatic` only if it fits a packet
+    Kind kind = Kind::message;
+    Traffic traffic = Traffic::application;
+    Pressure pressure = Pressure::none;  // as far as its author knows
     Quota::Share share{};
     TimePoint deadline = TimePoint::max();
     OpId operation{};        // that waits for the outcome, if any
     TimePoint first_sent{};  // of the request that this message repeats
-    bool may_have_arrived = false;
+    Stage stage = Stage::unsent;
     bool is_spare = false;  // an answer that has also gone out in a packet; its failure is no loss
+    bool lacks_room_for_preface = false;  // in its packet
 
-    bool may_be_packet() const { return route < Route::stream && !may_have_arrived; }
+    bool may_be_packet() const { return mode != SendMode::stream && stage == Stage::unsent; }
+    // An answer needs none, because only its caller knows its number.
+    bool takes_preface() const {
+        return (kind == Kind::message || kind == Kind::request) && traffic == Traffic::application;
+    }
+    // The deadline of a mere message bounds only its wait here.
+    std::optional<Duration> time_left(TimePoint now) const {
+        if ((kind != Kind::request && kind != Kind::repeat) || deadline == TimePoint::max())
+            return std::nullopt;
+        return deadline - now;
+    }
 };
 
 struct Outcome {
@@ -46,6 +60,7 @@ struct Outcome {
     Error error{Errc::ok};  // a code of zero means success
     std::uint64_t run = 0;  // of the member, if it has confirmed the message
     Verdict verdict = Verdict::accepted;
+    Stage stage = Stage::unsent;
 };
 
 class MessageQueue {
@@ -64,8 +79,8 @@ public:
         return fail_if(why, [](const Outgoing&) { return true; });
     }
     void expire(TimePoint now);
-    // Only messages that may be packets are asked about.
-    void move_packets_to(MessageQueue& other, FunctionRef<bool(Outgoing&)> is_chosen);
+    // The ticket must be queued here.
+    void move_to(MessageQueue& other, Ticket ticket);
 
     // The caller may change messages, but neither their deadlines nor the set of tickets.
     Messages& messages() { return messages_; }

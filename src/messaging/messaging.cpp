@@ -5,7 +5,6 @@
 namespace memberlist::messaging {
 
 void Messaging::send(TimePoint now, Outgoing message) {
-    watch_run(now, message);
     if (message.operation != OpId{}) sends_[message.operation] = {message.to.name, outbox_.last_ticket() + 1};
     outbox_.add(now, std::move(message));
 }
@@ -14,14 +13,7 @@ Result<void> Messaging::request(TimePoint now, Outgoing message) {
     // Handlers may have to ask others before they can answer.
     if ((drain_ && responder_.open_count() == 0) || context_.host.has_left())
         return Error{Errc::shutting_down, "this node is leaving the cluster"};
-    watch_run(now, message);
     return calls_.start(now, std::move(message));
-}
-
-void Messaging::watch_run(TimePoint now, const Outgoing& message) {
-    if (message.route == Route::packet_unless_busy && context_.host.watches_restarts() &&
-        !outbox_.knows_run(message.to.name))
-        outbox_.check_run(now, message.to);
 }
 
 bool Messaging::cancel(OpId operation) {
@@ -39,15 +31,16 @@ void Messaging::begin_drain(TimePoint now, TimePoint deadline) {
         drain_->deadline = std::min(drain_->deadline, deadline);
         return;
     }
-    drain_ = {.deadline = deadline};
-    calls_.end_those_of_tables();
+    drain_ = {.began = now, .deadline = deadline};
+    calls_.end_background();
     responder_.begin_drain(now);
 }
 
 bool Messaging::has_work_for(Drain& drain) {
     if (drain.has_requests) {
-        if (responder_.open_count() > 0 || !calls_.empty()) return true;
-        drain = {drain.deadline, false, outbox_.last_ticket(), broadcasts_.last_ticket()};
+        if (deliveries_.has_any_until(drain.began) || responder_.owes_answers() || !calls_.empty())
+            return true;
+        drain = {drain.began, drain.deadline, false, outbox_.last_ticket(), broadcasts_.last_ticket()};
     }
     return (broadcasts_.has_any_up_to(drain.last_broadcast) && context_.host.member_count() > 1) ||
            outbox_.has_any_up_to(drain.last_message);
@@ -69,6 +62,9 @@ void Messaging::end_drain(TimePoint now) {
 void Messaging::stop() {
     calls_.end_all(Errc::shutting_down);
     drop_unsent("shutdown()");
+    if (const std::size_t unhandled = deliveries_.clear(); unhandled > 0)
+        context_.telemetry.log.warn("shutdown() leaves {messages} received messages unhandled",
+                                    {{"messages", unhandled}});
 }
 
 void Messaging::drop_unsent(std::string_view cause) {
@@ -87,7 +83,8 @@ void Messaging::drop_unsent(std::string_view cause) {
 
 void Messaging::on_gone(TimePoint now, const NodeLeft& event) {
     calls_.on_gone(now, event.node.name, event.graceful);
-    outbox_.on_gone(event.node.name, event.graceful);
+    outbox_.on_gone(now, event.node.name, event.graceful);
+    responder_.on_gone(now, event.node.name);
     receiver_.on_gone(now, event);
 }
 
@@ -99,13 +96,8 @@ void Messaging::expire(TimePoint now) {
 
 // --- a turn --------------------------------------------------------------------------------------
 
-bool Messaging::deliver_next(TimePoint now) {
-    return inbox_.deliver_next(now, [&](UserMessage& message, const Arrival& arrival) {
-        return receiver_.on_message(now, message, arrival);
-    });
-}
-
 void Messaging::advance(TimePoint now) {
+    loopback_.advance(now);
     report_outcomes();
     for (auto& runs = outbox_.new_runs(); !runs.empty(); runs.pop_front()) {
         calls_.on_new_run(runs.front().member, runs.front().run);
@@ -141,7 +133,7 @@ void Messaging::flush(TimePoint now, Wire& wire) {
 }
 
 TimePoint Messaging::next_deadline() const {
-    if (inbox_.has_work()) return TimePoint::min();
+    if (deliveries_.size() > 0 || inbox_.has_work() || loopback_.has_work()) return TimePoint::min();
     return std::min({outbox_.next_deadline(), calls_.next_deadline(), responder_.next_deadline(),
                      drain_ ? drain_->deadline : TimePoint::max()});
 }

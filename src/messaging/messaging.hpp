@@ -4,7 +4,8 @@
 // deliver_next() for as long as it can afford, then advance() and flush(). Not thread-safe.
 #pragma once
 
-#include "messaging/receiver.hpp"
+#include "messaging/inbox.hpp"
+#include "messaging/loopback.hpp"
 
 namespace memberlist::messaging {
 
@@ -38,8 +39,8 @@ public:
     void expire(TimePoint now);
 
     // --- a turn ---
-    // Returns false if no message of a connection was waiting for its handler.
-    bool deliver_next(TimePoint now);
+    // Returns false if nothing was waiting for the application.
+    bool deliver_next(TimePoint now) { return receiver_.deliver_next(now); }
     // Acts on deadlines and outcomes.
     void advance(TimePoint now);
     void flush(TimePoint now, Wire& wire);
@@ -61,16 +62,16 @@ private:
         std::string member;
         Ticket ticket = 0;
     };
-    // Requests come first, because their handlers queue more. Later messages do not count, or a
+    // Handlers and requests come first, because they queue more. Later messages do not count, or a
     // node that keeps sending would never be done.
     struct Drain {
+        TimePoint began;
         TimePoint deadline;
         bool has_requests = true;
         Ticket last_message = 0;
         Ticket last_broadcast = 0;
     };
 
-    void watch_run(TimePoint now, const Outgoing& message);
     bool has_work_for(Drain& drain);
     void report_outcomes();
     void report(const Outcome& outcome);
@@ -78,11 +79,13 @@ private:
 
     Context& context_;
     Outbox outbox_{context_};
-    Inbox inbox_{context_};
+    Deliveries deliveries_{context_.limits.held_bytes};
     Calls calls_{context_, outbox_};
-    Responder responder_{context_, outbox_};
+    Responder responder_{context_, outbox_, deliveries_};
     Broadcasts broadcasts_;
-    Receiver receiver_{context_, broadcasts_, calls_, responder_};
+    Receiver receiver_{context_, broadcasts_, calls_, responder_, deliveries_};
+    Inbox inbox_{context_, receiver_, deliveries_};
+    Loopback loopback_{context_, outbox_.local(), receiver_, deliveries_};
     std::map<OpId, Send> sends_;
     std::optional<Drain> drain_;
 };

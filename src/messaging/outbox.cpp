@@ -2,11 +2,15 @@
 
 #include <algorithm>
 
+#include "messaging/topic_envelope.hpp"
+
 namespace memberlist::messaging {
 
 Ticket Outbox::add(TimePoint now, Outgoing message) {
     const Ticket ticket = ++commons_.last_ticket;
-    if (message.route == Route::packet) {
+    // What takes a packet even beside an open connection needs no Peer.
+    const Reach best = message.to.name == commons_.context.name ? Reach::self : Reach::connected;
+    if (choose_path(message.kind, message.mode, Pressure::high, best) == Path::packet) {
         commons_.packets.add(ticket, std::move(message));
     } else {
         Peer& peer = touch(entry_of(message.to));
@@ -15,13 +19,18 @@ Ticket Outbox::add(TimePoint now, Outgoing message) {
     return ticket;
 }
 
-void Outbox::add_notice(TimePoint now, Node to, Bytes message, Route route) {
+void Outbox::add_notice(TimePoint now, Node to, Bytes message) {
     auto share = commons_.context.packet_quota.take(to.name, message.size());
-    if (share) add(now, {std::move(to), std::move(message), route, std::move(share)});
+    if (share)
+        add(now, {.to = std::move(to),
+                  .message = std::move(message),
+                  .kind = Kind::datagram,
+                  .share = std::move(share)});
 }
 
 void Outbox::withdraw(const std::string& member, Ticket ticket, const Error& why) {
     commons_.packets.end(ticket, {.error = why});
+    commons_.local.end(ticket, {.error = why});
     if (Peer* peer = touch(member)) peer->queue().end(ticket, {.error = why});
 }
 
@@ -34,7 +43,7 @@ void Outbox::copy_to_packets() {
 }
 
 std::size_t Outbox::fail_all(const Error& why) {
-    std::size_t count = commons_.packets.fail_all(why);
+    std::size_t count = commons_.packets.fail_all(why) + commons_.local.fail_all(why);
     for (auto& [name, entry] : peers_) count += touch(entry).queue().fail_all(why);
     return count;
 }
@@ -50,8 +59,8 @@ void Outbox::on_renewed(std::string_view member) {
     if (Peer* peer = touch(member)) peer->on_renewed();
 }
 
-void Outbox::on_gone(const std::string& member, bool has_left) {
-    if (Peer* peer = touch(member)) peer->on_gone(has_left);
+void Outbox::on_gone(TimePoint now, const std::string& member, bool has_left) {
+    if (Peer* peer = touch(member)) peer->on_gone(now, has_left);
 }
 
 void Outbox::on_frame(TimePoint now, StreamId connection, BytesView frame) {
@@ -64,11 +73,10 @@ void Outbox::on_closed(TimePoint now, StreamId connection, const Error& why) {
     if (found != commons_.connections.end()) touch(peers_.at(found->second)).on_closed(now, why);
 }
 
-void Outbox::on_written(OpId single, const Error& result) {
+void Outbox::on_single_over(TimePoint now, OpId single, const Error& result) {
     const auto written = commons_.singles.extract(single);
     if (written.empty()) return;
-    if (Peer* peer = touch(written.mapped().member))
-        peer->on_written(single, written.mapped().ticket, result);
+    if (Peer* peer = touch(written.mapped())) peer->on_single_over(now, single, result);
 }
 
 Outbox::Entry& Outbox::entry_of(const Node& member) {
@@ -91,7 +99,7 @@ void Outbox::flush(TimePoint now, Wire& wire) {
     packets.expire(now);
     for (std::size_t i = 0; i < sends_per_flush && !packets.empty(); ++i) {
         const auto& [ticket, packet] = *packets.messages().begin();
-        wire.send_packet(packet.to, packet.message);
+        wire.send_packet(packet.to, preface_of(now, packet), packet.message);
         packets.end(ticket, {});
     }
     while (const auto entry = timers_.pop_due(now)) touch(**entry);
@@ -107,6 +115,16 @@ void Outbox::flush(TimePoint now, Wire& wire) {
         peers_.erase(peers_.find(entry.name));
     }
     serve_starved(now, wire);
+    for (auto& abandoned = commons_.abandoned; !abandoned.empty(); abandoned.pop_back())
+        wire.close(abandoned.back());
+}
+
+Bytes Outbox::preface_of(TimePoint now, const Outgoing& packet) const {
+    if (!packet.takes_preface() || packet.lacks_room_for_preface) return {};
+    const auto found = peers_.find(packet.to.name);
+    if (found == peers_.end() || !found->second.peer.reads_prefaces()) return {};
+    return encode_preface(
+        {commons_.context.name, packet.to.name, packet.message.size(), packet.time_left(now)});
 }
 
 void Outbox::advance(TimePoint now, Entry& entry, Wire& wire) {
@@ -142,9 +160,9 @@ TimePoint Outbox::next_deadline() const {
 }
 
 bool Outbox::has_any_up_to(Ticket ticket) const {
-    return commons_.packets.has_any_up_to(ticket) || std::ranges::any_of(peers_, [&](const auto& entry) {
-               return entry.second.peer.queue().has_any_up_to(ticket);
-           });
+    return commons_.packets.has_any_up_to(ticket) || commons_.local.has_any_up_to(ticket) ||
+           std::ranges::any_of(
+               peers_, [&](const auto& entry) { return entry.second.peer.queue().has_any_up_to(ticket); });
 }
 
 }  // namespace memberlist::messaging

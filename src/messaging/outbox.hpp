@@ -15,8 +15,8 @@ public:
     explicit Outbox(Context& context) : commons_(context) {}
 
     Ticket add(TimePoint now, Outgoing message);
-    // Sends a small message of our own, unless too many wait.
-    void add_notice(TimePoint now, Node to, Bytes message, Route route = Route::packet);
+    // Sends a packet of our own, unless too many wait.
+    void add_notice(TimePoint now, Node to, Bytes message);
     void withdraw(const std::string& member, Ticket ticket, const Error& why);
     // For a shutdown: copies the small messages that wait for connections into packets.
     void copy_to_packets();
@@ -27,10 +27,10 @@ public:
     void check_run(TimePoint now, const Node& member);
     bool knows_run(const std::string& member) const;
     void on_renewed(std::string_view member);
-    void on_gone(const std::string& member, bool has_left);
+    void on_gone(TimePoint now, const std::string& member, bool has_left);
     void on_frame(TimePoint now, StreamId connection, BytesView frame);
     void on_closed(TimePoint now, StreamId connection, const Error& why);
-    void on_written(OpId single, const Error& result);
+    void on_single_over(TimePoint now, OpId single, const Error& result);
 
     void flush(TimePoint now, Wire& wire);
     // TimePoint::min() if flush() has work now; max() if it has none in sight.
@@ -40,6 +40,7 @@ public:
     bool has_any_up_to(Ticket ticket) const;
     bool has_packets() const { return !commons_.packets.empty(); }
     // For the caller to empty.
+    MessageQueue& local() { return commons_.local; }
     std::deque<Outcome>& outcomes() { return commons_.outcomes; }
     std::deque<PeerCommons::NewRun>& new_runs() { return commons_.new_runs; }
 
@@ -58,6 +59,7 @@ private:
     // Returns the peer, which the next flush() then advances.
     Peer& touch(Entry& entry);
     Peer* touch(std::string_view member);
+    Bytes preface_of(TimePoint now, const Outgoing& packet) const;
     void advance(TimePoint now, Entry& entry, Wire& wire);
     void serve_starved(TimePoint now, Wire& wire);
 

@@ -1,72 +1,37 @@
-// Peer: the messages that wait for streams to one member, and our connection to it.
+// Peer: the messages that wait for streams to one member. It acts on what Link and choose_path()
+// decide.
 //
-// The connection carries one batch at a time, and a message stays queued until it is confirmed. If
-// the connection breaks, the next one carries the same messages, provided that the member has not
-// restarted. A member that closes the connection without a greeting, as Go does, gets a stream per
-// message. Not thread-safe.
+// A message stays queued until it is confirmed. If the connection breaks, the next one carries the
+// same messages, provided that the member has not restarted. Not thread-safe.
 #pragma once
 
-#include <vector>
-
 #include "base/rate_limit.hpp"
-#include "messaging/context.hpp"
-#include "messaging/message_queue.hpp"
+#include "messaging/batches.hpp"
+#include "messaging/link.hpp"
+#include "messaging/singles.hpp"
 
 namespace memberlist::messaging {
 
-// What all peers share.
-struct PeerCommons {
-    // Half of what a node may dial. The protocol needs the other half.
-    static constexpr std::size_t streams_max = 128;
-
-    struct Single {
-        std::string member;
-        Ticket ticket = 0;
-    };
-    struct NewRun {
-        std::string member;
-        std::uint64_t run = 0;
-        bool is_news = false;  // no event has told the application
-    };
-
-    explicit PeerCommons(Context& shared) : context(shared) {}
-    bool has_free_stream() const { return connections.size() + singles.size() < streams_max; }
-    // Queues a copy of the message among the packets.
-    void add_copy(const Outgoing& message) { packets.add(++last_ticket, {message.to, message.message}); }
-
-    Context& context;
-    Ticket last_ticket = 0;
-    std::deque<Outcome> outcomes;
-    std::deque<NewRun> new_runs;
-    MessageQueue packets{outcomes};
-    std::map<StreamId, std::string> connections;
-    std::map<OpId, Single> singles;  // streams that carry one message
-};
-
 class Peer {
 public:
-    static constexpr Duration idle_time = std::chrono::seconds(30);
     // Per quarter of a second. More, from many senders, would fill the member's socket buffer.
     static constexpr std::size_t burst_packets = 16;
-    // A member may refuse a crowd (NodeLimits::accepted_streams_per_source).
-    static constexpr std::size_t singles_max = 16;
 
     // `commons` outlives this object.
     Peer(PeerCommons& commons, Node member) : commons_(commons), member_(std::move(member)) {}
 
-    // Queues the message here, or among the packets.
+    // Queues the message for the path that it takes.
     void add(TimePoint now, Ticket ticket, Outgoing message);
     // Learns the member's run, even if there is nothing to send.
-    void check_run(TimePoint now) {
-        wants_run_ |= !takes_singles(now) && (knows_run() || now >= packets_until_);
-    }
+    void check_run(TimePoint now);
     // Its incarnation has risen, perhaps because it has restarted.
     void on_renewed();
-    void on_gone(bool has_left);
+    void on_gone(TimePoint now, bool has_left);
 
     void on_frame(TimePoint now, BytesView frame);
     void on_closed(TimePoint now, const Error& why);
-    void on_written(OpId single, Ticket ticket, const Error& result);
+    // A stream with one message or one ping has ended.
+    void on_single_over(TimePoint now, OpId single, const Error& result);
 
     // Sends what can be sent. With `must_yield`, gives up a connection that has had a turn. Returns
     // false if it needs a stream and none is free.
@@ -74,59 +39,45 @@ public:
     // When to call advance() again, if nothing else happens.
     TimePoint next_deadline(TimePoint now) const;
 
-    // Whether it has lately accepted a connection and closed it, as Go does.
-    bool takes_singles(TimePoint now) const { return now < singles_until_; }
     MessageQueue& queue() { return queue_; }
     const MessageQueue& queue() const { return queue_; }
-    bool is_unused() const { return phase_ == Phase::closed && singles_.empty() && !has_work(); }
-    bool is_idle() const { return phase_ == Phase::ready && !has_work(); }
-    bool knows_run() const { return run_ != 0 && !was_gone_; }
+    bool is_unused() const { return !connection_ && singles_.empty() && !has_work(); }
+    bool is_idle() const { return link_.state() == Link::State::idle && !has_work(); }
+    bool knows_run() const { return link_.standing() == Link::Standing::keeps_connections; }
+    bool reads_prefaces() const { return knows_run() && dialect_of(run_) == Dialect::extended; }
 
 private:
-    enum class Phase : std::uint8_t { closed, dialing, connected, greeted, sending, ready, closing };
-
     bool has_work() const { return wants_run_ || !queue_.empty(); }
-    bool is_waiting() const {
-        return phase_ == Phase::dialing || phase_ == Phase::connected || phase_ == Phase::sending;
-    }
-    TimePoint stalls_at() const { return waiting_since_ + 2 * commons_.context.probe_timeout; }
-    bool prefers_connection(TimePoint now, const Outgoing& message);
-    void on_greeting(TimePoint now, const Greeting& greeting);
-    void on_confirmation(TimePoint now, BytesView verdicts);
+    Reach reach(TimePoint now) const;
+    Pressure pressure_on(TimePoint now, const Outgoing& message);
+    void send_spare(Outgoing& answer);
+    void reroute(TimePoint now);
+    void on_greeting(TimePoint now, BytesView frame);
+    void on_confirmation(TimePoint now, BytesView frame);
     void on_run(std::uint64_t run);
-    void fall_back_to_packets(TimePoint now);
-    void divert_calls();
-    bool diverts(Outgoing& message);
-    void give_up(const Error& why);
-    bool dial(TimePoint now, Wire& wire);
-    void send_batch(TimePoint now, Wire& wire);
-    bool send_singles(TimePoint now, Wire& wire);
+    void on_setback(TimePoint now, Link::Prospect prospect, const Error& why);
+    void give_up(TimePoint now, const Error& why);
+    bool open_stream(TimePoint now, Wire& wire, Link::Step step);
+    void limit_slow_dial(TimePoint now);
+    void abandon_connection();
     void forget_connection();
 
     PeerCommons& commons_;
     Node member_;
     MessageQueue queue_{commons_.outcomes};
-    std::uint64_t run_ = 0;  // 0: unknown
+    Link link_{commons_.context.probe_timeout};
+    Batches batches_{commons_.context, queue_};
+    Singles singles_{commons_, queue_};
+    std::optional<StreamId> connection_;
+    OpId ping_{};
+    std::uint64_t run_ = 0;  // of its last greeting; 0: none
     bool wants_run_ = false;
-    bool was_gone_ = false;  // since its last greeting
+    bool is_doubtful_ = false;  // its last dial was slow, and brought no greeting
+    unsigned refusals_ = 0;     // of batches, in a row
 
-    Phase phase_ = Phase::closed;
-    StreamId connection_{};
-    Tokens tokens_;
-    std::vector<Ticket> batch_;
-    TimePoint last_heard_{};
-    TimePoint waiting_since_{};  // for a greeting, a confirmation or the newest single
-    bool is_stalled_ = false;
-    TimePoint paused_until_ = TimePoint::min();
-    unsigned breaks_ = 0;    // of connections, since the last confirmation
-    unsigned refusals_ = 0;  // of batches, in a row
-
+    Reach routed_for_ = Reach::dialable;  // the queue holds what takes a stream with this reach
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
-    TimePoint busy_until_ = TimePoint::min();     // small messages take the connection
-    TimePoint packets_until_ = TimePoint::min();  // they do not, because it has failed
-    TimePoint singles_until_ = TimePoint::min();
-    std::map<OpId, Ticket> singles_;
-    Ticket last_single_ = 0;
+    TimePoint pressed_until_ = TimePoint::min();  // after a burst or a lost request
     Ticket last_bulk_ = 0;
 };
 

@@ -1,8 +1,26 @@
 #include "messaging/receiver.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace memberlist::messaging {
+
+bool Receiver::on_user_message(TimePoint now, UserMessage& message) {
+    if (const auto preface = decode_preface(message.payload)) {
+        announced_ = {message.from, preface->message_bytes, preface->addressee == context_.name,
+                      preface->time_left};
+        return false;
+    }
+    const auto announced = std::exchange(announced_, std::nullopt);
+    if (!announced || announced->from != message.from || announced->bytes != message.payload.size()) {
+        on_message(now, message);
+    } else if (announced->is_for_us) {
+        on_message(now, message, {.time_left = announced->time_left});
+    } else {
+        context_.drop({Errc::unknown_node, "it is for another node, which had our address"}, message.from);
+    }
+    return true;
+}
 
 std::optional<Verdict> Receiver::on_message(TimePoint now, UserMessage& message, const Arrival& arrival) {
     if (const auto number = decode_number_message(message.payload)) {
@@ -21,18 +39,17 @@ std::optional<Verdict> Receiver::on_message(TimePoint now, UserMessage& message,
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
     if (member || (departed != departed_.end() && departed->event.graceful)) {
         if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return Verdict::accepted;
-        return deliver(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
+        return enqueue(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
     }
     // A broadcast comes again. If a failed member returns, we would deliver it twice.
     const bool may_wait = !is_broadcast || departed == departed_.end();
-    if (!arrival.is_on_connection && !(may_wait && early_.hold(now, envelope->sender, message)))
+    if (!arrival.record && !(may_wait && early_.hold(now, envelope->sender, message)))
         context_.drop({Errc::unknown_sender, std::string(envelope->sender)}, message.from);
     return std::nullopt;
 }
 
-Verdict Receiver::deliver(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
+Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
                           const Arrival& arrival) {
-    const Error unhandled{Errc::unhandled_topic, std::string(envelope.topic)};
     const bool is_at_home = sender.address.ip == message.from.ip;
     TopicMessage opened{.sender = std::move(sender),
                         .topic = std::string(envelope.topic),
@@ -46,24 +63,40 @@ Verdict Receiver::deliver(TimePoint now, Node sender, const TopicEnvelope& envel
     const auto envelope_bytes = static_cast<std::ptrdiff_t>(message.payload.size() - envelope.payload.size());
     message.payload.erase(message.payload.begin(), message.payload.begin() + envelope_bytes);
     opened.payload = std::move(message.payload);
-    // A table asks all members whether they have it.
-    const auto drop = [&] {
-        if (!is_of_table(unhandled.detail)) context_.drop(unhandled, message.from);
-    };
-    Verdict verdict = Verdict::accepted;
-    switch (envelope.part.role) {
-        case CallPart::none:
-            if (!context_.host.handle_message(opened)) drop();
-            break;
-        case CallPart::request:
-        case CallPart::stream_request:
-            verdict = responder_.on_request(now, envelope.part, std::move(opened), arrival);
-            break;
-        case CallPart::reply:
-        case CallPart::failure: calls_.on_answer(envelope.part, std::move(opened)); break;
+    const Traffic traffic = context_.host.traffic_of(opened.topic);
+    Delivery delivery{std::move(opened), envelope.part, traffic, message.from, now};
+    if (envelope.part.role == CallPart::none) {
+        delivery.record = arrival.record;
+    } else if (!envelope.part.is_answer()) {
+        return responder_.on_request(now, std::move(delivery), arrival);
+    } else if (!calls_.awaits(envelope.part)) {
+        return Verdict::accepted;
     }
-    if (verdict == Verdict::no_handler) drop();
+    if (!deliveries_.has_room(delivery)) {
+        if (arrival.record) return Verdict::full;  // its sender tries again
+        context_.drop({Errc::limit_exceeded, delivery.message.topic}, message.from);
+        context_.log.write(
+            LogLevel::warn,
+            "messages of {node} are dropped, because 65536 messages or limits.held_bytes wait for handlers",
+            {{"node", delivery.message.sender.name}});
+        return Verdict::full;
+    }
+    const Verdict verdict = delivery.record ? Verdict::held : Verdict::accepted;
+    deliveries_.add(std::move(delivery));
     return verdict;
+}
+
+bool Receiver::deliver_next(TimePoint now) {
+    auto next = deliveries_.take(now);
+    if (!next) return false;
+    if (next->part.is_answer()) {
+        calls_.on_answer(now, next->part, std::move(next->message));
+    } else if (next->part.role != CallPart::none) {
+        responder_.deliver(now, std::move(*next));
+    } else if (!context_.host.handle_message(next->message)) {
+        context_.drop_unhandled(next->message.topic, next->from);
+    }
+    return true;
 }
 
 void Receiver::on_joined(TimePoint now, const std::string& member) {

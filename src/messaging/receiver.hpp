@@ -1,4 +1,4 @@
-// Receiver: opens the envelopes that arrive, looks up their senders, and passes them on.
+// Receiver: opens the envelopes that arrive, looks up their senders, and queues them.
 //
 // Messages may overtake the news of their sender's join, and be overtaken by that of its leave. So
 // the former wait for a moment, and a member that has left still counts for a while. Not
@@ -18,11 +18,20 @@ public:
     static constexpr std::size_t departed_max = 256;
 
     // All outlive this object.
-    Receiver(Context& context, Broadcasts& broadcasts, Calls& calls, Responder& responder)
-        : context_(context), broadcasts_(broadcasts), calls_(calls), responder_(responder) {}
+    Receiver(Context& context, Broadcasts& broadcasts, Calls& calls, Responder& responder,
+             Deliveries& deliveries)
+        : context_(context),
+          broadcasts_(broadcasts),
+          calls_(calls),
+          responder_(responder),
+          deliveries_(deliveries) {}
 
+    // For what came in a packet or on a single stream. Returns false if it was a mere preface.
+    bool on_user_message(TimePoint now, UserMessage& message);
     // May take the payload. Returns nullopt if the sender is unknown.
     std::optional<Verdict> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {});
+    // Calls one handler or completion. Returns false if none was waiting.
+    bool deliver_next(TimePoint now);
     void on_joined(TimePoint now, const std::string& member);
     void on_gone(TimePoint now, const NodeLeft& event);
     void expire(TimePoint now);
@@ -33,16 +42,25 @@ private:
         TimePoint since;
         NodeLeft event;
     };
+    // What a preface has said about the next message.
+    struct Announced {
+        SocketAddress from;
+        std::size_t bytes = 0;
+        bool is_for_us = false;
+        std::optional<Duration> time_left;
+    };
 
     std::deque<Departed>::iterator find_departed(std::string_view member);
     void forget(const std::deque<Departed>::iterator& departed);
-    Verdict deliver(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
+    Verdict enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
                     const Arrival& arrival);
 
     Context& context_;
     Broadcasts& broadcasts_;
     Calls& calls_;
     Responder& responder_;
+    Deliveries& deliveries_;
+    std::optional<Announced> announced_;
     EarlyMessages early_;
     std::deque<Departed> departed_;  // oldest first
 };

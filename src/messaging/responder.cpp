@@ -1,73 +1,128 @@
 #include "messaging/responder.hpp"
 
-#include <algorithm>
+#include <limits>
+#include <new>
 
 namespace memberlist::messaging {
 
 namespace {
-
-// The memory that a remembered request takes besides its answer.
-constexpr std::size_t remembered_bytes = 160;
-// The part of NodeLimits::held_bytes that all of them may take.
-constexpr std::size_t remembered_part = 8;
 
 // Other callers take every failure for a missing handler. They wait for our leave or their timeout.
 bool may_tell(Verdict verdict, RequestId id) {
     return understands_verdicts(id.call) || verdict == Verdict::no_handler || verdict == Verdict::failed;
 }
 
+// For a caller that has not told us its own: the longest that one stream may take.
+Duration assumed_timeout(const Context& context) { return 3 * context.tcp_timeout; }
+
 }  // namespace
 
-Verdict Responder::on_request(TimePoint now, CallPart part, TopicMessage request, const Arrival& arrival) {
-    const RequestId id{context_.hash(request.sender.name), part.call};
-    if (is_known(now, id, request.sender, arrival)) return Verdict::accepted;
-    if (arrival.first_sent && *arrival.first_sent <= forgotten_until_) return Verdict::forgotten;
-    const auto open =
-        open_
-            .emplace(id, Open{.sender = request.sender,
-                              .topic = request.topic,
-                              .is_on_connection = arrival.is_on_connection,
-                              .may_come_again = !arrival.is_on_connection || arrival.first_sent})
-            .first;
-    const bool is_leaving = is_draining_ || context_.host.has_left();
-    const SendMode mode = part.role == CallPart::stream_request ? SendMode::stream : SendMode::automatic;
-    if (!is_leaving && context_.host.handle_request(std::move(request), id, mode)) return Verdict::accepted;
+// --- until the handler ---------------------------------------------------------------------------
 
-    const Verdict verdict = is_leaving ? Verdict::leaving : Verdict::no_handler;
-    const auto refused = open_.extract(open);
-    // Always in a packet, so that a stranger cannot make us dial.
-    if (!arrival.is_on_connection && may_tell(verdict, id) && refusals_.take(now))
-        outbox_.add_notice(now, refused.mapped().sender, failure(refused.mapped(), id, verdict, {}));
-    return verdict;
+Verdict Responder::judge(TimePoint now, const Delivery& request, const Arrival& arrival) const {
+    const std::string& sender = request.message.sender.name;
+    if (arrival.first_sent && memory_.may_have_forgotten(*arrival.first_sent)) return Verdict::forgotten;
+    if (is_draining_ || context_.host.has_left()) return Verdict::leaving;
+    // The handler of an earlier message may yet register one.
+    const bool is_behind = request.traffic == Traffic::application && deliveries_.has_any_of(sender);
+    if (!is_behind && !context_.host.handles_requests(request.message.topic)) return Verdict::no_handler;
+    if (!deliveries_.has_room(request) ||
+        (is_behind && deliveries_.is_overloaded(now, sender, arrival.time_left)))
+        return Verdict::overloaded;
+    return Verdict::accepted;
+}
+
+Verdict Responder::on_request(TimePoint now, Delivery request, const Arrival& arrival) {
+    const RequestId id = id_of(request);
+    const TopicMessage& message = request.message;
+    if (is_known(now, id, message.sender, arrival)) return Verdict::accepted;
+    const Verdict verdict = judge(now, request, arrival);
+    if (verdict == Verdict::forgotten) return verdict;
+    if (verdict == Verdict::leaving || verdict == Verdict::no_handler) {
+        count_refusal(request.traffic, verdict);
+        if (verdict == Verdict::no_handler) context_.drop_unhandled(message.topic, request.from);
+        // In a packet, so that a stranger cannot make us dial.
+        if (!arrival.record && may_tell(verdict, id) && refusals_.take(now))
+            outbox_.add_notice(now, message.sender, failure(message.topic, id, verdict, {}));
+        return verdict;
+    }
+    const auto open = open_
+                          .emplace(id, Open{.sender = message.sender,
+                                            .topic = message.topic,
+                                            .traffic = request.traffic,
+                                            .is_on_connection = arrival.record.has_value(),
+                                            .may_come_again = !arrival.record || arrival.first_sent})
+                          .first;
+    if (request.traffic == Traffic::application)
+        context_.counters.set<&Stats::requests_unanswered>(++of_application_);
+    try {
+        note_deadline(now, open, arrival);
+        // An overload passes, so this refusal is an answer: a second copy must not be handled.
+        if (verdict == Verdict::overloaded) {
+            fail(now, id, verdict);
+        } else {
+            deliveries_.add(std::move(request));
+        }
+    } catch (const std::bad_alloc&) {
+        fail(now, id, Verdict::overloaded);
+    }
+    return Verdict::accepted;
 }
 
 // After a repeat, the answer takes the connection, because packets may not get through.
 bool Responder::is_known(TimePoint now, RequestId id, const Node& sender, const Arrival& arrival) {
     if (const auto open = open_.find(id); open != open_.end()) {
-        open->second.is_on_connection |= arrival.is_on_connection;
+        open->second.is_on_connection |= arrival.record.has_value();
+        note_deadline(now, open, arrival);
         return true;
     }
-    const auto answered = answered_.find(id);
-    if (answered == answered_.end()) return false;
-    Bytes& answer = answered->second.answer;
-    if (arrival.is_on_connection && !answer.empty()) {
-        bytes_ -= answer.size();
-        outbox_.add_notice(now, sender, std::exchange(answer, {}), Route::connection_first);
-    }
+    if (!memory_.contains(id)) return false;
+    Bytes answer = arrival.record ? memory_.take_answer(id) : Bytes();
+    if (answer.empty()) return true;
+    if (auto share = context_.packet_quota.take(sender.name, answer.size()))
+        outbox_.add(now, {.to = sender,
+                          .message = std::move(answer),
+                          .mode = SendMode::automatic,
+                          .kind = Kind::answer,
+                          .pressure = Pressure::high,
+                          .share = std::move(share),
+                          .deadline = now + arrival.time_left.value_or(assumed_timeout(context_))});
     return true;
 }
 
+void Responder::note_deadline(TimePoint now, Opens::iterator open, const Arrival& arrival) {
+    if (!arrival.time_left || open->second.deadline) return;
+    open->second.expiry = expiries_.schedule(now + *arrival.time_left, open->first);
+    open->second.deadline = now + *arrival.time_left;
+}
+
+void Responder::deliver(TimePoint now, Delivery request) {
+    expire(now);
+    const RequestId id = id_of(request);
+    const auto open = open_.find(id);
+    if (open == open_.end() || !open->second.is_queued) return;
+    const std::optional<TimePoint> deadline = open->second.deadline;
+    // Serving each request at its last moment would make every answer late.
+    if (deadline && deliveries_.size() > 0 && *deadline - now < (*deadline - request.arrived) / 8)
+        return fail(now, id, Verdict::overloaded);
+    open->second.is_queued = false;
+    const SendMode mode =
+        request.part.role == CallPart::stream_request ? SendMode::stream : SendMode::automatic;
+    if (context_.host.handle_request(std::move(request.message), {id, mode, deadline})) return;
+    context_.drop_unhandled(open->second.topic, request.from);
+    fail(now, id, Verdict::no_handler);
+}
+
+// --- the end of a request ------------------------------------------------------------------------
+
 void Responder::answer(TimePoint now, RequestId id, Outgoing reply) {
-    const auto found = open_.find(id);
-    if (found == open_.end()) return;
-    const Open& request = found->second;
-    if (reply.route == Route::packet_unless_busy && (request.is_on_connection || is_draining_))
-        reply.route = Route::connection_first;
-    if (request.may_come_again)
-        remember(now, id, {now, request.sender.name, reply.may_be_packet() ? reply.message : Bytes()});
-    open_.erase(found);
-    // We do not know the caller's timeout. This is the longest that one stream may take.
-    reply.deadline = now + 3 * context_.tcp_timeout;
+    const auto open = open_.find(id);
+    if (open == open_.end()) return;
+    reply.deadline = open->second.deadline.value_or(now + assumed_timeout(context_));
+    if (reply.deadline <= now) return;  // expire() ends it
+    // Nobody would ask again for a lost answer.
+    if (open->second.is_on_connection || is_draining_) reply.pressure = Pressure::high;
+    close(now, open, reply.may_be_packet() ? BytesView(reply.message) : BytesView());
     if (reply.share && !reply.message.empty()) outbox_.add(now, std::move(reply));
 }
 
@@ -75,42 +130,28 @@ void Responder::fail(TimePoint now, RequestId id, Verdict verdict, std::string_v
     const auto found = open_.find(id);
     if (found == open_.end()) return;
     const Open& request = found->second;
+    count_refusal(request.traffic, verdict);
     // The outbox would take an outdated address for a move.
     const auto member = context_.host.find_member(request.sender.name);
-    Outgoing notice{member ? member->to_node() : request.sender, failure(request, id, verdict, text),
-                    Route::packet_unless_busy};
+    Outgoing notice{member ? member->to_node() : request.sender, failure(request.topic, id, verdict, text),
+                    member ? SendMode::automatic : SendMode::packet, Kind::answer};
     if (!may_tell(verdict, id)) notice.message.clear();
     notice.share = context_.packet_quota.take(notice.to.name, notice.message.size());
     answer(now, id, std::move(notice));
 }
 
-// Our last answers may have been lost, and we will not be here when their requests are repeated.
-void Responder::begin_drain(TimePoint now) {
-    is_draining_ = true;
-    const Duration repeat_time = context_.probe_timeout;
-    for (std::size_t i = order_.size(); i-- > 0;) {
-        const auto found = answered_.find(order_[i]);
-        if (found == answered_.end() || now - found->second.time > repeat_time) return;
-        const auto caller = context_.host.find_member(found->second.sender);
-        if (!caller || found->second.answer.empty() || !understands_verdicts(found->first.call)) continue;
-        if (is_of_table(decode_topic_envelope(found->second.answer).value().topic)) continue;
-        outbox_.add(now, {.to = caller->to_node(),
-                          .message = found->second.answer,
-                          .route = Route::connection_first,
-                          .deadline = now + repeat_time,
-                          .is_spare = true});
-    }
+void Responder::count_refusal(Traffic traffic, Verdict verdict) {
+    if (traffic == Traffic::application && (verdict == Verdict::overloaded || verdict == Verdict::leaving))
+        context_.counters.count<&Stats::requests_refused>();
 }
 
-void Responder::fail_all(TimePoint now) {
-    while (!open_.empty()) fail(now, open_.begin()->first, Verdict::dropped);
-}
-
-Bytes Responder::failure(const Open& request, RequestId id, Verdict verdict, std::string_view text) const {
+Bytes Responder::failure(std::string_view topic, RequestId id, Verdict verdict, std::string_view text) const {
     Bytes payload;
     if (verdict != Verdict::no_handler) payload.push_back(static_cast<std::uint8_t>(verdict));
-    append(payload, as_bytes(text));
-    return encode_topic_envelope({.topic = request.topic,
+    // Callers that do not know this verdict show its text.
+    append(payload,
+           as_bytes(verdict == Verdict::overloaded ? "overloaded; the request was not handled" : text));
+    return encode_topic_envelope({.topic = topic,
                                   .sender = context_.name,
                                   .number = {},
                                   .key = {},
@@ -118,33 +159,73 @@ Bytes Responder::failure(const Open& request, RequestId id, Verdict verdict, std
                                   .part = {CallPart::failure, id.call}});
 }
 
-void Responder::remember(TimePoint now, RequestId id, Answered answered) {
-    if (order_.empty()) period_end_ = now + memory_period;
-    const std::size_t bytes = remembered_bytes + answered.sender.size() + answered.answer.size();
-    order_.push_back(id);
-    answered_.emplace(id, std::move(answered));
-    bytes_ += bytes;
-    while (bytes_ > context_.limits.held_bytes / remembered_part) forget_oldest();
+void Responder::close(TimePoint now, Opens::iterator open, BytesView answer) {
+    Open& request = open->second;
+    if (request.may_come_again)
+        memory_.add(open->first, {now, request.sender.name, to_bytes(answer), request.traffic});
+    expiries_.cancel(request.expiry);
+    if (request.traffic == Traffic::application) --of_application_;
+    open_.erase(open);
+    context_.counters.set<&Stats::requests_unanswered>(of_application_);
 }
 
-void Responder::forget_oldest() {
-    const auto oldest = answered_.extract(order_.front());
-    order_.pop_front();
-    if (of_earlier_period_ > 0) --of_earlier_period_;
-    if (oldest.empty()) return;  // there was no memory for it
-    bytes_ -= remembered_bytes + oldest.mapped().sender.size() + oldest.mapped().answer.size();
-    forgotten_until_ = std::max(forgotten_until_, oldest.mapped().time);
+void Responder::expire(TimePoint now) {
+    while (const auto id = expiries_.pop_due(now)) {
+        const auto open = open_.find(*id);
+        if (open->second.traffic == Traffic::application) context_.counters.count<&Stats::requests_expired>();
+        close(now, open, {});
+    }
 }
 
-// A pause of the process ends one period at most, because duplicates may wait in its socket.
 void Responder::on_deadline(TimePoint now) {
-    if (now < next_deadline()) return;
-    constexpr std::size_t forgotten_per_call = 4'096;
-    for (std::size_t i = 0; i < forgotten_per_call && of_earlier_period_ > 0; ++i) forget_oldest();
-    if (of_earlier_period_ > 0) return;
-    of_earlier_period_ = order_.size();
-    period_end_ = now + memory_period;
-    if (order_.empty()) answered_.rehash(0);
+    expire(now);
+    memory_.on_deadline(now);
+}
+
+// The member may have been declared dead by mistake, so it is told, and gets what is answered.
+void Responder::on_gone(TimePoint now, const std::string& member) {
+    const std::uint64_t sender = context_.hash(member);
+    for (auto next = open_.lower_bound({sender, 0}); next != open_.end() && next->first.sender == sender;) {
+        const auto open = next++;
+        if (open->second.is_queued) fail(now, open->first, Verdict::dropped);
+    }
+}
+
+// --- leaving -------------------------------------------------------------------------------------
+
+// Our last answers may have been lost, and we will not be here when their requests are repeated.
+void Responder::begin_drain(TimePoint now) {
+    is_draining_ = true;
+    const Duration repeat_time = context_.probe_timeout;
+    memory_.visit_since(now - repeat_time, [&](RequestId id, const AnswerMemory::Entry& entry) {
+        const auto caller = context_.host.find_member(entry.sender);
+        if (!caller || entry.answer.empty() || entry.traffic == Traffic::background ||
+            !understands_verdicts(id.call))
+            return;
+        outbox_.add(now, {.to = caller->to_node(),
+                          .message = entry.answer,
+                          .mode = SendMode::automatic,
+                          .kind = Kind::answer,
+                          .pressure = Pressure::high,
+                          .deadline = now + repeat_time,
+                          .is_spare = true});
+    });
+}
+
+bool Responder::owes_answers() const {
+    constexpr auto last_call = std::numeric_limits<std::uint64_t>::max();
+    for (auto open = open_.begin(); open != open_.end();
+         open = open_.upper_bound({open->first.sender, last_call})) {
+        if (context_.host.find_member(open->second.sender.name)) return true;
+    }
+    return false;
+}
+
+void Responder::fail_all(TimePoint now) {
+    for (auto next = open_.begin(); next != open_.end();) {
+        const auto open = next++;
+        fail(now, open->first, open->second.is_queued ? Verdict::leaving : Verdict::dropped);
+    }
 }
 
 }  // namespace memberlist::messaging

@@ -1,77 +1,80 @@
 // Responder: the requests that we have received. Each reaches its handler at most once.
 //
-// A request that came in a packet is remembered after its answer, and so is an answer that may have
-// been lost. That memory is bounded in time and bytes. A repeat of a request that is older than the
+// A request is open from its arrival until it is answered, refused or past its caller's deadline.
+// One that came in a packet is then remembered. A repeat of a request that is older than that
 // memory, or than this run, is refused instead of handled. Not thread-safe.
 #pragma once
 
-#include <deque>
-#include <unordered_map>
-
-#include "messaging/inbox.hpp"
+#include "messaging/answer_memory.hpp"
+#include "messaging/deliveries.hpp"
 #include "messaging/outbox.hpp"
-#include "messaging/topic_envelope.hpp"
 
 namespace memberlist::messaging {
 
 class Responder {
 public:
-    // Requests in packets that are told that they are refused. Anybody can ask in a member's name.
+    // Packets that say that we are leaving or have no handler. Anybody can ask in a member's name.
     static constexpr std::size_t refusals_per_second = 1'024;
-    // An answered request is remembered for one to two such periods.
-    static constexpr Duration memory_period = std::chrono::seconds(15);
 
-    // Both outlive this object.
-    Responder(Context& context, Outbox& outbox) : context_(context), outbox_(outbox) {}
-    void start(TimePoint now) { forgotten_until_ = now - Duration(1); }
+    // All outlive this object.
+    Responder(Context& context, Outbox& outbox, Deliveries& deliveries)
+        : context_(context), outbox_(outbox), deliveries_(deliveries) {}
+    void start(TimePoint now) { memory_.start(now); }
 
-    Verdict on_request(TimePoint now, CallPart part, TopicMessage request, const Arrival& arrival);
+    // Queues the request for its handler, or refuses it.
+    Verdict on_request(TimePoint now, Delivery request, const Arrival& arrival);
+    // The request's turn has come.
+    void deliver(TimePoint now, Delivery request);
     // Both ignore a request that is not open.
     void answer(TimePoint now, RequestId id, Outgoing reply);
     void fail(TimePoint now, RequestId id, Verdict verdict, std::string_view text = {});
     void fail_all(TimePoint now);
+    // Refuses the member's queued requests.
+    void on_gone(TimePoint now, const std::string& member);
 
     // Between these two, new requests are refused, and answers take the connection.
     void begin_drain(TimePoint now);
     void end_drain() { is_draining_ = false; }
     std::size_t open_count() const { return open_.size(); }
+    // Whether a caller that is still a member waits for an answer.
+    bool owes_answers() const;
 
     void on_deadline(TimePoint now);
-    TimePoint next_deadline() const { return order_.empty() ? TimePoint::max() : period_end_; }
+    TimePoint next_deadline() const {
+        return std::min(memory_.next_deadline(), expiries_.next().value_or(TimePoint::max()));
+    }
 
 private:
     struct Open {
         Node sender;
         std::string topic;
+        Traffic traffic = Traffic::application;
         bool is_on_connection = false;
         bool may_come_again = false;
+        bool is_queued = true;
+        std::optional<TimePoint> deadline{};
+        TimerId expiry{};
     };
-    struct Answered {
-        TimePoint time;
-        std::string sender;
-        Bytes answer;  // empty if it cannot have been lost
-    };
-    // A sender chooses its numbers, but does not know the key.
-    struct Hash {
-        std::size_t operator()(const RequestId& id) const {
-            return static_cast<std::size_t>(siphash::hash<1, 3>({id.sender, id.call}, {}));
-        }
-    };
+    using Opens = std::map<RequestId, Open>;
 
+    RequestId id_of(const Delivery& request) const {
+        return {context_.hash(request.message.sender.name), request.part.call};
+    }
     bool is_known(TimePoint now, RequestId id, const Node& sender, const Arrival& arrival);
-    Bytes failure(const Open& request, RequestId id, Verdict verdict, std::string_view text) const;
-    void remember(TimePoint now, RequestId id, Answered answered);
-    void forget_oldest();
+    Verdict judge(TimePoint now, const Delivery& request, const Arrival& arrival) const;
+    void note_deadline(TimePoint now, Opens::iterator open, const Arrival& arrival);
+    void count_refusal(Traffic traffic, Verdict verdict);
+    Bytes failure(std::string_view topic, RequestId id, Verdict verdict, std::string_view text) const;
+    void close(TimePoint now, Opens::iterator open, BytesView answer);
+    void expire(TimePoint now);
 
     Context& context_;
     Outbox& outbox_;
-    std::map<RequestId, Open> open_;
-    std::unordered_map<RequestId, Answered, Hash> answered_;
-    std::deque<RequestId> order_;  // of `answered_`, oldest first
-    std::size_t bytes_ = 0;
-    std::size_t of_earlier_period_ = 0;
-    TimePoint period_end_{};
-    TimePoint forgotten_until_{};  // every request that arrived later is known
+    Deliveries& deliveries_;
+    Opens open_;
+    std::size_t of_application_ = 0;  // among `open_`
+    DeadlineIndex<RequestId> expiries_;
+    AnswerMemory memory_{context_.limits.held_bytes / 8};  // as NodeLimits::held_bytes states
     RateLimit refusals_{refusals_per_second};
     bool is_draining_ = false;
 };

@@ -18,6 +18,13 @@ constexpr std::uint8_t kind_number_answer = 3;
 constexpr std::size_t number_at = 10;
 constexpr std::size_t head_bytes = 18;
 constexpr std::size_t sender_bytes_max = 512;
+constexpr std::string_view preface_topic = "$to";
+constexpr std::size_t time_bytes = 8;
+constexpr Duration time_left_max = std::chrono::hours(2 * 365 * 24);
+
+bool is_of_call(BytesView message) {
+    return message[5] >= CallPart::request && message[5] <= CallPart::failure;
+}
 
 Error malformed(const char* what) {
     return {Errc::malformed_message, std::string("a topic message ") + what};
@@ -104,11 +111,49 @@ Bytes encode_topic_envelope(const TopicEnvelope& envelope) {
     return out;
 }
 
-bool is_of_call(BytesView message) {
-    return message[5] >= CallPart::request && message[5] <= CallPart::failure;
+void append_time_left(std::optional<Duration> time_left, Bytes& out) {
+    wire::append_u64(static_cast<std::uint64_t>(
+                         time_left ? std::clamp(*time_left, Duration(1), time_left_max).count() : 0),
+                     out);
 }
 
-bool is_answer(BytesView message) { return is_of_call(message) && message[5] >= CallPart::reply; }
+bool read_time_left(BytesView bytes, std::optional<Duration>& time_left) {
+    const Duration time(static_cast<Duration::rep>(wire::read_u64(bytes)));
+    if (time < Duration::zero() || time > time_left_max) return false;
+    if (time != Duration::zero()) time_left = time;
+    return true;
+}
+
+std::optional<Preface> decode_preface(BytesView message) {
+    const auto head = decode_head(message);
+    if (!head || head->kind != CallPart::reply || head->number > 65'535) return std::nullopt;
+    const auto envelope = decode_topic_envelope(message);
+    if (!envelope || envelope->topic != preface_topic || envelope->payload.size() <= time_bytes)
+        return std::nullopt;
+    Preface preface{envelope->sender, as_text(envelope->payload.subspan(time_bytes)),
+                    static_cast<std::size_t>(head->number)};
+    return read_time_left(envelope->payload, preface.time_left) ? std::optional(preface) : std::nullopt;
+}
+
+Bytes encode_preface(const Preface& preface) {
+    Bytes out;
+    out.reserve(preface_overhead(preface.sender, preface.addressee));
+    encode_head({.kind = CallPart::reply,
+                 .topic_bytes = preface_topic.size(),
+                 .sender_bytes = preface.sender.size(),
+                 .number = preface.message_bytes},
+                out);
+    append(out, as_bytes(preface_topic));
+    append(out, as_bytes(preface.sender));
+    append_time_left(preface.time_left, out);
+    append(out, as_bytes(preface.addressee));
+    return out;
+}
+
+std::size_t preface_overhead(std::string_view sender, std::string_view addressee) {
+    constexpr std::size_t compound_bytes = 7;  // its type and count, two lengths, one more type
+    return compound_bytes + head_bytes + preface_topic.size() + sender.size() + time_bytes + addressee.size();
+}
 
 void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number) {
     for (std::size_t i = 0; i < sizeof number; ++i)

@@ -8,6 +8,7 @@
 
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
+#include "memberlist/time.hpp"
 
 namespace memberlist::messaging {
 
@@ -15,15 +16,13 @@ inline constexpr std::size_t topic_bytes_max = 255;
 inline constexpr std::size_t topic_key_bytes_max = 255;
 inline constexpr std::size_t failure_text_bytes_max = 512;
 
-// Tables send on these topics. The application's counters and its leave ignore their requests.
-inline constexpr std::string_view table_prefix = "$table/";
-inline bool is_of_table(std::string_view topic) { return topic.starts_with(table_prefix); }
-
 // The part that a message plays in a request. The values are its kind on the wire.
 struct CallPart {
     enum Role : std::uint8_t { none = 0, request = 4, stream_request = 5, reply = 6, failure = 7 };
     Role role = none;
     std::uint64_t call = 0;  // chosen by the node that asks; at least 1
+
+    bool is_answer() const { return role == reply || role == failure; }
 };
 
 // Holds views, valid as long as the bytes they were decoded from.
@@ -45,10 +44,6 @@ Result<TopicEnvelope> decode_topic_envelope(BytesView message);
 // The lengths of topic, key and sender must have been checked.
 Bytes encode_topic_envelope(const TopicEnvelope& envelope);
 
-// Whether an encoded envelope is a request or an answer, and whether it is an answer.
-bool is_of_call(BytesView message);
-bool is_answer(BytesView message);
-
 // A caller that tells failures apart chooses even numbers.
 inline bool understands_verdicts(std::uint64_t call) { return call % 2 == 0; }
 
@@ -57,6 +52,25 @@ void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number);
 
 // Bytes that the envelope adds to the payload.
 std::size_t topic_overhead(const TopicEnvelope& envelope);
+
+// The time for which a caller will wait, in eight bytes. Reading fails if it is implausible.
+void append_time_left(std::optional<Duration> time_left, Bytes& out);
+bool read_time_left(BytesView bytes, std::optional<Duration>& time_left);
+
+// Precedes a message in its packet. It has the form of a reply that nobody waits for, so a member
+// that has been rolled back ignores it, and still gets the message.
+struct Preface {
+    std::string_view sender;
+    std::string_view addressee;
+    std::size_t message_bytes = 0;  // at least 1
+    std::optional<Duration> time_left{};
+};
+
+// nullopt: not a preface, or malformed.
+std::optional<Preface> decode_preface(BytesView message);
+Bytes encode_preface(const Preface& preface);
+// What a preface adds to a packet at most, with the header of the compound message.
+std::size_t preface_overhead(std::string_view sender, std::string_view addressee);
 
 // Asks a member for the highest number that it has received from `sender`, or answers.
 struct NumberMessage {

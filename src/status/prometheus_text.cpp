@@ -36,6 +36,7 @@ struct Help {
 
 constexpr Help help_texts[] = {
     {"memberlist.gossip", "Duration of a round of gossip in ms."},
+    {"memberlist.request_duration", "Duration of a successful request in ms, until its reply."},
     {"memberlist.probeNode", "Duration of a probe in ms, from its ping to its verdict."},
     {"memberlist.pushPullNode", "Duration of a push/pull that this node began, in ms."},
     {"memberlist.queue.age", "Age of the oldest queued gossip message in ms."},

@@ -427,10 +427,12 @@ void add_consul(Corpora& corpora) {
         corpora.add("consul_answer", name, as_bytes("HTTP/1.1 200 OK\r\nX-Consul-Index: 7\r\n" + rest));
     };
     add("chunked", "Transfer-Encoding: chunked\r\n\r\n2\r\n[]\r\n0\r\n\r\n");
-    add("instances", "\r\n"
+    add("instances",
+        "\r\n"
         R"([{"Node":{"Node":"a","Address":"10.0.0.1"},"Checks":[{"Status":"warning"}],"Service":)"
         R"({"ID":"web","Port":80,"Tags":["v1"],"Meta":{"a":"b"},"Weights":{"Warning":2}}}])");
-    add("catalog", "\r\n"
+    add("catalog",
+        "\r\n"
         R"({"Node":{"ID":""},"a":{"CheckID":"serfHealth"},"b":{"CheckID":"memberlist:web:80"},)"
         R"("Services":[{"ID":"old"},{"ID":"web:80","Tags":[]}],"Results":[{"Check":{"ModifyIndex":1}}]})");
 }
@@ -438,6 +440,7 @@ void add_consul(Corpora& corpora) {
 void add_frames(Corpora& corpora) {
     using namespace messaging;
     corpora.add("messaging", "greeting", encode_frame(Greeting{1, 2, "b"}));
+    corpora.add("messaging", "preface", encode_preface({"b", "a", 20, Duration(9)}));
     corpora.add("messaging", "confirmation", encode_frame(Confirmation{{1, 2}, Bytes{0}}));
     TopicEnvelope envelope{.topic = "t", .sender = "b", .number = 5, .key = {}, .payload = as_bytes("hi")};
     const Bytes broadcast = encode_topic_envelope(envelope);
@@ -448,6 +451,9 @@ void add_frames(Corpora& corpora) {
         corpora.add("messaging", "batch_of_kind_" + std::to_string(role),
                     encode_frame(
                         Batch{{1, 2}, 3, {{1, {}, message}, {2, Duration(9), message}, {3, {}, broadcast}}}));
+        const std::vector<Record> records{{1, {}, message, Duration(9)}, {2, {}, message, {}, 0, 5}};
+        corpora.add("messaging", "extended_batch_of_kind_" + std::to_string(role),
+                    encode_frame(Batch{{1, 2}, 3, records, Dialect::extended}));
     }
 }
 

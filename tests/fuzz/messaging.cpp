@@ -1,4 +1,4 @@
-// The frames of a connection, and the envelopes in them. Input: a frame.
+// The frames of a connection, and the envelopes in them. Input: a frame, or a preface.
 #include <algorithm>
 
 #include "fuzz_target.hpp"
@@ -10,13 +10,14 @@ namespace {
 using namespace messaging;
 
 // Makes `frame` an answer to `last`.
-Bytes answering(const Bytes& last, BytesView frame) {
+Bytes answering(const Bytes& last, BytesView frame, bool is_extended = false) {
     Bytes answer = to_bytes(frame);
-    std::copy_n(last.begin() + 8, std::min<std::size_t>(8, answer.size()), answer.begin());
+    for (std::size_t i = 0; i < std::min<std::size_t>(8, answer.size()); ++i)
+        answer[i] = static_cast<std::uint8_t>(is_extended ? ~last[8 + i] : last[8 + i]);
     return answer;
 }
 
-void check_node(BytesView frame) {
+void check_node(BytesView frame, const std::optional<Batch>& batch, bool is_extended) {
     static const Config config = [] {
         Config named;
         named.name = "a";
@@ -37,21 +38,24 @@ void check_node(BytesView frame) {
     const StreamId accepted{100};
     node.inbox().on_frame(now, accepted, {}, {});
     take_turn();
-    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame));
+    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame, is_extended));
     take_turn();
     const std::size_t handled = host.messages + host.requests.size();
-    FUZZ_CHECK(decode_batch(frame).has_value() == (host.closed == 0));
-    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame));
+    const bool is_valid =
+        batch && std::ranges::all_of(batch->records, [](const Record& any) { return any.bytes_before == 0; });
+    FUZZ_CHECK(is_valid == (host.closed == 0));
+    node.inbox().on_frame(now, accepted, {}, answering(host.last_frame, frame, is_extended));
     take_turn();
     FUZZ_CHECK(host.messages + host.requests.size() == handled);
 
     // Whatever confirms a message, its operation ends once.
     Node peer;
     peer.name = "b";
-    node.send(now, {.to = peer, .message = {1}, .route = Route::stream, .operation = OpId{1}});
+    node.send(now, {.to = peer, .message = {1}, .mode = SendMode::stream, .operation = OpId{1}});
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, {});
-    node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, 1, "b"}));
+    node.outbox().on_frame(now, StreamId{host.streams},
+                           encode_frame(Greeting{1, is_extended ? extended_run(1) : 1, "b"}));
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, answering(host.last_frame, frame));
     take_turn();
@@ -64,10 +68,15 @@ void check_node(BytesView frame) {
 
 void fuzz_one(BytesView input) {
     if (const auto greeting = decode_greeting(input)) FUZZ_CHECK(are_equal(encode_frame(*greeting), input));
-    if (const auto batch = decode_batch(input)) FUZZ_CHECK(are_equal(encode_frame(*batch), input));
+    if (const auto preface = decode_preface(input)) FUZZ_CHECK(are_equal(encode_preface(*preface), input));
     if (const auto confirmed = decode_confirmation(input))
         FUZZ_CHECK(are_equal(encode_frame(*confirmed), input));
-    check_node(input);
+    const std::uint64_t token = decode_confirmation(input).value_or(Confirmation{}).tokens.returned;
+    for (const bool is_extended : {false, true}) {
+        const auto batch = decode_batch(input, is_extended ? ~token : token);
+        if (batch) FUZZ_CHECK(are_equal(encode_frame(*batch), input));
+        check_node(input, batch, is_extended);
+    }
 }
 
 }  // namespace memberlist::fuzz

@@ -12,17 +12,30 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     }
     std::size_t member_count() const override { return 2; }
     bool has_left() const override { return false; }
+    std::chrono::system_clock::time_point time_of_day() const override { return {}; }
+    messaging::Traffic traffic_of(std::string_view topic) const override {
+        return topic == "background" ? messaging::Traffic::background : messaging::Traffic::application;
+    }
+    bool handles_requests(std::string_view) const override { return true; }
     bool handle_message(const TopicMessage&) override { return ++messages > 0; }
-    bool handle_request(TopicMessage, messaging::RequestId id, SendMode) override {
-        requests.push_back(id);
+    bool handle_request(TopicMessage, const messaging::RequestTerms& terms) override {
+        requests.push_back(terms.id);
         return true;
     }
     bool watches_restarts() const override { return false; }
     void on_restart(std::string_view) override {}
     void finish(OpId, Error error, Bytes) override { finished.push_back(error.code); }
 
-    void send_packet(const Node&, BytesView) override { ++packets; }
-    OpId send_single(const Node&, Bytes) override { return OpId{++streams}; }
+    void send_packet(const Node&, BytesView preface, BytesView message) override {
+        ++packets;
+        last_preface = to_bytes(preface);
+        last_packet = to_bytes(message);
+    }
+    OpId send_single(const Node&, Bytes) override {
+        ++singles;
+        return OpId{++streams};
+    }
+    OpId ping_over_stream(const Node&, Duration) override { return OpId{++streams}; }
     void cancel_single(OpId) override {}
     std::optional<StreamId> dial(const Node&) override { return StreamId{++streams}; }
     void send_frame(StreamId, BytesView frame, bool) override { last_frame = to_bytes(frame); }
@@ -34,7 +47,10 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     std::uint64_t streams = 0;
     std::size_t packets = 0;
     std::size_t closed = 0;
+    std::size_t singles = 0;
     Bytes last_frame;
+    Bytes last_preface;
+    Bytes last_packet;
 };
 
 }  // namespace memberlist::test

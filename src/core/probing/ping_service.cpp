@@ -80,8 +80,9 @@ void PingService::on_packet_refused(const SocketAddress& to, Effects& out) {
 }
 
 void PingService::start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path,
-                             Effects& out) {
-    const TimePoint deadline = now + context_.config.probe_timeout * (path.through ? 2 : 1);
+                             Effects& out, std::optional<Duration> ack_timeout) {
+    const TimePoint deadline =
+        now + ack_timeout.value_or(context_.config.probe_timeout) * (path.through ? 2 : 1);
     const std::uint32_t seq_no =
         await_ack(deadline, {.purpose = PingPurpose::application, .sent = now, .operation = operation});
     if (path.over_stream) {

@@ -38,7 +38,8 @@ public:
                           Effects& out);
     // Tells the nodes on whose behalf we are pinging `to` (Config::detect_closed_ports).
     void on_packet_refused(const SocketAddress& to, Effects& out);
-    void start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out);
+    void start_ping(TimePoint now, OpId operation, const Node& target, const PingPath& path, Effects& out,
+                    std::optional<Duration> ack_timeout = {});
     // The same with our alive message in front, so that a member that acks has also heard of us.
     void start_introduction(TimePoint now, OpId operation, const Node& target, Effects& out);
     // We reconnect only to members that have answered us, and a partition may begin before the

@@ -1,51 +1,7 @@
 // What the two ends of a connection do with peers that a cluster of our nodes does not have.
-#include "support/catch.hpp"
-#include "support/messaging_host.hpp"
+#include "unit/messaging/bench.hpp"
 
 namespace memberlist::messaging::connection_test {
-
-using namespace std::chrono_literals;
-
-struct Bench {
-    static Config config() {
-        Config small;
-        small.name = "a";
-        small.limits.held_bytes = 1 << 20;
-        return small;
-    }
-    static Bytes envelope(CallPart part = {}) {
-        return encode_topic_envelope(
-            {.topic = "t", .sender = "b", .number = {}, .key = {}, .payload = {}, .part = part});
-    }
-    void take_turn() {
-        while (node.deliver_next(now)) now += handler_time;
-        node.advance(now);
-        node.flush(now, host);
-        node.advance(now);
-    }
-    // Sends a batch on a new connection, and returns the verdicts.
-    Bytes receive(const std::vector<Record>& records, bool knows_token = true) {
-        const StreamId id{++host.streams};
-        node.inbox().on_frame(now, id, {}, {});
-        take_turn();
-        const Tokens tokens{knows_token ? decode_greeting(host.last_frame).value().token : 2, 1};
-        node.inbox().on_frame(now, id, {}, encode_frame(Batch{tokens, 7, records}));
-        take_turn();
-        return to_bytes(decode_confirmation(host.last_frame).value().verdicts);
-    }
-    static Node member(const std::string& name) {
-        Node named;
-        named.name = name;
-        return named;
-    }
-
-    TimePoint now{1s};
-    Duration handler_time{};
-    test::MessagingHost host;
-    Context context{config(), {}, host, Telemetry(Logger())};
-    Messaging node{context, 1'000};
-    const Bytes message = envelope();
-};
 
 TEST_CASE_METHOD(Bench, "a batch that does not return our token is not delivered") {
     receive({{1, {}, message}}, false);
@@ -66,6 +22,7 @@ TEST_CASE_METHOD(Bench, "a repeat is refused if its request may have been forgot
     for (std::uint64_t call = 1; call <= 2'000; ++call) {
         UserMessage packet{envelope({CallPart::request, call}), {}};
         node.receiver().on_message(now, packet);
+        node.deliver_next(now);
         node.responder().fail(now, host.requests.back(), Verdict::failed);
         now += 1ms;
     }
@@ -81,7 +38,7 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
     for (std::uint64_t i = 1; i <= count; ++i)
         node.send(now, {.to = member(std::to_string(i)),
                         .message = message,
-                        .route = Route::stream,
+                        .mode = SendMode::stream,
                         .operation = OpId{i}});
     const auto settle = [&] {
         for (int i = 0; i < 8; ++i) take_turn();
@@ -93,7 +50,7 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
         node.outbox().on_frame(now, StreamId{i}, {});
         node.outbox().on_frame(now, StreamId{i}, encode_frame(Greeting{1, 1, std::to_string(i)}));
         settle();
-        const Tokens tokens{decode_batch(host.last_frame).value().tokens.fresh, 1};
+        const Tokens tokens{decode_batch(host.last_frame, 1).value().tokens.fresh, 1};
         node.outbox().on_frame(now, StreamId{i}, encode_frame(Confirmation{tokens, Bytes{0}}));
         settle();
     }
@@ -102,7 +59,7 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
 
 TEST_CASE_METHOD(Bench, "a burst waits for a member that is slow to greet, but not for blocked TCP") {
     const bool is_connected = GENERATE(true, false);
-    for (int i = 0; i < 100; ++i) node.send(now, {member("b"), message, Route::packet_unless_busy});
+    for (int i = 0; i < 100; ++i) node.send(now, {member("b"), message, SendMode::automatic});
     take_turn();
     if (is_connected) node.outbox().on_frame(now, StreamId{1}, {});
     now += 3s;
@@ -112,7 +69,12 @@ TEST_CASE_METHOD(Bench, "a burst waits for a member that is slow to greet, but n
 
 TEST_CASE_METHOD(Bench, "requests and answers take packets while the connection stalls") {
     for (const auto role : {CallPart::request, CallPart::reply})
-        node.send(now, {member("b"), envelope({role, 2}), Route::connection_first});
+        node.send(now, {member("b"),
+                        envelope({role, 2}),
+                        SendMode::automatic,
+                        role == CallPart::reply ? Kind::answer : Kind::request,
+                        {},
+                        Pressure::high});
     take_turn();
     node.outbox().on_frame(now, StreamId{1}, {});
     CHECK(host.packets == 0);
@@ -129,10 +91,10 @@ TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches a n
         node.outbox().on_frame(now, StreamId{host.streams}, {});
         node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, run, "b"}));
         take_turn();
-        return decode_batch(host.last_frame).value_or(Batch{}).records.size();
+        return decode_batch(host.last_frame, 1).value_or(Batch{}).records.size();
     };
-    node.send(now, {member("b"), envelope({CallPart::reply, 2}), Route::stream});
-    node.send(now, {member("b"), message, Route::stream});
+    node.send(now, {member("b"), envelope({CallPart::reply, 2}), SendMode::stream, Kind::answer});
+    node.send(now, {member("b"), message, SendMode::stream});
     REQUIRE(records_for(1) == 2);
     for (int i = 0; i < 8; ++i) {
         take_turn();

@@ -177,6 +177,32 @@ TEST_CASE_METHOD(Pair, "a leave refuses new requests, and gives open ones half o
     CHECK(b.stats().posts_failed == 1);
 }
 
+TEST_CASE_METHOD(Pair, "a handler reads the time that its caller has left") {
+    const SendMode mode = GENERATE(SendMode::automatic, SendMode::stream);
+    REQUIRE(a.request("n1", "echo", "", 1s));
+    network.run_for(1min);
+    // Across the size that fits a packet only without its preface.
+    for (std::size_t bytes = 1'300; bytes < 1'400; bytes += 10) {
+        a.start_request("n1", "keep", Bytes(bytes), 10s, mode, [](std::error_code, const Bytes&) {});
+        network.run_for(100ms);
+        CHECK(std::chrono::abs(kept.back().time_left().value() - 9'900ms) < 20ms);
+        network.run_for(10s);
+        CHECK(kept.back().time_left() == 0s);
+    }
+    CHECK(b.stats().requests_expired == 10);
+    CHECK(a.stats().requests_open == 0);
+}
+
+TEST_CASE_METHOD(Pair, "a leave does not wait for a caller that is gone") {
+    ask("keep", 1h);
+    network.run_for(1s);
+    a.shutdown();
+    network.run_for(1min);
+    const TimePoint start = network.now();
+    REQUIRE(b.leave(20s));
+    CHECK(network.now() - start < 1s);
+}
+
 TEST_CASE_METHOD(Pair, "a leave waits for our own requests, and begins no more") {
     ask("keep");
     a.start_leave(10s, [&](std::error_code) { a.shutdown(); });

@@ -1,4 +1,5 @@
 // Requests and replies, and messages that are posted.
+#include "examples/sharded_cache/cache.hpp"
 #include "unit/testing/virtual_cluster.hpp"
 
 namespace memberlist::requests_test {
@@ -113,6 +114,25 @@ TEST_CASE("open requests are bounded, and end when canceled or shut down") {
     network.run_for(1s);
     CHECK(open[1].code == Errc::shutting_down);
     CHECK(code_of(node.request("a", "echo", "x", 1s)) == Errc::shutting_down);
+}
+
+TEST_CASE("the guide's cache asks the next owner while one leaves, and may end with a call open") {
+    Network network;
+    const auto create = [&](Config config) { return network.create(std::move(config)); };
+    auto first = std::make_unique<Cache>(test::named("a"), create);
+    Cache second(test::named("b"), create);
+    REQUIRE(second.node().join("a"));
+    std::string key = "k";
+    while (first->node().snapshot().owner(key).value().name != "b") key += 'k';
+    SECTION("the owner leaves") {
+        second.node().start_leave(5s, [](std::error_code) {});
+        REQUIRE(first->put(key, "v"));
+        CHECK(as_text(first->get(key).value()) == "v");
+    }
+    SECTION("the cache ends") {
+        second.node().on_request("get", [&](const TopicRequest&) { first.reset(); });
+        CHECK(code_of(first->get(key)) == Errc::shutting_down);
+    }
 }
 
 TEST_CASE("a request on a stream gets its reply on one") {

@@ -1,0 +1,59 @@
+// AnswerMemory: the requests that are over but may come again, each with its answer if that may
+// have been lost. Bounded in time and bytes. Not thread-safe.
+#pragma once
+
+#include <deque>
+#include <unordered_map>
+
+#include "base/function_ref.hpp"
+#include "base/keyed_hash.hpp"
+#include "messaging/host.hpp"
+
+namespace memberlist::messaging {
+
+class AnswerMemory {
+public:
+    // A request is remembered for one to two such periods.
+    static constexpr Duration period = std::chrono::seconds(15);
+
+    struct Entry {
+        TimePoint time;
+        std::string sender;
+        Bytes answer;  // empty if it cannot have been lost
+        Traffic traffic = Traffic::application;
+    };
+
+    explicit AnswerMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+    // An earlier run may have handled what was sent before.
+    void start(TimePoint now) { forgotten_until_ = now - Duration(1); }
+
+    void add(RequestId id, Entry entry);
+    bool contains(RequestId id) const { return entries_.contains(id); }
+    // The request, which must be known, stays known.
+    Bytes take_answer(RequestId id);
+    bool may_have_forgotten(TimePoint first_sent) const { return first_sent <= forgotten_until_; }
+    void visit_since(TimePoint time, FunctionRef<void(RequestId, const Entry&)> visit) const;
+
+    void on_deadline(TimePoint now);
+    TimePoint next_deadline() const { return order_.empty() ? TimePoint::max() : period_end_; }
+
+private:
+    // A sender chooses its numbers, but does not know the key.
+    struct Hash {
+        std::size_t operator()(const RequestId& id) const {
+            return static_cast<std::size_t>(siphash::hash<1, 3>({id.sender, id.call}, {}));
+        }
+    };
+
+    void forget_oldest();
+
+    const std::size_t bytes_max_;
+    std::unordered_map<RequestId, Entry, Hash> entries_;
+    std::deque<RequestId> order_;  // oldest first
+    std::size_t bytes_ = 0;
+    std::size_t of_earlier_period_ = 0;
+    TimePoint period_end_{};
+    TimePoint forgotten_until_{};  // every request that arrived later is known
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,105 @@
+#include "messaging/batches.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace memberlist::messaging {
+
+void Batches::on_greeting(TimePoint now, const Greeting& greeting, Duration round_trip) {
+    run_ = greeting.run;
+    channel_ = context_.hash(greeting.name);
+    round_trip_ = round_trip;
+    tokens_.returned = greeting.token;
+    last_heard_ = now;
+    bytes_limit_ = std::min(bytes_limit_, bytes_first);
+    begun_.reset();  // pieces end with their connection
+}
+
+Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message) const {
+    Record record{.number = ticket, .age = {}, .envelope = {}};
+    if (message.stage == Stage::held) return record;  // we only ask whether it has been handled
+    record.envelope = message.message;
+    record.time_left = message.time_left(now);
+    if (message.kind == Kind::repeat) record.age = last_heard_ - message.first_sent;
+    if (dialect_of(run_) == Dialect::basic) return record;
+    record.bytes_before = begun_ && begun_->ticket == ticket ? begun_->bytes : 0;
+    const BytesView rest = record.envelope.subspan(record.bytes_before);
+    record.envelope = rest.first(std::min(rest.size(), bytes_limit_));
+    record.bytes_after = rest.size() - record.envelope.size();
+    return record;
+}
+
+Batches::Frame Batches::next(TimePoint now) {
+    // Compressing smaller messages would cost more time than all else that is done with them.
+    constexpr std::size_t compressed_from_bytes = 16 << 10;
+    tokens_.fresh = context_.next_token();
+    Batch batch{.tokens = tokens_, .channel = channel_, .records = {}, .dialect = dialect_of(run_)};
+    tickets_.clear();
+    bytes_ = 0;
+    sent_ = now;
+    std::optional<Begun> begun;
+    for (auto& [ticket, message] : queue_.messages()) {
+        const Record record = record_of(now, ticket, message);
+        const std::size_t size = record.envelope.size();
+        if (tickets_.size() == Batch::records_max || (bytes_ > 0 && bytes_ + size > bytes_limit_)) break;
+        bytes_ += size;
+        tickets_.push_back(ticket);
+        batch.records.push_back(record);
+        if (record.bytes_after > 0) {
+            begun = {ticket, record.bytes_before + size};
+            break;
+        }
+        note_sent(message);
+    }
+    Frame frame{encode_frame(batch), bytes_ > tickets_.size() * compressed_from_bytes};
+    begun_ = begun;
+    return frame;
+}
+
+void Batches::note_sent(Outgoing& message) {
+    if (message.stage != Stage::unsent) return;
+    message.stage = Stage::sent;
+    context_.counters.count<&Stats::user_messages_sent>();
+    if (message.kind == Kind::repeat && message.traffic == Traffic::application)
+        context_.counters.count<&Stats::requests_repeated>();
+}
+
+Batches::Reception Batches::on_confirmation(TimePoint now, BytesView frame) {
+    const auto confirmed = decode_confirmation(frame);
+    if (!confirmed || confirmed->tokens.returned != tokens_.fresh ||
+        confirmed->verdicts.size() > tickets_.size())
+        return Reception::malformed;
+    tokens_.returned = confirmed->tokens.fresh;
+    last_heard_ = now;
+    adapt_size(now - sent_);
+    const auto begun = std::exchange(begun_, std::nullopt);
+    for (std::size_t i = 0; i < confirmed->verdicts.size(); ++i) {
+        const auto verdict = static_cast<Verdict>(confirmed->verdicts[i]);
+        if (verdict == Verdict::full) return Reception::full;
+        if (verdict == Verdict::piece) {
+            begun_ = begun;
+            return begun ? Reception::piece : Reception::malformed;
+        }
+        if (verdict != Verdict::held) {
+            queue_.end(tickets_[i], {.run = run_, .verdict = verdict});
+        } else if (const auto held = queue_.messages().find(tickets_[i]); held != queue_.messages().end()) {
+            held->second.stage = Stage::held;
+        }
+    }
+    return confirmed->verdicts.empty() && !tickets_.empty() ? Reception::refused : Reception::taken;
+}
+
+// The connection idles for a round trip between batches, so a batch must take several of them. A
+// small batch that was quick says nothing about a large one, so the size at most quadruples.
+void Batches::adapt_size(Duration took) {
+    using std::chrono::milliseconds;
+    if (bytes_ < bytes_min / 2) return;
+    const Duration target =
+        std::min<Duration>(milliseconds(200) + 4 * round_trip_, milliseconds(500) + 2 * round_trip_);
+    const double factor = std::chrono::duration<double>(target) / std::max(took, target / 4);
+    const auto fitting = static_cast<std::size_t>(static_cast<double>(bytes_) * factor);
+    bytes_limit_ =
+        std::clamp(took < target ? std::max(fitting, bytes_limit_) : fitting, bytes_min, bytes_max);
+}
+
+}  // namespace memberlist::messaging

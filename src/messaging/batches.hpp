@@ -1,0 +1,69 @@
+// Batches: cuts the messages that are queued for one member into batches, and ends those that the
+// member confirms.
+//
+// A batch holds what the connection has lately carried in a fifth of a second, and a larger message
+// goes in pieces. So confirmations show progress on a link of any speed, and little is committed to
+// a link that is full. Not thread-safe.
+#pragma once
+
+#include "messaging/context.hpp"
+#include "messaging/message_queue.hpp"
+
+namespace memberlist::messaging {
+
+class Batches {
+public:
+    static constexpr std::size_t bytes_min = 16 << 10;
+    static constexpr std::size_t bytes_first = 64 << 10;
+    static constexpr std::size_t bytes_max = 4 << 20;
+
+    struct Frame {
+        Bytes bytes;
+        bool may_compress = false;
+    };
+    enum class Reception : std::uint8_t {
+        malformed,
+        taken,    ///< At least one whole message, or the batch was empty.
+        piece,    ///< Only the part of a message.
+        full,     ///< The member has no room for the next message.
+        refused,  ///< The member does not list us.
+    };
+
+    // Both outlive this object.
+    Batches(Context& context, MessageQueue& queue) : context_(context), queue_(queue) {}
+
+    // A new connection, whose greeting took `round_trip`.
+    void on_greeting(TimePoint now, const Greeting& greeting, Duration round_trip);
+    Frame next(TimePoint now);
+    Reception on_confirmation(TimePoint now, BytesView frame);
+    // The link may have become much slower.
+    void on_silence() { bytes_limit_ = bytes_min; }
+    // Whether the member holds pieces, which the next batch completes or discards.
+    bool has_begun_message() const { return begun_.has_value(); }
+
+private:
+    struct Begun {
+        Ticket ticket = 0;
+        std::size_t bytes = 0;  // that were sent
+    };
+
+    Record record_of(TimePoint now, Ticket ticket, const Outgoing& message) const;
+    void note_sent(Outgoing& message);
+    void adapt_size(Duration took);
+
+    Context& context_;
+    MessageQueue& queue_;
+    std::uint64_t run_ = 0;
+    std::uint64_t channel_ = 0;
+    Duration round_trip_{};
+    Tokens tokens_;
+    TimePoint last_heard_{};
+    std::size_t bytes_limit_ = bytes_first;
+    std::optional<Begun> begun_;
+    // The batch that is under way.
+    std::vector<Ticket> tickets_;
+    std::size_t bytes_ = 0;
+    TimePoint sent_{};
+};
+
+}  // namespace memberlist::messaging

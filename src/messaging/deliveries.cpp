@@ -1,0 +1,108 @@
+#include "messaging/deliveries.hpp"
+
+#include <algorithm>
+
+namespace memberlist::messaging {
+
+void Deliveries::Pace::on_taken(TimePoint now) {
+    if (taken_++ % handlers != 0) return;
+    if (taken_ > 1) last_ = {last_[1], now - began_};
+    began_ = now;
+}
+
+// An answer does not overtake the messages that its sender has posted before it.
+bool Deliveries::is_prompt(const Delivery& delivery) const {
+    if (delivery.traffic == Traffic::background) return true;
+    if (!delivery.part.is_answer()) return false;
+    const auto lane = lanes_.find(delivery.message.sender.name);
+    return lane == lanes_.end() || lane->second.messages == 0;
+}
+
+bool Deliveries::has_room(const Delivery& delivery) const {
+    static const Lane none;
+    const auto found = lanes_.find(delivery.message.sender.name);
+    const Lane& own = found == lanes_.end() ? none : found->second;
+    const Lane& lane = is_prompt(delivery) ? prompt_ : own;
+    const std::size_t bytes = delivery.message.payload.size();
+    return size() == 0 || (Quota::has_room(count_max, size() + 1, lane.waiting.size() + 1) &&
+                           Quota::has_room(bytes_max_, total_.bytes + bytes, lane.bytes + bytes));
+}
+
+bool Deliveries::is_overloaded(TimePoint now, const std::string& sender,
+                               std::optional<Duration> time_left) const {
+    const auto lane = lanes_.find(sender);
+    if (lane == lanes_.end()) return false;
+    const std::list<Delivery>& waiting = lane->second.waiting;
+    const std::size_t ahead = std::min(size() - prompt_.waiting.size(), waiting.size() * lanes_.size());
+    // The last quarter is for the handler and the way back.
+    if (time_left) return pace_.per_handler() * static_cast<Duration::rep>(ahead) > *time_left / 4 * 3;
+    // Go and older releases do not say how long they wait. We take their bursts and their pools of
+    // workers, and refuse only while a long queue stands.
+    constexpr std::size_t workers_max = 64;
+    return ahead > workers_max && now - waiting.front().arrived > std::chrono::milliseconds(750);
+}
+
+void Deliveries::add(Delivery delivery) {
+    // All memory is taken first, so that a lack of it changes nothing.
+    std::set<RecordId> record;
+    if (delivery.record) record.insert(*delivery.record);
+    std::list<Delivery> entry;
+    const Delivery& added = entry.emplace_back(std::move(delivery));
+    Lane& lane = is_prompt(added) ? prompt_ : lanes_[added.message.sender.name];
+    lane.bytes += added.message.payload.size();
+    total_.bytes += added.message.payload.size();
+    ++total_.messages;
+    if (added.part.role == CallPart::none) ++lane.messages;
+    records_.merge(record);
+    lane.waiting.splice(lane.waiting.end(), entry);
+}
+
+std::optional<Delivery> Deliveries::take(TimePoint now) {
+    const bool is_contested = !prompt_.waiting.empty() && !lanes_.empty();
+    if (contested_since_) {
+        // Each delivery counts for something, in case that the clock stands still.
+        const Duration spent = std::max<Duration>(now - *contested_since_, std::chrono::microseconds(1));
+        prompt_lead_ += prompt_lead_ <= Duration::zero() ? spent : -spent;
+    }
+    if (!is_contested) prompt_lead_ = Duration::zero();
+    contested_since_ = is_contested ? std::optional(now) : std::nullopt;
+    if (!prompt_.waiting.empty() && prompt_lead_ <= Duration::zero()) return pop(prompt_);
+    if (lanes_.empty()) return std::nullopt;
+
+    auto lane = lanes_.upper_bound(last_served_);
+    if (lane == lanes_.end()) lane = lanes_.begin();
+    last_served_ = lane->first;
+    Delivery delivery = pop(lane->second);
+    pace_.on_taken(now);
+    if (lane->second.waiting.empty()) lanes_.erase(lane);
+    if (lanes_.empty()) pace_ = {};
+    return delivery;
+}
+
+Delivery Deliveries::pop(Lane& lane) {
+    Delivery delivery = std::move(lane.waiting.front());
+    lane.waiting.pop_front();
+    lane.bytes -= delivery.message.payload.size();
+    total_.bytes -= delivery.message.payload.size();
+    --total_.messages;
+    if (delivery.part.role == CallPart::none) --lane.messages;
+    if (delivery.record) records_.erase(*delivery.record);
+    return delivery;
+}
+
+bool Deliveries::has_any_until(TimePoint time) const {
+    return std::ranges::any_of(lanes_,
+                               [&](const auto& lane) { return lane.second.waiting.front().arrived <= time; });
+}
+
+// Their records stay held, because they must never be confirmed.
+std::size_t Deliveries::clear() {
+    std::size_t messages = 0;
+    for (const auto& [sender, lane] : lanes_) messages += lane.messages;
+    lanes_.clear();
+    prompt_ = {};
+    total_ = {};
+    return messages;
+}
+
+}  // namespace memberlist::messaging

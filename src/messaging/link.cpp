@@ -1,0 +1,167 @@
+#include "messaging/link.hpp"
+
+#include <algorithm>
+
+#include "base/backoff.hpp"
+
+namespace memberlist::messaging {
+
+namespace {
+
+constexpr unsigned link_failures_max = 4;
+constexpr Backoff redial_pauses{.first = std::chrono::milliseconds(20), .longest = std::chrono::seconds(1)};
+// TCP repeats a lost segment after a second, unless it knows the round trip.
+constexpr Duration shortest_silence = std::chrono::seconds(2);
+
+bool is_break(const std::error_code& code) {
+    return code == Errc::stream_closed || code == std::errc::connection_reset ||
+           code == std::errc::broken_pipe || code == std::errc::connection_aborted;
+}
+
+bool is_timeout(const std::error_code& code) {
+    return code == Errc::timed_out || code == std::errc::timed_out;
+}
+
+}  // namespace
+
+// --- what is due ---------------------------------------------------------------------------------
+
+bool Link::is_waiting() const {
+    return state_ == State::dialing || state_ == State::connected || state_ == State::sending ||
+           state_ == State::pinging;
+}
+
+bool Link::is_slow_dial(TimePoint now) const {
+    return (state_ == State::dialing || state_ == State::connected) && now >= since_ + probe_timeout_;
+}
+
+// Batches are sized to take a fraction of this, so it measures progress, however large the message.
+// It doubles with each failure, in case that the link or the member is merely that slow.
+Duration Link::silence_time() const {
+    constexpr Duration per_byte = std::chrono::microseconds(4);  // 2 Mbit/s
+    return (std::max(shortest_silence, 4 * probe_timeout_) +
+            per_byte * static_cast<Duration::rep>(bytes_under_way_)) *
+           (1 << failures_);
+}
+
+Reach Link::reach(TimePoint now) const {
+    const bool lacks_connections = standing_ == Standing::lacks_connections;
+    if (now < avoided_until_) return lacks_connections ? Reach::single_streams : Reach::packets_only;
+    // TCP may be blocked. If it has worked before, the member is more likely gone, and packets
+    // would vanish unreported.
+    if (state_ == State::dialing && standing_ != Standing::keeps_connections &&
+        now >= since_ + shortest_silence)
+        return Reach::packets_only;
+    if (failures_ > 0 || (is_waiting() && now >= since_ + stall_time())) return Reach::stalled;
+    const bool is_open = state_ == State::greeted || state_ == State::sending || state_ == State::idle;
+    return is_open ? Reach::connected : Reach::dialable;
+}
+
+Link::Step Link::next(TimePoint now, bool has_work) const {
+    const bool may_begin = has_work && now >= paused_until_;
+    switch (state_) {
+        case State::closed:
+            if (!may_begin) return Step::wait;
+            return reach(now) == Reach::single_streams ? Step::send_singles : Step::dial;
+        case State::hung_up: return may_begin ? Step::ping : Step::wait;
+        case State::greeted:
+        case State::idle:
+            if (may_begin) return Step::send_batch;
+            return now >= since_ + idle_time ? Step::close : Step::wait;
+        case State::sending: return now >= since_ + silence_time() ? Step::close_silent : Step::wait;
+        case State::dialing:
+        case State::connected:
+        case State::pinging: break;  // their streams have timeouts
+    }
+    return Step::wait;
+}
+
+TimePoint Link::next_deadline(TimePoint now) const {
+    TimePoint next = TimePoint::max();
+    const auto consider = [&](TimePoint time) { next = time > now ? std::min(next, time) : next; };
+    consider(paused_until_);
+    if (is_waiting()) consider(since_ + stall_time());
+    if (state_ == State::dialing || state_ == State::connected) consider(since_ + probe_timeout_);
+    if (state_ == State::dialing) consider(since_ + shortest_silence);
+    if (state_ == State::sending) consider(since_ + silence_time());
+    if (state_ == State::greeted || state_ == State::idle) consider(since_ + idle_time);
+    return next;
+}
+
+// --- what happened -------------------------------------------------------------------------------
+
+void Link::enter(TimePoint now, State state) {
+    state_ = state;
+    since_ = now;
+}
+
+void Link::on_greeted(TimePoint now) {
+    enter(now, State::greeted);
+    standing_ = Standing::keeps_connections;
+    avoided_until_ = TimePoint::min();
+    acks_ = 0;
+}
+
+void Link::on_batch_sent(TimePoint now, std::size_t bytes) {
+    enter(now, State::sending);
+    bytes_under_way_ = bytes;
+}
+
+Link::Prospect Link::on_closed(TimePoint now, std::error_code why, bool has_ever_greeted) {
+    const State before = state_;
+    enter(now, State::closed);
+    if (before == State::connected && why == Errc::stream_closed) return on_hung_up(now, has_ever_greeted);
+    if (before == State::idle) return Prospect::retry;  // nothing was under way
+    // A firewall that has forgotten a connection lets a new one through.
+    const Prospect prospect = on_failure(now, is_break(why) || (before == State::sending && is_timeout(why)));
+    if (prospect == Prospect::give_up && is_timeout(why)) avoid(now);
+    return prospect;
+}
+
+// A member that has greeted us before is more likely short of places than rolled back.
+Link::Prospect Link::on_hung_up(TimePoint now, bool has_ever_greeted) {
+    if (standing_ == Standing::lacks_connections || acks_ >= (has_ever_greeted ? 4U : 1U)) {
+        standing_ = Standing::lacks_connections;
+        on_progress();
+    } else {
+        enter(now, State::hung_up);
+        if (acks_ > 0) pause_until(now + redial_pauses.after(acks_));
+    }
+    if (standing_ != Standing::keeps_connections) avoid(now);
+    return Prospect::retry;
+}
+
+Link::Prospect Link::on_ping_over(TimePoint now, bool is_acked) {
+    enter(now, State::closed);
+    if (!is_acked) return on_failure(now, true);
+    ++acks_;
+    return Prospect::retry;
+}
+
+Link::Prospect Link::on_failure(TimePoint now, bool may_retry) {
+    acks_ = 0;
+    if (standing_ == Standing::lacks_connections) standing_ = Standing::unknown;
+    if (may_retry && ++failures_ < link_failures_max) {
+        if (failures_ > 1) pause_until(now + redial_pauses.after(failures_));
+        return Prospect::retry;
+    }
+    failures_ = 0;
+    avoid(now);
+    // A member that has had connections is probably restarting, so we try again sooner.
+    if (standing_ == Standing::keeps_connections) avoided_until_ = now + std::chrono::seconds(5);
+    return Prospect::give_up;
+}
+
+void Link::avoid(TimePoint now) { avoided_until_ = now + std::chrono::minutes(1); }
+
+void Link::on_renewed() {
+    avoided_until_ = TimePoint::min();
+    if (standing_ == Standing::lacks_connections) standing_ = Standing::unknown;
+}
+
+void Link::on_gone() {
+    avoided_until_ = TimePoint::min();
+    standing_ = Standing::unknown;
+}
+
+}  // namespace memberlist::messaging

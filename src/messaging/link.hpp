@@ -1,0 +1,92 @@
+// Link: the state of our connection to one member, and what that member has shown of itself. It
+// knows no messages and does no I/O: next() says what is due, and Peer does it. Not thread-safe.
+//
+//   closed ──dial──► dialing ──► connected ──greeting──► greeted ──batch──► sending
+//     ▲                              │                                      │    ▲
+//     │                    ends without a greeting               confirmation    batch
+//     │                              ▼                                      ▼    │
+//     └──── pinging ◄──ping──── hung_up                                      idle
+//
+// Each state with a connection also leads to `closed`, if that breaks, is silent or is given up.
+//
+// Go hangs up on a connection, but so does a proxy in front of a dead member. So a member lacks
+// connections only if it has answered a ping over TCP between two hang-ups.
+#pragma once
+
+#include <algorithm>
+
+#include "messaging/path.hpp"
+
+namespace memberlist::messaging {
+
+class Link {
+public:
+    static constexpr Duration idle_time = std::chrono::seconds(30);
+
+    enum class State : std::uint8_t { closed, dialing, connected, greeted, sending, idle, hung_up, pinging };
+    // What the member has shown since it joined.
+    enum class Standing : std::uint8_t { unknown, keeps_connections, lacks_connections };
+    enum class Step : std::uint8_t {
+        wait,
+        dial,
+        ping,
+        send_batch,
+        send_singles,
+        close,         ///< The connection has been idle for long.
+        close_silent,  ///< Its confirmation is overdue.
+    };
+    // What a setback means for the queued messages.
+    enum class Prospect : std::uint8_t { retry, give_up };
+
+    explicit Link(Duration probe_timeout) : probe_timeout_(probe_timeout) {}
+
+    State state() const { return state_; }
+    Standing standing() const { return standing_; }
+    Reach reach(TimePoint now) const;
+    Step next(TimePoint now, bool has_work) const;
+    // When reach(), next() or is_slow_dial() may change by themselves.
+    TimePoint next_deadline(TimePoint now) const;
+    Duration time_in_state(TimePoint now) const { return now - since_; }
+    // It doubles with each failure, so a distant member gets enough in the end.
+    Duration ping_timeout() const {
+        return std::max<Duration>(stall_time(), std::chrono::seconds(1)) * (1 << failures_);
+    }
+    // A live member would probably have answered by now.
+    bool is_slow_dial(TimePoint now) const;
+
+    // For the arrows above that need no judgment.
+    void enter(TimePoint now, State state);
+    void on_greeted(TimePoint now);
+    void on_batch_sent(TimePoint now, std::size_t bytes);
+    // The member has taken a whole message, or there is none left.
+    void on_progress() { failures_ = acks_ = 0; }
+    // `has_ever_greeted` demands more evidence that the member now lacks connections.
+    Prospect on_closed(TimePoint now, std::error_code why, bool has_ever_greeted);
+    Prospect on_ping_over(TimePoint now, bool is_acked);
+    // Nothing is begun until then.
+    void pause_until(TimePoint time) { paused_until_ = time; }
+    // What can take a packet does so for a while.
+    void avoid(TimePoint now);
+    // The member may have been replaced, so what spoke against connections no longer counts.
+    void on_renewed();
+    void on_gone();
+
+private:
+    Prospect on_hung_up(TimePoint now, bool has_ever_greeted);
+    Prospect on_failure(TimePoint now, bool may_retry);
+    bool is_waiting() const;
+    Duration stall_time() const { return 2 * probe_timeout_; }
+    Duration silence_time() const;
+
+    const Duration probe_timeout_;
+    State state_ = State::closed;
+    TimePoint since_{};
+    std::size_t bytes_under_way_ = 0;  // while `sending`
+    Standing standing_ = Standing::unknown;
+    unsigned failures_ = 0;  // of connections, since the last progress
+    unsigned acks_ = 0;      // of pings, each after a hang-up, in a row
+    TimePoint paused_until_ = TimePoint::min();
+    TimePoint avoided_until_ = TimePoint::min();
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,29 @@
+#include "messaging/loopback.hpp"
+
+namespace memberlist::messaging {
+
+void Loopback::advance(TimePoint now) {
+    MessageQueue::Messages& messages = queue_.messages();
+    while (queue_.has_any_up_to(last_handed_) && !deliveries_.holds({channel_, messages.begin()->first}))
+        queue_.end(messages.begin()->first, {.run = context_.run()});
+    queue_.expire(now);
+    for (std::size_t i = 0; i < Outbox::sends_per_flush; ++i) {
+        const auto next = messages.upper_bound(last_handed_);
+        if (next == messages.end()) return;
+        const auto& [ticket, outgoing] = *next;
+        UserMessage message{outgoing.message, outgoing.to.address};
+        const auto verdict = receiver_.on_message(
+            now, message, {.record = RecordId{channel_, ticket}, .time_left = outgoing.time_left(now)});
+        if (verdict == Verdict::full) return;
+        last_handed_ = ticket;
+        context_.counters.count<&Stats::user_messages_sent>();
+        context_.counters.count<&Stats::user_messages_received>();
+        if (!verdict) {
+            queue_.end(last_handed_, {.error = Errc::shutting_down});  // we left long ago
+        } else if (verdict != Verdict::held) {
+            queue_.end(last_handed_, {.run = context_.run(), .verdict = *verdict});
+        }
+    }
+}
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,46 @@
+// PeerCommons: the queues and the streams that all peers share. Not thread-safe.
+#pragma once
+
+#include "messaging/context.hpp"
+#include "messaging/message_queue.hpp"
+
+namespace memberlist::messaging {
+
+struct PeerCommons {
+    // Half of what a node may dial. The protocol needs the other half.
+    static constexpr std::size_t streams_max = 128;
+    // Streams to dead members last until their timeouts. So that places are left for live ones,
+    // only this many may be slow dials, and only as many may be one of several to the same member.
+    static constexpr std::size_t doubtful_streams_max = 48;
+
+    struct NewRun {
+        std::string member;
+        std::uint64_t run = 0;
+        bool is_news = false;  // no event has told the application
+    };
+
+    explicit PeerCommons(Context& shared) : context(shared) {}
+    bool has_free_stream() const { return connections.size() + singles.size() < streams_max; }
+    // Queues a copy of the message among the packets.
+    void add_copy(const Outgoing& message) {
+        packets.add(++last_ticket, {.to = message.to,
+                                    .message = message.message,
+                                    .kind = message.kind,
+                                    .traffic = message.traffic,
+                                    .deadline = message.deadline,
+                                    .lacks_room_for_preface = message.lacks_room_for_preface});
+    }
+
+    Context& context;
+    Ticket last_ticket = 0;
+    std::deque<Outcome> outcomes;
+    std::deque<NewRun> new_runs;
+    MessageQueue packets{outcomes};
+    MessageQueue local{outcomes};  // to this node
+    std::map<StreamId, std::string> connections;
+    std::set<StreamId> slow_dials;        // among the connections
+    std::vector<StreamId> abandoned;      // for the next flush to close
+    std::map<OpId, std::string> singles;  // streams that carry one message or one ping
+};
+
+}  // namespace memberlist::messaging

@@ -1,0 +1,153 @@
+// The queue of deliveries, deadlines and addressees: the receiving side on a bad day.
+#include "unit/messaging/bench.hpp"
+
+namespace memberlist::messaging::overload_test {
+
+Delivery from(const std::string& sender, CallPart::Role role = CallPart::none, std::size_t bytes = 0) {
+    return {{Bench::member(sender), "t", Bytes(bytes)}, {role, 2}};
+}
+
+TEST_CASE("senders take turns, and answers overtake all but their own sender's messages") {
+    Deliveries queue(1'000);
+    for (const char* const sender : {"b", "b", "c", "c"}) queue.add(from(sender));
+    queue.add(from("d", CallPart::request));
+    for (const char* const sender : {"b", "d", "e", "e"}) queue.add(from(sender, CallPart::reply));
+    std::string order;
+    TimePoint now;
+    while (const auto next = queue.take(now)) {
+        order += next->message.sender.name + (next->part.is_answer() ? "! " : " ");
+        now += next->part.is_answer() ? 1ms : 10ms;
+    }
+    CHECK(order == "d! b e! e! c d b c b! ");
+}
+
+TEST_CASE("a sender that fills the queue of deliveries does not block the others") {
+    Deliveries queue(1'000);
+    queue.add(from("b", CallPart::none, 500));
+    for (int round = 0; round < 2; ++round) {
+        REQUIRE(queue.has_room(from("b", CallPart::none, 500)));
+        queue.add(from("b", CallPart::none, 500));
+        CHECK_FALSE(queue.has_room(from("b", CallPart::none, 1)));
+        CHECK(queue.has_room(from("c", CallPart::none, 1)));
+        queue.take({});
+    }
+}
+
+TEST_CASE_METHOD(Bench, "a batch is confirmed only after its handlers, and outlives its connection") {
+    accept();
+    CHECK(receive_extended({{1, {}, message}, {2, {}, message}}).empty());
+    node.deliver_next(now);
+    CHECK(flush_verdicts().empty());
+    now += Inbox::confirm_within;
+    CHECK(flush_verdicts() == Bytes{0, 7});
+    CHECK(receive_extended({{2, {}, {}}}).empty());
+    node.inbox().on_closed(StreamId{1});
+    take_turn();
+    CHECK(host.messages == 2);
+}
+
+TEST_CASE_METHOD(Bench, "a message on a connection waits at its sender while the queue is full") {
+    Bytes large = message;
+    large.resize(600'000);
+    accept();
+    receive_extended({{1, {}, large}, {2, {}, large}, {3, {}, message}});
+    take_turn();
+    CHECK(flush_verdicts() == Bytes{0, 9});
+    receive_extended({{2, {}, large}, {3, {}, message}});
+    take_turn();
+    CHECK(host.messages == 3);
+}
+
+TEST_CASE_METHOD(Bench, "pieces must fit together") {
+    const BytesView whole = message;
+    accept();
+    CHECK(receive_extended({{1, {}, whole.first(5), {}, 0, whole.size() - 5}}) == Bytes{8});
+    const std::size_t offset = GENERATE(5U, 6U);
+    receive_extended({{1, {}, whole.subspan(offset), {}, offset, 0}});
+    take_turn();
+    CHECK(host.messages == 6 - offset);
+    CHECK(host.closed == offset - 5);
+}
+
+TEST_CASE_METHOD(Bench, "the room for pieces is bounded, and returns when a message is given up") {
+    const Record first{1, {}, message, {}, 0, 600'000};
+    accept();
+    CHECK(receive_extended({first}) == Bytes{8});
+    const bool is_given_up = GENERATE(false, true);
+    if (is_given_up) receive_extended({});
+    accept();
+    CHECK(receive_extended({first}).at(0) == (is_given_up ? 8 : 9));
+}
+
+TEST_CASE_METHOD(Bench, "a request for the former node at our address is not handled") {
+    receive_request(2, 1s, "former");
+    UserMessage unaddressed{envelope({CallPart::request, 4}), {}};
+    node.receiver().on_user_message(now, unaddressed);
+    take_turn();
+    REQUIRE(host.requests.size() == 1);
+    CHECK(host.requests[0].call == 4);
+}
+
+TEST_CASE_METHOD(Bench, "a request past its deadline is not handled, answered or drained") {
+    receive_request(2, 1s);
+    take_turn();
+    CHECK(node.next_deadline() == now + 1s);
+    accept();
+    receive_extended({{1, {}, envelope({CallPart::request, 4}), 1s}});
+    node.begin_drain(now, now + 1h);
+    CHECK_FALSE(node.is_drained(now));
+    CHECK(stats().requests_unanswered == 2);
+    now += 1s;
+    node.responder().fail(now, host.requests.at(0), Verdict::failed);
+    take_turn();
+    CHECK((host.requests.size() == 1 && host.packets == 0 && host.streams == 1));
+    CHECK((stats().requests_expired == 2 && stats().requests_unanswered == 0));
+    CHECK(node.is_drained(now));
+}
+
+TEST_CASE_METHOD(Bench, "a leave waits for the handlers of what has arrived") {
+    UserMessage packet{message, {}};
+    node.receiver().on_user_message(now, packet);
+    node.begin_drain(now, now + 1h);
+    CHECK_FALSE(node.is_drained(now));
+    take_turn();
+    CHECK(node.is_drained(now));
+}
+
+TEST_CASE_METHOD(Bench, "a request at its last moment makes way, and so do those of a member that is gone") {
+    receive_request(2, 1s);
+    receive_request(4, 1min);
+    now += 950ms;
+    node.deliver_next(now);
+    CHECK(stats().requests_refused == 1);
+    node.on_gone(now, NodeLeft{member("b")});
+    take_turn();
+    CHECK(host.requests.empty());
+}
+
+TEST_CASE_METHOD(Bench, "at twice the capacity, the excess is refused at once, and never handled") {
+    const auto timeout = GENERATE(std::optional<Duration>(2s), std::optional<Duration>());
+    std::map<std::uint64_t, TimePoint> accepted;
+    std::uint64_t refused = 0;
+    for (std::uint64_t call = 2; call <= 8'000; call += 2) {
+        const auto before = stats().requests_refused;
+        receive_request(call, timeout);
+        if (stats().requests_refused == before) accepted[call] = now;
+        if (stats().requests_refused > before) refused = call;
+        if (call % 4 != 0) continue;
+        node.deliver_next(now);
+        now += 10ms;
+        REQUIRE(host.requests.size() == call / 4);
+        REQUIRE(now - accepted.at(host.requests.back().call) < 1'700ms);
+    }
+    take_turn();
+    receive_request(refused, timeout);
+    take_turn();
+    CHECK(host.requests.size() == accepted.size());
+    receive_request(9'000, 1ms);
+    receive_request(9'002, 1ms);
+    take_turn();
+    CHECK(host.requests.size() == accepted.size() + 2);
+}
+
+}  // namespace memberlist::messaging::overload_test
