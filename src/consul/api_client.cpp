@@ -18,15 +18,20 @@ bool is_final(const Result<HttpAnswer>& answer) {
            answer.error().code == Errc::limit_exceeded;
 }
 
+bool is_bad_answer(const Error& error) {
+    return error.code == Errc::remote_error || error.code == Errc::malformed_message ||
+           error.code == Errc::stream_closed;
+}
+
 // A server's answer or a fault of TLS says more than an address that nobody listens on.
 bool names_a_cause(const Error& error) {
-    return error.code == Errc::remote_error || transports::is_tls_failure(error.code);
+    return is_bad_answer(error) || transports::is_tls_failure(error.code);
 }
 
 std::string advice_on(const Error& error) {
     if (transports::is_tls_failure(error.code))
         return "; see CONSUL_CACERT, CONSUL_TLS_SERVER_NAME and CONSUL_CLIENT_CERT";
-    if (error.code == Errc::remote_error) return {};
+    if (is_bad_answer(error)) return {};
     return "; set CONSUL_HTTP_ADDR to a server whose client_addr is not the default, localhost";
 }
 
@@ -57,7 +62,7 @@ Result<ApiClient> ApiClient::create(const serf::Serf& node, serf::ConsulApi api)
 Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()> gives_up) {
     const std::string last_token = settings_.token();
     if (auto read = settings_.renew_token(); !read) return read.error();
-    if (settings_.token() != last_token) forget_server();  // it may have been chosen without one
+    if (settings_.token() != last_token) connection_.close();  // it may have been chosen without one
     const auto why_give_up = [&]() -> std::error_code {
         if (gives_up()) return Errc::shutting_down;
         return has_lost_a_server() ? Errc::operation_canceled : std::error_code();
@@ -71,19 +76,27 @@ Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()
     }
 }
 
+// A refusal restores the usual order: the configured address may be a proxy that adds a token.
+void ApiClient::forget_server(const Error& why) {
+    last_failed_ = is_bad_answer(why) ? connected_to_ : SocketAddress();
+    connection_.close();
+}
+
 Result<HttpAnswer> ApiClient::ask_each(const HttpRequest& request, WhyGiveUp why_give_up) {
     list_servers();
     const FailoverRules rules = settings_.rules(datacenter_);
     const auto configured = connection_.resolve(settings_.host(), why_give_up);
     FailoverPlan plan = plan_failover(rules, configured.value_or(std::vector<IpAddress>()), servers_);
     // A server can hang or lack a leader while gossip finds it alive.
-    std::ranges::stable_partition(plan.destinations,
-                                  [&](const auto& any) { return any.address != last_failed_; });
+    std::stable_partition(plan.destinations.begin(), plan.destinations.end(),
+                          [&](const auto& any) { return any.address != last_failed_; });
     Error cause = configured ? Error(Errc::resolve_failed) : configured.error();
     for (const Destination& destination : plan.destinations) {
         auto answer = ask_at(destination, request, why_give_up);
         if (is_final(answer)) return answer;
         if (!names_a_cause(cause) && (configured || names_a_cause(answer.error()))) cause = answer.error();
+        if (destination.needs_proof && answer.error().code == transports::TlsErrc::wrong_name)
+            ++plan.withheld;
     }
     return Error{cause.code,
                  "cannot ask Consul at " + settings_.host() + ", port " + std::to_string(rules.port) +
@@ -129,12 +142,14 @@ void ApiClient::list_servers() {
 }
 
 bool ApiClient::has_lost_a_server() {
-    const auto is_lost = [&](const serf::Member& listed) {
-        if (listed.status != serf::MemberStatus::alive) return false;
+    for (serf::Member& listed : servers_) {
         const auto server = node_.find_member(listed.name);
-        return !server || server->status != serf::MemberStatus::alive;
-    };
-    if (std::ranges::any_of(servers_, is_lost)) return true;
+        if (server && server->status == serf::MemberStatus::alive) {
+            listed.status = server->status;  // one that has returned can be lost again
+        } else if (listed.status == serf::MemberStatus::alive) {
+            return true;
+        }
+    }
     // Listing copies all members, so we look for new servers only now and then.
     if (now() - servers_listed_ >= std::chrono::seconds(servers_.empty() ? 1 : 30)) list_servers();
     return false;

@@ -20,7 +20,7 @@ public:
     // after wake().
     Result<HttpAnswer> ask(const HttpRequest& request, FunctionRef<bool()> gives_up);
     // The last answer was of no use, so the next request chooses its server anew.
-    void forget_server() { connection_.close(); }
+    void forget_server(const Error& why);
     void wake() { connection_.wake(); }
 
 private:

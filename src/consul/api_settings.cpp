@@ -119,8 +119,8 @@ ConsulApi ConsulApi::from_environment() {
     };
     // Consul takes all that Go's ParseBool rejects for "false". We take only words that say so,
     // because a "yes" must not turn off TLS or its checks.
-    const auto is_off = [](std::string text) {
-        for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    const auto is_off = [](const std::string& value) {
+        const std::string text = consul::in_lower_case(value);
         return text == "0" || text == "f" || text == "false" || text == "n" || text == "no" || text == "off";
     };
     ConsulApi api;

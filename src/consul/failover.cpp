@@ -15,19 +15,28 @@ bool may_be_a_clients_name(const std::string& name) {
     return name.starts_with("localhost") || name.starts_with("client.") || IpAddress::parse(name).has_value();
 }
 
+bool needs_proof(const FailoverRules& rules) {
+    return rules.has_secret && rules.mode != serf::ConsulFailover::any;
+}
+
 // Returns none if servers from gossip must not be asked.
 std::vector<std::string> names_of_gossiped_servers(const FailoverRules& rules) {
     if (rules.mode == serf::ConsulFailover::off) return {};
-    const bool needs_proof = rules.has_secret && rules.mode != serf::ConsulFailover::any;
-    if (needs_proof && rules.channel != Channel::verified_tls) return {};
+    if (needs_proof(rules) && rules.channel != Channel::verified_tls) return {};
     std::vector<std::string> names{"server." + rules.datacenter + ".consul"};
-    if (rules.tls_name != names.front() && !(needs_proof && may_be_a_clients_name(rules.tls_name)))
+    if (rules.tls_name != names.front() &&
+        !(needs_proof(rules) && may_be_a_clients_name(in_lower_case(rules.tls_name))))
         names.push_back(rules.tls_name);
-    if (!needs_proof) names.emplace_back();
+    if (!needs_proof(rules)) names.emplace_back();
     return names;
 }
 
 }  // namespace
+
+std::string in_lower_case(std::string text) {
+    for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return text;
+}
 
 std::string tag_of(const serf::Tags& tags, std::string_view name) {
     const auto found = tags.find(name);
@@ -56,15 +65,17 @@ FailoverPlan plan_failover(const FailoverRules& rules, std::span<const IpAddress
         if (names.empty()) {
             ++plan.withheld;
         } else if (plan.destinations.size() < configured.size() + servers_tried_max) {
-            plan.destinations.push_back({address, names});
+            plan.destinations.push_back({address, names, needs_proof(rules)});
         }
     }
     // An address whose server is gone would probably cost a timeout, so it comes last.
-    std::ranges::stable_partition(plan.destinations, [&](const Destination& destination) {
-        return std::ranges::none_of(servers, [&](const serf::Member& server) {
-            return server.status != serf::MemberStatus::alive && server.address.ip == destination.address.ip;
-        });
-    });
+    std::stable_partition(plan.destinations.begin(), plan.destinations.end(),
+                          [&](const Destination& destination) {
+                              return std::ranges::none_of(servers, [&](const serf::Member& server) {
+                                  return server.status != serf::MemberStatus::alive &&
+                                         server.address.ip == destination.address.ip;
+                              });
+                          });
     return plan;
 }
 

@@ -10,6 +10,7 @@
 
 namespace memberlist::consul {
 
+std::string in_lower_case(std::string text);
 // Empty if there is no such tag.
 std::string tag_of(const serf::Tags& tags, std::string_view name);
 // Error: `invalid_argument`, unless the tags are those of consul_config().
@@ -31,6 +32,7 @@ struct Destination {
     SocketAddress address;
     /// With TLS, the certificate must be for one of these. An empty one stands for `address`.
     std::vector<std::string> tls_names;
+    bool needs_proof = false;  ///< ConsulFailover::any would accept more names.
 };
 
 struct FailoverPlan {

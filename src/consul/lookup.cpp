@@ -77,7 +77,7 @@ Result<Lookup::List> Lookup::read(const Result<HttpAnswer>& answer) const {
     if (!entries->is_array() || !answer->index)
         return Error{Errc::malformed_message, "the answer is no list with an index; check CONSUL_HTTP_ADDR"};
     // Once we have seen an instance, the token is right, and an empty list means that it has gone.
-    if (entries->empty() && answer->is_filtered && list_ == nullptr)
+    if (entries->empty() && answer->is_filtered && !has_seen_instance_)
         return Error{Errc::refused_by_policy, "Consul hides all instances; the token needs " + permission_};
     List list;
     for (const Json& entry : *entries) {
@@ -99,6 +99,7 @@ bool Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answer) {
     }
     status_ = {};
     failures_ = 0;
+    has_seen_instance_ = has_seen_instance_ || !list->empty();
     confirmed_ = now;
     bucket_full_ = std::max(bucket_full_, now) + query_interval;
     due_ = bucket_full_ - query_burst * query_interval;

@@ -35,6 +35,7 @@ private:
     std::string permission_;
     serf::ConsulHealth worst_offered_;
     std::shared_ptr<const List> list_;  // null: not known yet
+    bool has_seen_instance_ = false;
     TimePoint confirmed_{};
     Result<void> status_ = Error{Errc::no_response, "Consul has not answered yet"};
     std::optional<std::uint64_t> index_;  // without one, the next query does not block

@@ -2,6 +2,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "base/local_services.hpp"
 #include "base/logger.hpp"
 #include "base/metrics.hpp"
 #include "base/start_thread.hpp"
@@ -145,7 +146,7 @@ private:
         const Wanted wanted = copy_wanted();
         auto synced = catalog_.sync(self, wanted.services, std::bind_front(&Registrar::ask, this));
         schedule_.on_synced(now(), synced.has_value());
-        if (!synced) client_.forget_server();
+        if (!synced) client_.forget_server(synced.error());
         if (is_stopped_) return;
         warn_of_foreign_entries();
         report(std::move(synced), wanted.version);
@@ -231,6 +232,10 @@ Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
     try {
         auto client = consul::ApiClient::create(node, api);
         if (!client) return client.error();
+        std::vector<LocalService> local;
+        local.reserve(services.size());
+        for (const ConsulService& service : services) local.push_back({service.name, service.tags});
+        set_local_services(node, std::move(local));
         Wanted wanted;
         for (ConsulService& service : services) wanted.services.push_back({std::move(service)});
         return std::unique_ptr<ConsulRegistration>(std::make_unique<Registrar>(

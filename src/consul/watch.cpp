@@ -67,7 +67,7 @@ private:
             std::swap(lookup_, next);
         }
         changed_.notify_all();
-        if (!lookup_.status()) client_.forget_server();
+        if (!lookup_.status()) client_.forget_server(lookup_.status().error());
         log_status();
         if (has_changed && query_.on_change) notify();
     }

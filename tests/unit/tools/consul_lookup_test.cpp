@@ -12,7 +12,8 @@ using Names = std::vector<std::string>;
 
 std::string entry(const std::string& node, const std::string& status, const std::string& more = "") {
     return R"({"Node":{"Address":"10.0.0.1","Node":")" + node + R"("},"Checks":[{"Status":")" + status +
-           R"("},{"Status":"passing"}],"Service":{"ID":"web","Weights":{"Passing":9,"Warning":2})" + more + "}}";
+           R"("},{"Status":"passing"}],"Service":{"ID":"web","Weights":{"Passing":9,"Warning":2})" + more +
+           "}}";
 }
 
 HttpAnswer listing(const std::string& entries, std::uint64_t index = 5) {
@@ -22,30 +23,45 @@ HttpAnswer listing(const std::string& entries, std::uint64_t index = 5) {
 TEST_CASE("a watch tells not known yet from none") {
     Lookup lookup({.name = "web"}, {});
     CHECK_FALSE(lookup.instances({}));
-    CHECK_FALSE(lookup.on_answer({}, HttpAnswer{.status = 200, .body = "[]", .index = 1, .is_filtered = true}));
+    CHECK_FALSE(
+        lookup.on_answer({}, HttpAnswer{.status = 200, .body = "[]", .index = 1, .is_filtered = true}));
     CHECK_THAT(lookup.instances({}).error().message(), Contains("service:read"));
     CHECK(lookup.on_answer({}, listing("")));
     CHECK(lookup.instances({}).value().empty());
     CHECK_FALSE(lookup.on_answer({}, listing("", 6)));
 }
 
+TEST_CASE("a watch that has never seen an instance reports that the token hides them") {
+    const HttpAnswer hidden{.status = 200, .body = "[]", .index = 6, .is_filtered = true};
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer({}, listing(""));
+    lookup.on_answer({}, hidden);
+    CHECK_FALSE(lookup.status());
+    lookup.on_answer({}, listing(entry("a", "passing")));
+    CHECK(lookup.on_answer({}, hidden));
+}
+
 TEST_CASE("a watch offers what Consul's DNS offers") {
     const bool only_passing = GENERATE(false, true);
     Lookup lookup({.name = "web", .only_passing = only_passing}, {});
-    lookup.on_answer({}, listing(entry("b", "warning", R"(,"Address":"own")") + ',' + entry("c", "critical") + ',' +
-                                 entry("d", "unheard of") + ',' + entry("a", "passing", R"(,"Port":80,"Tags":["v1"])")));
+    lookup.on_answer(
+        {}, listing(entry("b", "warning", R"(,"Address":"own")") + ',' + entry("c", "critical") + ',' +
+                    entry("d", "unheard of") + ',' + entry("a", "passing", R"(,"Port":80,"Tags":["v1"])")));
     const serf::ConsulInstances found = lookup.instances({}).value();
     REQUIRE(found.size() == (only_passing ? 1 : 2));
-    CHECK(found[0] == serf::ConsulInstance{"a", "web", "10.0.0.1", 80, {"v1"}, {}, serf::ConsulHealth::passing, 9});
-    if (!only_passing) CHECK(found[1] == serf::ConsulInstance{"b", "web", "own", 0, {}, {}, serf::ConsulHealth::warning, 2});
+    CHECK(found[0] ==
+          serf::ConsulInstance{"a", "web", "10.0.0.1", 80, {"v1"}, {}, serf::ConsulHealth::passing, 9});
+    if (!only_passing)
+        CHECK(found[1] == serf::ConsulInstance{"b", "web", "own", 0, {}, {}, serf::ConsulHealth::warning, 2});
 }
 
 TEST_CASE("a watch keeps its list through bad answers, and gives its age") {
     Lookup lookup({.name = "web"}, {});
     lookup.on_answer(TimePoint(1s), listing(entry("a", "passing")));
     for (const Result<HttpAnswer>& bad : std::vector<Result<HttpAnswer>>{
-             Errc::limit_exceeded, HttpAnswer{200, "[]"}, HttpAnswer{200, "null", 6}, HttpAnswer{403, "[]", 6}, listing("{"),
-             listing(entry("b", "passing") + ",{}"), listing(entry("b", "passing", R"(,"Port":65536)")),
+             Errc::limit_exceeded, HttpAnswer{200, "[]"}, HttpAnswer{200, "null", 6},
+             HttpAnswer{403, "[]", 6}, listing("{"), listing(entry("b", "passing") + ",{}"),
+             listing(entry("b", "passing", R"(,"Port":65536)")),
              listing(entry("b", "passing", R"(,"Tags":[1])")), listing(std::string(200'000, '['))}) {
         CHECK_FALSE(lookup.on_answer(TimePoint(2s), bad));
         const serf::ConsulInstances found = lookup.instances(TimePoint(8s)).value();
@@ -87,6 +103,17 @@ TEST_CASE("a watch asks again at once, but only twice a second under constant ch
     }
 }
 
+TEST_CASE("the pauses of a watch are short again in the next outage") {
+    Lookup lookup({.name = "web"}, {});
+    for (int outage = 0; outage < 2; ++outage) {
+        lookup.on_answer({}, Errc::timed_out);
+        CHECK(lookup.due() == TimePoint(250ms));
+        for (int i = 0; i < 9; ++i) lookup.on_answer({}, Errc::timed_out);
+        CHECK(lookup.due() == TimePoint(5s));
+        lookup.on_answer({}, listing(""));
+    }
+}
+
 IpAddress host(int number) { return IpAddress::parse("10.0.0." + std::to_string(number)).value(); }
 
 serf::Member server(int number, serf::MemberStatus status = serf::MemberStatus::alive) {
@@ -95,8 +122,9 @@ serf::Member server(int number, serf::MemberStatus status = serf::MemberStatus::
 
 TEST_CASE("the configured addresses come first, then live servers, then addresses of failed ones") {
     constexpr auto failed = serf::MemberStatus::failed;
-    const FailoverPlan plan = plan_failover({.port = 8500}, std::vector{host(1), host(2)},
-                                            std::vector{server(4), server(1, failed), server(2), server(3, failed)});
+    const FailoverPlan plan =
+        plan_failover({.port = 8500}, std::vector{host(1), host(2)},
+                      std::vector{server(4), server(1, failed), server(2), server(3, failed)});
     Names order;
     for (const Destination& destination : plan.destinations) order.push_back(destination.address.to_string());
     CHECK(order == Names{"10.0.0.2:8500", "10.0.0.4:8500", "10.0.0.1:8500"});
@@ -104,10 +132,17 @@ TEST_CASE("the configured addresses come first, then live servers, then addresse
     CHECK_FALSE(claims_to_be_server(server(1), "dc2"));
 }
 
+TEST_CASE("invented servers do not make a request endless") {
+    std::vector<serf::Member> servers;
+    for (int number = 2; number < 100; ++number) servers.push_back(server(number));
+    CHECK(plan_failover({}, std::vector{host(1)}, servers).destinations.size() == 10);
+}
+
 TEST_CASE("a secret goes to a server from gossip only if a certificate proves that it is one") {
     using enum serf::ConsulFailover;
     const auto names = [](serf::ConsulFailover mode, Channel channel, const std::string& configured) {
-        const FailoverPlan plan = plan_failover({mode, channel, true, configured, "dc1"}, {}, std::vector{server(1)});
+        const FailoverPlan plan =
+            plan_failover({mode, channel, true, configured, "dc1"}, {}, std::vector{server(1)});
         CHECK(plan.destinations.size() + plan.withheld == 1);
         return plan.destinations.empty() ? Names() : plan.destinations[0].tls_names;
     };
@@ -115,7 +150,7 @@ TEST_CASE("a secret goes to a server from gossip only if a certificate proves th
     CHECK(names(verified, Channel::unverified_tls, "api").empty());
     CHECK(names(off, Channel::verified_tls, "api").empty());
     CHECK(names(verified, Channel::verified_tls, "api") == Names{"server.dc1.consul", "api"});
-    for (const char* const shared : {"127.0.0.1", "localhost", "client.dc1.consul"})
+    for (const char* const shared : {"127.0.0.1", "localhost", "LocalHost", "client.dc1.consul"})
         CHECK(names(verified, Channel::verified_tls, shared) == Names{"server.dc1.consul"});
     CHECK(names(any, Channel::plain, "api") == Names{"server.dc1.consul", "api", ""});
 }

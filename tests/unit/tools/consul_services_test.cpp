@@ -63,7 +63,8 @@ struct FakeConsul {
     HttpAnswer replace(const json& operation) {
         const json& check = operation.at("Check");
         const json& stored = checks.at(check.at("CheckID").get<std::string>());
-        if (operation.at("Verb") == "cas" && stored.at("ModifyIndex") != check.at("ModifyIndex")) return {409, "{}"};
+        if (operation.at("Verb") == "cas" && stored.at("ModifyIndex") != check.at("ModifyIndex"))
+            return {409, "{}"};
         return {200, json{{"Results", json::array({json{{"Check", store(check)}}})}}.dump()};
     }
 
@@ -82,7 +83,8 @@ struct FakeConsul {
     bool write(ConsulHealth health, std::string_view note = {}) {
         REQUIRE(set_health(wanted, "web", health, note));
         requests = 0;
-        return catalog.write_health(self(), wanted, [this](const HttpRequest& request) { return answer(request); });
+        return catalog.write_health(self(), wanted,
+                                    [this](const HttpRequest& request) { return answer(request); });
     }
     std::string web_check(const char* name) const { return checks.at("memberlist:web:80").at(name); }
     std::string ids() const {
@@ -202,6 +204,13 @@ TEST_CASE("the entries of a former agent are named, and removed only on request"
     CHECK(server.checks.empty());
 }
 
+TEST_CASE("pruning leaves serfHealth alone") {
+    FakeConsul server;
+    server.catalog = Catalog(Catalog::Foreign::prune);
+    REQUIRE(server.sync({}));
+    CHECK(server.writes.empty());
+}
+
 TEST_CASE("a service has its own address and weights, and loses them again") {
     FakeConsul server;
     REQUIRE(server.sync({{.name = "web", .port = 80, .address = "web.example", .weights = {9, 2}}}));
@@ -226,7 +235,8 @@ TEST_CASE("a change of health is written at once, at a bounded rate, and soon af
     SyncSchedule schedule;
     schedule.on_synced({}, true);
     int writes = 0;
-    for (auto time = 0ms; time < 1s; ++time) writes += schedule.next(TimePoint(time), 1, true) == SyncStep::write_health;
+    for (auto time = 0ms; time < 1s; ++time)
+        writes += schedule.next(TimePoint(time), 1, true) == SyncStep::write_health;
     CHECK(writes == 8);
     for (int i = 0; i < 9; ++i) schedule.on_synced(TimePoint(10s), false);
     CHECK(schedule.next(TimePoint(14s), 1, true) == SyncStep::wait);
@@ -235,12 +245,20 @@ TEST_CASE("a change of health is written at once, at a bounded rate, and soon af
 }
 
 TEST_CASE("Consul's variables mean what they mean to its commands") {
-    const auto settings = ApiSettings::create({.address = ":8500", .basic_auth = "me", .tls = {.server_name = "server.dc1.consul:8501"}});
+    const auto settings = ApiSettings::create(
+        {.address = ":8500", .basic_auth = "me", .tls = {.server_name = "server.dc1.consul:8501"}});
     CHECK(settings.value().host() == "localhost");
     CHECK(settings->rules("dc1").tls_name == "server.dc1.consul");
     CHECK(settings->rules("dc1").has_secret);
     CHECK_THAT(settings->encode({"/"}), Contains("Basic bWU6\r\n"));
-    CHECK(ApiSettings::create({.address = "https://a", .verifies_server = false})->rules("").channel == Channel::unverified_tls);
+    CHECK(ApiSettings::create({.address = "https://a", .verifies_server = false})->rules("").channel ==
+          Channel::unverified_tls);
+}
+
+TEST_CASE("TLS that checks no names proves no server") {
+    serf::ConsulApi api{.address = "https://a"};
+    api.tls.verifies_names = false;
+    CHECK(ApiSettings::create(api).value().rules("").channel == Channel::unverified_tls);
 }
 
 TEST_CASE("an answer has an index only if that is a number, and has a limit") {
