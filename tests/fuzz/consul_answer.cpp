@@ -20,7 +20,8 @@ void give_to_watch(const consul::HttpAnswer& answer) {
 }
 
 void give_to_catalog(const consul::HttpAnswer& answer) {
-    const std::vector<consul::WantedService> wanted{{{.name = "web", .port = 80, .health = serf::ConsulHealth::passing}}};
+    const std::vector<consul::WantedService> wanted{
+        {{.name = "web", .port = 80, .health = serf::ConsulHealth::passing}}};
     const auto ask = [&](const consul::HttpRequest& request) -> Result<consul::HttpAnswer> {
         FUZZ_CHECK(request.body.find(R"(ID":"")") == std::string::npos);
         return answer;
@@ -33,7 +34,8 @@ void give_to_catalog(const consul::HttpAnswer& answer) {
 
 void fuzz_one(BytesView input) {
     consul::AnswerReader reader(2'048);
-    for (const BytesView piece : {input.first(input.size() / 2), input.subspan(input.size() / 2), BytesView()}) {
+    for (const BytesView piece :
+         {input.first(input.size() / 2), input.subspan(input.size() / 2), BytesView()}) {
         const auto read = reader.feed(piece);
         if (!read) return;
         if (const auto& answer = *read) {
