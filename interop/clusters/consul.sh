@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # scripts/interop consul [OPTIONS]
 #
-# Runs a Consul server and `memberlist-agent --consul` on loopback, and checks what the server says
-# about our nodes and their services (docs/consul.md). Takes three minutes. Not part of the matrix,
-# because it takes eight minutes of processor time to build Consul.
+# Runs Consul servers and our nodes on loopback, and checks what the servers say about the nodes and
+# their services (docs/consul.md). With three servers, it also replaces C++ instances under a C++
+# caller, and measures how soon a change of health arrives. Takes five minutes. Not part of the
+# matrix, because it takes eight minutes of processor time to build Consul.
 #
 #   --consul FILE  the program (default: build/consul, or else the one in $PATH)
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
-#   --bin DIR      build nothing; memberlist-agent is in DIR
+#   --bin DIR      build nothing; memberlist-agent and consul_program are in DIR
 #   --keep         keep the output of all programs even after PASS
 #
 # The last line is `PASS`, `FAIL: why` or `SKIPPED: why`. Exit code 0 after PASS, 1 after FAIL or a
@@ -31,7 +32,8 @@ is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan 
 [[ -n "$consul" || ! -x build/consul ]] || consul=$PWD/build/consul
 [[ -n "$consul" ]] || consul=$(command -v consul) ||
     skip "there is no Consul; build it: (cd interop/consul && go build -ldflags=-checklinkname=0 -o ../../build/consul github.com/hashicorp/consul)"
-[[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent
+[[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent consul_program
 command -v dig >/dev/null || skip "there is no dig; Debian's package is called dnsutils"
 tests/interop/serf/consul_services.py "$bin" "$consul" || exit 1
+tests/interop/serf/consul_rollout.py "$bin" "$consul" || exit 1
 exec tests/interop/serf/consul.py --bin "$bin" --consul "$consul" "${arguments[@]}"

@@ -1,0 +1,8 @@
+add_executable(consul_program consul_program.cpp)
+target_link_libraries(consul_program PRIVATE memberlist::consul memberlist_warnings)
+foreach(part secrets variables)
+    interop_test(loopback "the API of Consul, ${part}" ${here}/serf/consul_api.py ${bin} ${part})
+endforeach()
+foreach(part failover watches)
+    bounded_test(loopback "the API of Consul, ${part}" ${here}/serf/consul_api.py ${bin} ${part})
+endforeach()
