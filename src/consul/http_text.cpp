@@ -23,6 +23,7 @@ HttpAnswer answer_of(http::response<http::string_body>& message) {
     if (const auto read = std::from_chars(text.data(), end, index); read.ec == std::errc() && read.ptr == end)
         answer.index = index;
     answer.is_filtered = message["X-Consul-Results-Filtered-By-ACLs"] == "true";
+    answer.location = std::string(message[http::field::location]);
     return answer;
 }
 

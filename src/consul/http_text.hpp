@@ -24,6 +24,7 @@ struct HttpAnswer {
     std::string body = {};
     std::optional<std::uint64_t> index = {};  ///< X-Consul-Index.
     bool is_filtered = false;                 ///< Consul 1.11 and later say if the token hides some results.
+    std::string location = {};                ///< Where a redirect leads.
 };
 
 // The status and the start of the body, for an error.

@@ -201,6 +201,13 @@ TEST_CASE("a check writes only changes, and none during maintenance", "[tools][s
           HealthReport{critical, "GET " + page.url() + ": status 503"});
 }
 
+TEST_CASE("a check asks for the page that a server redirects it to", "[tools][services][loopback]") {
+    HealthPage page;
+    const ServingAgent agent({"--service=web:80", "--service-check=" + page.url()});
+    page.answer("302 Found\r\nLocation: /moved");
+    CHECK_THAT(page.answer("200 OK"), Catch::StartsWith("GET /moved "));
+}
+
 TEST_CASE("the first check runs at once, even while another hangs", "[tools][services][loopback]") {
     SilentListener hanging;
     const HealthPage open;

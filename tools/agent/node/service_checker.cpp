@@ -42,7 +42,7 @@ Result<CheckAnswer> ServiceChecker::get(const CheckUrl& url, Duration timeout,
     const auto answer = connection_.exchange(consul::encode_request({url.path + url.query}, fields), timeout,
                                              page_bytes_max, why_give_up);
     connection_.close();
-    if (answer) return CheckAnswer{.status = answer->status};
+    if (answer) return CheckAnswer{.status = answer->status, .location = answer->location};
     if (answer.error().code != Errc::limit_exceeded) return answer.error();
     return Error{Errc::limit_exceeded, "the answer has more than 16 MiB"};
 }

@@ -135,8 +135,8 @@ Result<void> set_addresses_and_weights(ConsulOptions& options) {
     const auto is_for_all = [&](const std::string& text) {
         return split_service_value(options.services, text).name.empty();
     };
-    std::ranges::stable_partition(options.service_addresses, is_for_all);
-    std::ranges::stable_partition(options.service_weights, is_for_all);
+    std::stable_partition(options.service_addresses.begin(), options.service_addresses.end(), is_for_all);
+    std::stable_partition(options.service_weights.begin(), options.service_weights.end(), is_for_all);
     for (const std::string& text : options.service_addresses) {
         for_services(options.services, text,
                      [](auto& service, const std::string& host) { service.address = host; });
