@@ -41,6 +41,7 @@ nav:
   - docs/guide/migrating.md
   - docs/guide/joining.md
   - docs/guide/transports.md
+  - docs/guide/rejoining.md
 - Reference:
   - API: api/index.html
   - Events: docs/events.md
@@ -49,12 +50,14 @@ nav:
   - Installing: docs/install.md
   - Compatibility and upgrades: docs/compatibility.md
   - memberlist-agent: docs/agent.md
+  - The agent's options: docs/configuration.md
   - The doctor: docs/doctor.md
   - Status and metrics: docs/status.md
   - Serf: docs/serf.md
   - Consul: docs/consul.md
   - Messages on topics: docs/topics.md
   - The wire format of tables: docs/tables.md
+  - The Go package: interop/go/README.md
   - Go's settings: include/README.md
 - Background:
   - Design: docs/design.md
