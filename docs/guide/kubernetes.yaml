@@ -27,13 +27,15 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001}
       containers:
       - name: agent
-        image: registry.example.com/memberlist-agent:0.2
+        image: registry.example.com/memberlist-agent:TAG  # the image that you have built
         command: [memberlist-agent]
         args:
         - --name=$(POD_NAME)
         - --bind=$(POD_IP)
         - --join=gossip
         - --incarnation=clock
+        - --has-own-key=true  # no other cluster may have the key in gossip-keys
+        - --doubt-early-verdicts=true
         - --dead-node-reclaim-time=1s
         - --keys-file=/run/gossip-keys/keys
         - --control=/run/memberlist/agent-7946.sock

@@ -14,8 +14,10 @@ foreach(name quickstart registry membership messaging raw_messages encrypted key
     example_test(${name} example_${name})
 endforeach()
 
-# Only compiled: they listen on the default ports.
 example(hello memberlist::shared)
+example_test(hello ${CMAKE_CURRENT_SOURCE_DIR}/hello.sh ${CMAKE_BINARY_DIR}/bin)
+
+# Only compiled: they listen on the default ports.
 example(consul memberlist::serf_shared)
 example(consul_service memberlist::consul)
 
@@ -36,7 +38,7 @@ foreach(name serf_events serf_queries serf_tags)
 endforeach()
 
 # The in-memory network needs the static library.
-foreach(name virtual_network detection_time shared_state cancellation)
+foreach(name virtual_network detection_time lossy_member shared_state cancellation)
     example(${name} memberlist::testing)
     example_test(${name} example_${name})
 endforeach()

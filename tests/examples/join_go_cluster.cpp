@@ -1,4 +1,5 @@
-// Joins an existing cluster, for example one of Go nodes: join_go_cluster HOST:PORT
+// Joins an existing cluster, for example one of Go nodes. IP:PORT is an address of this machine
+// that the members can reach.
 #include <memberlist/memberlist.hpp>
 
 #include <iostream>
@@ -6,31 +7,39 @@
 using namespace std::chrono_literals;
 using namespace memberlist;
 
-int main(int argc, char** argv) {
-    if (argc != 2) return std::cerr << "usage: join_go_cluster HOST:PORT\n", 2;
+int main(int argc, char** argv) try {
+    if (argc < 4) return std::cerr << "usage: join_go_cluster NAME IP:PORT SEED...\n", 2;
 
-    // The whole cluster must use the same preset (Go's DefaultLANConfig is lan() here), label and
-    // keys. Serf and Consul also compare versions: see delegate_version.
-    Config config = Config::lan();
-    config.name = "cpp-1";
-    config.bind_host = "127.0.0.1";  // an address of this machine that the others can reach
-    config.bind_port = 0;
-    auto node = Memberlist::create(config);
-    if (!node) return std::cerr << node.error().message() << '\n', 1;
+    // The whole cluster must use the same preset (Go's DefaultLANConfig is lan() here). If it has a
+    // label or a key, also set `label` and `secret_key`. For a Serf cluster, use serf/serf.hpp.
+    Config base = Config::lan();
+    base.name = argv[1];
+    const SocketAddress bind = SocketAddress::parse(argv[2]).value();
+    base.bind_host = bind.ip.to_string();
+    base.bind_port = bind.port;
+    const std::vector<std::string> seeds(argv + 3, argv + argc);
 
-    const auto joined = node->join({argv[1]}, 1min);
-    if (!joined) return std::cerr << joined.error().message() << '\n', 1;
-    for (const Node& member : node->members())
+    // --- joining ---
+    Config config = Config::production(base);  // base: name, address, and the cluster's label and key
+    config.seeds = seeds;
+    Memberlist node = Memberlist::create(config).value();
+    node.wait_until_ready(1min).value();
+
+    // --- listing ---
+    for (const Node& member : node.members())
         std::cout << member.name << " at " << member.address.to_string() << '\n';
 
     // The other nodes treat us like any member: they answer our pings and see us leave.
-    for (const Node& member : node->members()) {
+    for (const Node& member : node.members()) {
         if (member.name == config.name) continue;
-        auto round_trip = node->ping(member);
-        for (int tries = 1; !round_trip && tries < 120 && node->find_node(member.name); ++tries)
-            round_trip = node->ping(member);  // an answer may be lost or late
+        auto round_trip = node.ping(member);
+        for (int tries = 1; !round_trip && tries < 120 && node.find_node(member.name); ++tries)
+            round_trip = node.ping(member);  // an answer may be lost or late
         if (!round_trip) return std::cerr << member.name << ": " << round_trip.error().message() << '\n', 1;
         std::cout << member.name << " answers\n";
     }
-    if (const auto left = node->leave(1min); !left) return std::cerr << left.error().message() << '\n', 1;
+    node.leave(1min).value();
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

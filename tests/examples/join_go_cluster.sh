@@ -10,7 +10,7 @@ start go-2 "$bin/go-peer" --name go-2 --bind 127.0.0.1:0 --events json --join "$
 await go-1 '"event":"join","node":"go-2"'
 
 problem=""
-"$bin/example_join_go_cluster" "${address[go-1]}" >"$dir/output" 2>"$dir/cpp.log" ||
+"$bin/example_join_go_cluster" cpp-1 127.0.0.1:0 "${address[go-1]}" >"$dir/output" 2>"$dir/cpp.log" ||
     problem="exit code $?: $(tail -n 5 "$dir/cpp.log")"
 report "the example joins and leaves" "$problem"
 for line in "go-1 at ${address[go-1]}" "go-2 at ${address[go-2]}" "go-1 answers" "go-2 answers"; do

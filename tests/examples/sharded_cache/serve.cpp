@@ -17,6 +17,7 @@ int main(int argc, char** argv) {
     Service service(argc, argv);
     int number = 0;
     while (sigwait(&signals, &number) == 0 && number == SIGHUP) service.reread_keys();
+    service.stop_serving();
     const auto left = service.node().leave(std::chrono::seconds(5));
     if (!left) std::cerr << left.error().message() << '\n';
 }

@@ -13,6 +13,7 @@
 asio::awaitable<void> run(Service& service) {
     asio::signal_set signals(co_await asio::this_coro::executor, SIGHUP, SIGINT, SIGTERM);
     while (co_await signals.async_wait(asio::use_awaitable) == SIGHUP) service.reread_keys();
+    service.stop_serving();
     co_await memberlist::async_leave(service.node(), std::chrono::seconds(5), asio::use_awaitable);
 }
 

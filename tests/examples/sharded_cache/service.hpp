@@ -20,7 +20,14 @@ public:
         http_ = std::jthread([this] { server_.listen_after_bind(); });
         while (!server_.is_running()) std::this_thread::yield();  // or stop() has no effect
     }
-    ~Service() { server_.stop(); }
+    ~Service() { stop_serving(); }
+
+    // Finishes the open HTTP requests. Call it before the leave, after which they would fail.
+    void stop_serving() {
+        if (!http_.joinable()) return;
+        server_.stop();
+        http_.join();
+    }
 
     // Keeps the old keys if the file is not valid.
     void reread_keys() {
@@ -39,7 +46,7 @@ private:
 
     memberlist::Config config_from(const std::vector<std::string>& arguments) {
         read_keys().value();
-        auto config = memberlist::Config::production();
+        auto config = memberlist::Config::own_cluster("cache", {});  // the keys are in the keyring
         config.name = arguments[0];
         const auto bind = memberlist::SocketAddress::parse(arguments[1]).value();
         config.bind_host = bind.ip.to_string();

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# hello.sh BIN: runs two members of the example, and restarts each in turn.
+set -euo pipefail
+
+bin=$1
+dir=$(mktemp -d "${TMPDIR:-/tmp}/hello.XXXXXX")
+trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -r "$dir"' EXIT
+fail() { echo "FAILED  $*"; cat "$dir"/*.out "$dir"/*.log; exit 1; }
+declare -A pid address
+
+# start NAME [SEED]: returns when the member is ready.
+start() {
+    local tries
+    : >"$dir/$1.out"
+    "$bin/example_hello" "$1" 127.0.0.1:0 "$dir/key" "${@:2}" >>"$dir/$1.out" 2>>"$dir/$1.log" &
+    pid[$1]=$!
+    for ((tries = 0; tries < 900; ++tries)); do
+        address[$1]=$(sed -n 's/^ready at //p' "$dir/$1.out")
+        [[ -z "${address[$1]}" ]] || return 0
+        sleep 0.1
+    done
+    fail "$1 is not ready"
+}
+
+# restart NAME OTHER
+restart() {
+    kill -TERM "${pid[$1]}"
+    wait "${pid[$1]}" || fail "$1 ends with code $?"
+    start "$1" "${address[$2]}"
+    grep -qx "$2: hello" "$dir/$1.out" || fail "$2 has not answered $1"
+    echo "ok      $1 leaves at SIGTERM, returns, and gets a reply from $2"
+}
+
+head -c 32 /dev/urandom | base64 >"$dir/key"
+start anna
+start bert "${address[anna]}"
+restart anna bert
+restart bert anna
