@@ -118,7 +118,9 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
     fit_streams(config);
     const SocketAddress bound = sockets->address;
     const std::size_t waiting_max = waiting_streams_max(config.endpoint.streams, os::descriptors_max());
-    auto carrier = std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, config.log);
+    const std::size_t lingering_max = lingering_sockets_max(os::descriptors_max());
+    auto carrier =
+        std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, lingering_max, config.log);
     if (swim.detect_closed_ports) carrier->report_refusals();
     return BoundCarrier{std::move(carrier), bound};
 }

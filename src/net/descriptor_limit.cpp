@@ -18,4 +18,8 @@ std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_
     return std::min(spare, limits.held_bytes_max / socket_buffer_bytes);
 }
 
+std::size_t lingering_sockets_max(std::size_t descriptors) {
+    return std::min<std::size_t>(descriptors / 8, 512);
+}
+
 }  // namespace memberlist::net

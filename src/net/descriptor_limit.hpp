@@ -17,4 +17,7 @@ endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::si
 // buffers for them hold about as much as StreamLimits::held_bytes_max.
 std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_t descriptors);
 
+// How many sockets may wait for their receiver to close. They count toward the other half.
+std::size_t lingering_sockets_max(std::size_t descriptors);
+
 }  // namespace memberlist::net

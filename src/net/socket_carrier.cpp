@@ -10,6 +10,7 @@ namespace memberlist::net {
 namespace {
 
 constexpr std::size_t read_buffer_bytes = 64 * 1024;
+constexpr Duration linger_time = std::chrono::seconds(2);
 
 // Whether the peer may take its message for delivered. That of a push/pull awaits our answer.
 bool has_sent_message(asio::ip::tcp::socket& socket) {
@@ -22,11 +23,13 @@ bool has_sent_message(asio::ip::tcp::socket& socket) {
 
 }  // namespace
 
-SocketCarrier::SocketCarrier(BoundSockets sockets, std::size_t waiting_max, const Logger& log)
+SocketCarrier::SocketCarrier(BoundSockets sockets, std::size_t waiting_max, std::size_t lingering_max,
+                             const Logger& log)
     : udp_(std::make_shared<UdpSocket>(std::move(sockets.udp), *this, log)),
       acceptor_(std::make_shared<Listener>(std::move(sockets.acceptor), *this, log)),
       read_buffer_(std::make_unique_for_overwrite<std::uint8_t[]>(read_buffer_bytes)),
-      waiting_(waiting_max) {}
+      waiting_(waiting_max),
+      lingering_(lingering_max, linger_time) {}
 
 void SocketCarrier::start() {
     udp_->start();
@@ -43,6 +46,7 @@ void SocketCarrier::stop_accepting() { acceptor_->close(); }
 void SocketCarrier::close() {
     udp_->close();
     waiting_.clear();
+    lingering_.close_all();
     for (const auto& stream : std::exchange(streams_, {})) stream.second->abort();
 }
 
@@ -50,7 +54,7 @@ void SocketCarrier::close() {
 
 StreamConnection& SocketCarrier::add_stream(StreamId id, asio::ip::tcp::socket socket) {
     const std::span buffer(read_buffer_.get(), read_buffer_bytes);
-    auto stream = std::make_shared<StreamConnection>(id, std::move(socket), buffer, *this);
+    auto stream = std::make_shared<StreamConnection>(id, std::move(socket), buffer, lingering_, *this);
     return *(streams_[id] = std::move(stream));
 }
 

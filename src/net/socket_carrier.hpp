@@ -18,7 +18,8 @@ class SocketCarrier final : public Carrier,
                             public Listener::Observer,
                             public StreamConnection::Observer {
 public:
-    SocketCarrier(BoundSockets sockets, std::size_t waiting_max, const Logger& log);
+    SocketCarrier(BoundSockets sockets, std::size_t waiting_max, std::size_t lingering_max,
+                  const Logger& log);
 
     void report_refusals() { udp_->report_refusals(); }
     void start() override;
@@ -57,6 +58,7 @@ private:
     std::unordered_map<StreamId, std::shared_ptr<StreamConnection>> streams_;
     std::unique_ptr<std::uint8_t[]> read_buffer_;
     WaitingStreams<Newcomer> waiting_;
+    LingeringSockets lingering_;
     std::vector<StreamId> paused_;  // some may have ended
     bool is_adopting_ = false;      // a stream that is aborted now makes room for a newcomer
 };

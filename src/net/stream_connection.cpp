@@ -22,8 +22,13 @@ std::error_code as_std(const std::error_code& error) {
 }  // namespace
 
 StreamConnection::StreamConnection(StreamId id, asio::ip::tcp::socket socket,
-                                   std::span<std::uint8_t> read_buffer, Observer& observer)
-    : id_(id), socket_(std::move(socket)), read_buffer_(read_buffer), observer_(observer) {}
+                                   std::span<std::uint8_t> read_buffer, LingeringSockets& lingering,
+                                   Observer& observer)
+    : id_(id),
+      socket_(std::move(socket)),
+      read_buffer_(read_buffer),
+      lingering_(lingering),
+      observer_(observer) {}
 
 // Wraps a handler so that it does nothing once the stream is closed or aborted.
 template <class Handler>
@@ -34,6 +39,7 @@ auto StreamConnection::while_open(Handler handler) {
 }
 
 void StreamConnection::dial(const SocketAddress& to) {
+    is_one_way_ = true;
     std::error_code error;
     open_and_connect(to, error);
     if (error) asio::post(socket_.get_executor(), while_open([this, error] { close(error); }));
@@ -42,6 +48,10 @@ void StreamConnection::dial(const SocketAddress& to) {
 void StreamConnection::open_and_connect(const SocketAddress& to, std::error_code& error) {
     const auto endpoint = to_tcp_endpoint(to);
     socket_.open(endpoint.protocol(), error);
+    if (error) {  // probably for lack of descriptors
+        lingering_.close_all();
+        socket_.open(endpoint.protocol(), error);
+    }
     if (error) return;
     os::keep_from_children(socket_.native_handle());
     socket_.async_connect(endpoint,
@@ -75,6 +85,7 @@ void StreamConnection::take_data() {
         if (error == asio::error::would_block) break;
         if (error == asio::error::eof) return observer_.on_end(id_);
         if (error) return close(error);
+        is_one_way_ = false;
         observer_.on_data(id_, BytesView(read_buffer_).first(size));
         if (is_closed_) return;
     }
@@ -105,8 +116,14 @@ void StreamConnection::finish() {
 
 void StreamConnection::close(const std::error_code& reason) {
     std::error_code ignored;
-    if (!reason) socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
-    abort();
+    if (!reason && is_one_way_) {
+        is_closed_ = true;
+        socket_.cancel(ignored);
+        lingering_.add(std::move(socket_));
+    } else {
+        if (!reason) socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+        abort();
+    }
     observer_.on_closed(id_, as_std(reason));
 }
 

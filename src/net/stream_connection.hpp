@@ -12,6 +12,7 @@
 #include "base/strong_id.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/bytes.hpp"
+#include "net/lingering_sockets.hpp"
 
 namespace memberlist::net {
 
@@ -39,9 +40,9 @@ public:
     };
 
     // `read_buffer` is used only while data is being delivered, so all streams of a strand can
-    // share one. It and `observer` must stay valid until the stream is closed.
+    // share one. It, `lingering` and `observer` must stay valid until the stream is closed.
     StreamConnection(StreamId id, asio::ip::tcp::socket socket, std::span<std::uint8_t> read_buffer,
-                     Observer& observer);
+                     LingeringSockets& lingering, Observer& observer);
 
     // Call exactly one of these two, once.
     void dial(const SocketAddress& to);
@@ -49,7 +50,8 @@ public:
 
     void wait_for_data();
     void write(Bytes data);
-    // Sends all data written so far, then closes and reports it.
+    // Sends all data written so far, then closes and reports it. The socket of a one-way stream
+    // lingers, which does not delay the report.
     void finish();
     // Closes at once; nothing more is reported.
     void abort();
@@ -70,9 +72,11 @@ private:
     const StreamId id_;
     asio::ip::tcp::socket socket_;
     std::span<std::uint8_t> read_buffer_;
+    LingeringSockets& lingering_;
     Observer& observer_;
     std::deque<Bytes> unsent_;   // the front is being sent
     bool is_finishing_ = false;  // incoming data is ignored
+    bool is_one_way_ = false;    // we have dialed, and the peer has sent nothing
     bool is_closed_ = false;
 };
 

@@ -1,0 +1,34 @@
+// LingeringSockets: sockets whose message is written, and that wait for the receiver to close first.
+//
+// The side that closes first keeps the connection in TIME_WAIT, for a minute on Linux. That costs a
+// dialer one of its ports, and a listener none. Go's sender closes at once (net.go sendUserMsg).
+//
+// Bounded in time and number. A socket that reaches a bound is closed in order, so the system still
+// delivers its bytes. Lives on one strand; handlers still held by Asio do not refer to this object.
+#pragma once
+
+#include <asio/ip/tcp.hpp>
+#include <memory>
+#include <vector>
+
+#include "memberlist/time.hpp"
+
+namespace memberlist::net {
+
+class LingeringSockets {
+public:
+    LingeringSockets(std::size_t count_max, Duration time_max) : count_max_(count_max), time_max_(time_max) {}
+
+    // At the limit, the oldest socket is closed. Without memory, this one is.
+    void add(asio::ip::tcp::socket socket);
+    void close_all();
+
+private:
+    struct Entry;
+
+    const std::size_t count_max_;
+    const Duration time_max_;
+    std::vector<std::weak_ptr<Entry>> entries_;  // oldest first; some have ended
+};
+
+}  // namespace memberlist::net
