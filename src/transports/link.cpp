@@ -72,6 +72,8 @@ asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
     SSL* const connection = TlsContexts::of(*tls).new_connection(dialed ? &dialed->ip : nullptr);
     if (connection == nullptr) co_return std::make_error_code(std::errc::not_enough_memory);
     secure_ = std::make_unique<Secure>(socket_, connection);
+    if (dialed && !wants_ticket_ && SSL_set_num_tickets(connection, 0) != 1)
+        co_return std::make_error_code(std::errc::protocol_error);
     if (dialed) TlsContexts::of(*tls).offer_session(*connection, *dialed, std::chrono::steady_clock::now());
     send_at_once();
     std::error_code error;

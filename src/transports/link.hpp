@@ -53,9 +53,13 @@ public:
     // Lets the system break the connection if what was written is not acknowledged in this time.
     std::error_code limit_unacknowledged(Duration time);
 
+    // Before dial(), and only if drain() will follow: a ticket that meets a closed socket resets
+    // the connection, and what is not sent yet is lost. Go's server sends one unasked.
+    void ask_for_ticket() { wants_ticket_ = true; }
     // After drain(): lets later connections to `server` resume this one's TLS session.
     void keep_session(const Tls& tls, const SocketAddress& server) const;
 
+    bool has_tls() const { return secure_ != nullptr; }
     SocketAddress own_address() const;
 
 private:
@@ -71,6 +75,7 @@ private:
     asio::steady_timer deadline_;
     std::unique_ptr<Secure> secure_;  // null without TLS
     std::optional<std::error_code> closed_by_;
+    bool wants_ticket_ = false;
 };
 
 asio::ip::tcp::endpoint endpoint_of(const SocketAddress& address);

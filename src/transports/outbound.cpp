@@ -115,6 +115,7 @@ asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
 
 asio::awaitable<std::error_code> Outbound::write_alone(SocketAddress to, BytesView frame) {
     const auto link = new_link();
+    link->ask_for_ticket();
     std::error_code error = co_await link->dial(to, channel_.tls, channel_.source);
     if (!error) link->send_with_end();
     if (!error) error = co_await link->write(frame);

@@ -55,34 +55,46 @@ private:
     bool is_broken_ = false;
 };
 
-void Pipe::Group::add(const std::shared_ptr<Link>& link) {
-    if (is_closed_) return link->close();
-    std::erase_if(links_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
-    links_.push_back(link);
+void Pipe::Group::add(const std::shared_ptr<Pipe>& pipe) {
+    if (is_closed_) return pipe->link_->close();
+    std::erase_if(pipes_, [](const std::weak_ptr<Pipe>& any) { return any.expired(); });
+    pipes_.push_back(pipe);
+}
+
+// At the limit, the oldest link goes, because it is the most likely to have read its ticket.
+void Pipe::Group::let_linger(const std::shared_ptr<Link>& link) {
+    constexpr std::size_t lingering_max = 256;
+    std::erase_if(lingering_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
+    if (lingering_.size() == lingering_max) {
+        if (const auto oldest = lingering_.front().lock()) oldest->close();
+        lingering_.erase(lingering_.begin());
+    }
+    lingering_.push_back(link);
+    link->expire_after(linger_time_);
 }
 
 void Pipe::Group::close() {
     is_closed_ = true;
-    for (const auto& any : links_) {
-        if (const auto link = any.lock()) link->close();
+    for (const auto& any : pipes_) {
+        const auto pipe = any.lock();
+        if (!pipe) continue;
+        const bool may_get_ticket = pipe->is_lingering_ && pipe->is_one_way_ && pipe->link_->has_tls();
+        may_get_ticket ? pipe->link_->end_writing() : pipe->link_->close();
     }
-}
-
-Pipe::~Pipe() {
-    if (is_lingering_) ++group_->room_to_linger_;
 }
 
 std::unique_ptr<TransportStream> Pipe::handle() { return std::make_unique<Handle>(shared_from_this()); }
 
 void Pipe::start_accepted(StreamPort port, Bytes first) {
-    group_->add(link_);
+    group_->add(shared_from_this());
     port_ = port;
     asio::co_spawn(executor_, read_all(shared_from_this(), std::move(port), std::move(first)),
                    asio::detached);
 }
 
 void Pipe::start_dialing(StreamPort port, const SocketAddress& to, Route route) {
-    group_->add(link_);
+    group_->add(shared_from_this());
+    is_one_way_ = true;
     port_ = port;
     asio::co_spawn(executor_, dial(shared_from_this(), std::move(port), to, std::move(route)),
                    asio::detached);
@@ -99,6 +111,7 @@ asio::awaitable<void> Pipe::dial(std::shared_ptr<Pipe> self, StreamPort port, So
 asio::awaitable<void> Pipe::read_all(std::shared_ptr<Pipe> self, StreamPort port, Bytes bytes) {
     std::error_code error;
     while (!error) {
+        if (!bytes.empty()) self->is_one_way_ = false;
         if (!self->is_lingering_ && !port.received(bytes)) co_return self->link_->close();
         self->has_stopped_reading_ = self->is_paused_;
         if (self->is_paused_) co_return;
@@ -136,10 +149,10 @@ asio::awaitable<void> Pipe::write_all(std::shared_ptr<Pipe> self) {
 }
 
 void Pipe::linger() {
-    link_->end_writing();
-    if (is_lingering_ || group_->room_to_linger_ == 0) return;
-    link_->expire_after(std::chrono::seconds(2));
-    --group_->room_to_linger_;
+    if (is_lingering_) return;
+    // The receiver of a single message closes first, or TIME_WAIT would use up our ports.
+    if (!is_one_way_) link_->end_writing();
+    group_->let_linger(link_);
     is_lingering_ = true;
 }
 

@@ -14,23 +14,28 @@ public:
     // What the pipes of one transport share.
     class Group {
     public:
-        // Closes the links of all pipes, also of those that start later.
+        explicit Group(Duration linger_time) : linger_time_(linger_time) {}
+
+        // Closes the links of all pipes, also of those that start later. A link on which a late TLS
+        // ticket could destroy our last message lingers to its end.
         void close();
 
     private:
         friend class Pipe;
-        void add(const std::shared_ptr<Link>& link);
+        void add(const std::shared_ptr<Pipe>& pipe);
+        void let_linger(const std::shared_ptr<Link>& link);
 
-        std::vector<std::weak_ptr<Link>> links_;  // some have ended
+        const Duration linger_time_;
+        std::vector<std::weak_ptr<Pipe>> pipes_;  // some have ended
         bool is_closed_ = false;
         // Streams that the node is done with wait a moment for the peer's end, because closing
-        // earlier could destroy the last bytes. This bounds them.
-        std::size_t room_to_linger_ = 256;
+        // earlier could destroy the last bytes. Oldest first; some have ended.
+        std::vector<std::weak_ptr<Link>> lingering_;
     };
 
     Pipe(asio::any_io_executor executor, std::shared_ptr<Link> link, std::shared_ptr<Group> group)
         : executor_(std::move(executor)), link_(std::move(link)), group_(std::move(group)) {}
-    ~Pipe();
+    ~Pipe() = default;
     Pipe(const Pipe&) = delete;
     Pipe& operator=(const Pipe&) = delete;
 
@@ -56,6 +61,7 @@ private:
     const std::shared_ptr<Group> group_;
     std::optional<StreamPort> port_;
     std::deque<Bytes> unsent_;
+    bool is_one_way_ = false;  // we have dialed, and the peer has sent nothing
     bool is_paused_ = false;
     bool has_stopped_reading_ = false;  // because of the pause
     bool is_writing_ = false;

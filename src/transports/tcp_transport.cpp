@@ -1,4 +1,5 @@
 // The Transport behind make_transport(): Inbound, Outbound and the pipes on one thread.
+#include <algorithm>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <atomic>
@@ -132,7 +133,8 @@ private:
     std::size_t last_packet_bytes_ = 0;        // in `last_frame_`
     std::optional<asio::io_context> io_;       // with a thread of its own only
     asio::any_io_executor executor_;
-    const std::shared_ptr<Pipe::Group> pipes_ = std::make_shared<Pipe::Group>();
+    const std::shared_ptr<Pipe::Group> pipes_ = std::make_shared<Pipe::Group>(
+        std::max<Duration>(std::chrono::seconds(2), channel_.limits.timeout / 5));
     std::shared_ptr<Inbound> inbound_;
     std::shared_ptr<Outbound> outbound_;
     std::optional<asio::steady_timer> renewal_;

@@ -127,14 +127,15 @@ int is_issued_by(X509_STORE_CTX*, X509* certificate, X509* issuer) {
 constexpr unsigned ticket_request = 58;  // the extension of RFC 9149
 
 // As a client, we ask for one ticket after a full handshake, and for none after a resumed one.
+// SSL_set_num_tickets(), which OpenSSL ignores for clients, turns the request off with 0.
 // NOLINTNEXTLINE(readability-function-size): OpenSSL dictates the parameters
-int request_ticket(SSL* /*connection*/, unsigned /*extension*/, unsigned message, const unsigned char** data,
+int request_ticket(SSL* connection, unsigned /*extension*/, unsigned message, const unsigned char** data,
                    std::size_t* size, X509* /*certificate*/, std::size_t /*link*/, int* /*alert*/,
                    void* /*argument*/) {
     static constexpr std::array<unsigned char, 2> counts{1, 0};
     *data = counts.data();
     *size = counts.size();
-    return message == SSL_EXT_CLIENT_HELLO ? 1 : 0;
+    return message == SSL_EXT_CLIENT_HELLO && SSL_get_num_tickets(connection) > 0 ? 1 : 0;
 }
 
 // Only a client that asks gets a ticket: an unread one turns its close into a reset, which loses
