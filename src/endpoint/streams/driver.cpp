@@ -22,6 +22,17 @@ frame::FrameConfig for_kept_streams(frame::FrameConfig config) {
     return config;
 }
 
+// How long `bytes` take on the slowest link that a kept stream supports: 128 kbit/s.
+Duration slowest_transfer_time(std::size_t bytes) {
+    return std::chrono::nanoseconds(62'500) * static_cast<Duration::rep>(bytes);
+}
+
+// Whether a kept stream has brought enough of its message since its last deadline to get another.
+bool has_earned_time(const Session& session, Duration timeout) {
+    return session.conversation->is_kept() &&
+           slowest_transfer_time(session.received_bytes - session.credited_bytes) >= timeout;
+}
+
 }  // namespace
 
 StreamDriver::StreamDriver(const EndpointConfig& config, core::Swim& swim, security::MessageCipher& cipher,
@@ -73,7 +84,8 @@ std::optional<StreamId> StreamDriver::open(TimePoint now, const SocketAddress& t
 void StreamDriver::send_kept(TimePoint now, StreamId id, BytesView payload, bool may_compress, Actions& out) {
     Session* session = table_.find(id);
     if (session == nullptr || session->state != SessionState::resting) return;
-    table_.renew_deadline(id, now + 2 * config_.streams.timeout);
+    // The shell does not report how a write progresses, so its size has to tell.
+    table_.renew_deadline(id, now + 2 * config_.streams.timeout + slowest_transfer_time(payload.size()));
     Bytes message;
     wire::encode_user_stream(payload, message);
     session->outgoing.emplace(may_compress ? config_.frame : kept_frame_, cipher_, session->role,
@@ -167,6 +179,10 @@ void StreamDriver::on_deadline(TimePoint now, Actions& out) {
         table_.renew_deadline(*id, now + config_.streams.timeout);
         // The peer is not to blame for our own work. That is bounded, so it ends.
         if (session.is_at_work() || session.outgoing || session.is_paused) continue;
+        if (has_earned_time(session, config_.streams.timeout)) {
+            session.credited_bytes = session.received_bytes;
+            continue;
+        }
         if (session.state == SessionState::awaiting_end) {
             StreamHandle stream(*this, now, *id, session, out);
             session.conversation->on_end(stream);
@@ -317,6 +333,7 @@ void StreamDriver::forget_message(Session& session) {
     session.message.reset();
     session.reader.give_back_memory();
     table_.release(session, std::exchange(session.received_bytes, 0));
+    session.credited_bytes = 0;
 }
 
 void StreamDriver::answer_error(TimePoint now, StreamId id, Session& session, const Error& error,

@@ -8,9 +8,12 @@
 // than 2.5 ms. The longest took 6 ms, or 15 ms when the member table had to grow (release build, on
 // a shared core).
 //
-// Every session has a deadline. Accepted and dialed sessions are bounded in number and in the bytes
-// that they hold together. Accepted sessions are also bounded by source, and in how many of them
-// carry a push/pull. Not thread-safe.
+// Every session has a deadline, which only a kept stream can put off by making progress. Others
+// could hold their places that way, while a kept stream gives way to any newcomer.
+//
+// Accepted and dialed sessions are bounded in number and in the bytes that they hold together.
+// Accepted sessions are also bounded by source, and in how many of them carry a push/pull. Not
+// thread-safe.
 #pragma once
 
 #include <algorithm>

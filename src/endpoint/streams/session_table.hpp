@@ -83,6 +83,7 @@ struct Session {
     TimerId deadline;
     std::size_t held_bytes = 0;      // received and still needed, or written and not yet sent
     std::size_t received_bytes = 0;  // of these, the received ones
+    std::size_t credited_bytes = 0;  // of the received ones, those that have put off the deadline
     bool has_spoken = false;         // the peer has sent something
     bool is_push_pull = false;       // accepted, and its peer has begun a push/pull
     bool awaits_place = false;       // as a push/pull, until its answer is ready
