@@ -29,6 +29,7 @@ bool NodeDelegate::relay(TimePoint now, BytesView message) {
 }
 
 void NodeDelegate::expire(TimePoint now) {
+    topics_.broadcasts().warn_if_behind(now);
     relay_.expire(now);
     context_.counters.set<&Stats::relayed_messages>(relay_.relayed());
     context_.counters.set<&Stats::relayed_messages_dropped>(relay_.dropped());

@@ -1,28 +1,42 @@
 #include "messaging/broadcasts.hpp"
 
+#include <algorithm>
+
 namespace memberlist::messaging {
 
 void Broadcasts::add(TimePoint now, Bytes message, Quota::Share share) {
+    last_step_ = now;
     numbers_.on_broadcast(now);
     const TopicEnvelope envelope = decode_topic_envelope(message).value();
     std::string slot = envelope.key.empty() ? std::string() : name_in_queue(envelope);
     Ticket ticket = ++last_ticket_;
     if (!slot.empty()) ticket = by_slot_.emplace(slot, ticket).first->second;
-    backlog_[ticket] = {std::move(message), std::move(share), std::move(slot)};
+    const auto replaced = backlog_.find(ticket);
+    const TimePoint since = replaced != backlog_.end() ? replaced->second.since : now;
+    backlog_[ticket] = {std::move(message), std::move(share), std::move(slot), since};
     update();
 }
 
-// A crowded queue means that the cluster cannot keep up. Then ours go one at a time.
 void Broadcasts::admit() {
-    while (!backlog_.empty()) {
-        if (!under_way_.empty() &&
-            (gossip_.is_crowded() || numbers_.last() - under_way_.begin()->first >= numbers_under_way))
-            return;
+    if (backlog_.empty()) return;
+    Quota::Amount owed;
+    for (const auto& [number, ours] : under_way_) {
+        if (ours.transmits >= TopicQueue::owed_transmits) continue;
+        ++owed.messages;
+        owed.bytes += ours.bytes;
+    }
+    // Even a small queue keeps most of its room for the broadcasts of others.
+    while (!backlog_.empty() && owed.bytes < owed_bytes_max_ &&
+           owed.messages <= context_.limits.broadcasts / 4) {
+        if (!under_way_.empty() && numbers_.last() - under_way_.begin()->first >= numbers_under_way) return;
         auto& [ticket, waiting] = *backlog_.begin();
         const std::uint64_t number = numbers_.next();
         set_envelope_number(waiting.message, number);
-        gossip_.add_own(decode_topic_envelope(waiting.message).value(), waiting.message, OpId{number});
-        under_way_.emplace(number, UnderWay{ticket});
+        gossip_.add_own(last_step_, decode_topic_envelope(waiting.message).value(), waiting.message,
+                        OpId{number});
+        under_way_.emplace(number, UnderWay{.ticket = ticket, .bytes = waiting.message.size()});
+        ++owed.messages;
+        owed.bytes += waiting.message.size();
         by_slot_.erase(waiting.slot);
         backlog_.erase(backlog_.begin());
     }
@@ -37,9 +51,31 @@ void Broadcasts::take(std::size_t overhead, std::size_t limit, std::uint32_t tra
     for (std::size_t i = before; i < out.size() && !under_way_.empty(); ++i) {
         const TopicEnvelope sent = decode_topic_envelope(out[i]).value();
         const auto ours = under_way_.find(sent.number.value_or(0));
-        if (ours != under_way_.end() && sent.sender == context_.name) ours->second.was_sent = true;
+        if (ours != under_way_.end() && sent.sender == context_.name) ++ours->second.transmits;
     }
     update();
+}
+
+void Broadcasts::warn_if_behind(TimePoint now) {
+    // With the time to spread, a broadcast that has waited this long takes about ten seconds.
+    constexpr std::chrono::seconds late{8};
+    last_step_ = now;
+    if (!needs_gossip_rounds()) return;
+    // Broadcasts that wait for a first member say nothing about capacity.
+    if (context_.host.member_count() <= 1) silent_until_ = now + late;
+    if (now < silent_until_) return;
+    const TopicQueue& queue = gossip_.queue();
+    TimePoint since = queue.owes_since().value_or(now);
+    if (!backlog_.empty()) since = std::min(since, backlog_.begin()->second.since);
+    if (now - since < late && queue.dropped() == drops_reported_) return;
+    context_.telemetry.log.warn(
+        "the cluster broadcasts more than gossip can carry: {count} broadcasts are queued here, the oldest "
+        "for {seconds} s, and {dropped} were dropped; see gossip_interval and limits.broadcasts",
+        {{"count", queue.size() + backlog_.size()},
+         {"seconds", static_cast<std::uint64_t>((now - since) / std::chrono::seconds(1))},
+         {"dropped", queue.dropped() - drops_reported_}});
+    drops_reported_ = queue.dropped();
+    silent_until_ = now + std::chrono::minutes(1);
 }
 
 bool Broadcasts::accept(TimePoint now, const TopicEnvelope& envelope, const UserMessage& message) {
@@ -73,8 +109,9 @@ bool Broadcasts::has_any_up_to(Ticket ticket) const {
 }
 
 std::size_t Broadcasts::drop_unsent() {
-    const std::size_t count =
-        backlog_.size() + std::erase_if(under_way_, [](const auto& entry) { return !entry.second.was_sent; });
+    const std::size_t count = backlog_.size() + std::erase_if(under_way_, [](const auto& entry) {
+                                  return entry.second.transmits == 0;
+                              });
     backlog_.clear();
     by_slot_.clear();
     unsent_dropped_ += count;

@@ -1,8 +1,10 @@
 // Broadcasts: sends ours, and decides which of those that arrive are delivered.
 //
-// Ours wait in a backlog, oldest first, and get their numbers when gossip has room for them. So the
-// numbers that are under way stay within what every receiver can tell apart, and a broadcast that
-// is replaced in the backlog uses up none. Not thread-safe, except where TopicNumbers is.
+// Ours wait in a backlog, oldest first. Only a few packets of them are owed at a time (see
+// TopicQueue). They share the queue with those of the other members, so all senders slow down to
+// what the cluster can carry, and none waits for spare repeats. A broadcast gets its number when it
+// leaves the backlog, so one that is replaced there uses up none. Not thread-safe, except where
+// TopicNumbers is.
 #pragma once
 
 #include <set>
@@ -16,10 +18,12 @@ class Broadcasts {
 public:
     // Go programs and releases up to 0.2 tell 1,024 numbers apart.
     static constexpr std::uint64_t numbers_under_way = 1'000;
+    static constexpr std::size_t owed_packets = 3;
 
     // `context` and `outbox` outlive this object. `message_bytes_max`: see TopicBroadcasts.
     Broadcasts(Context& context, Outbox& outbox, std::size_t message_bytes_max)
         : context_(context),
+          owed_bytes_max_(owed_packets * message_bytes_max),
           gossip_(context.limits.broadcasts, message_bytes_max, context.hash_key),
           numbers_(context, outbox, gossip_) {}
 
@@ -33,6 +37,8 @@ public:
     // See TopicBroadcasts::take().
     void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
     bool needs_gossip_rounds() const { return gossip_.size() + backlog_.size() > 0 && !numbers_.is_muted(); }
+    // Tells the log, once a minute, if broadcasts are late or dropped. Call it after each step.
+    void warn_if_behind(TimePoint now);
 
     Ticket last_ticket() const { return last_ticket_; }
     // Whether one of ours has not been gossiped often enough yet.
@@ -47,16 +53,19 @@ private:
         Bytes message;
         Quota::Share share;
         std::string slot;  // the topic and the key; empty without a key
+        TimePoint since;
     };
     struct UnderWay {
         Ticket ticket = 0;
-        bool was_sent = false;
+        std::size_t bytes = 0;
+        std::uint32_t transmits = 0;
     };
 
     void admit();
     void update();
 
     Context& context_;
+    const std::size_t owed_bytes_max_;
     TopicBroadcasts gossip_;
     TopicNumbers numbers_;
     std::map<Ticket, Waiting> backlog_;
@@ -65,6 +74,9 @@ private:
     std::vector<OpId> finished_;                   // reused
     Ticket last_ticket_ = 0;
     std::uint64_t unsent_dropped_ = 0;
+    TimePoint last_step_{};
+    TimePoint silent_until_{};  // no warning comes earlier
+    std::uint64_t drops_reported_ = 0;
     std::set<std::string, std::less<>> stale_senders_;  // for which the log has a warning
 };
 

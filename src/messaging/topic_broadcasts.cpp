@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "wire/limits.hpp"
-
 namespace memberlist::messaging {
 
 namespace {
@@ -68,13 +66,11 @@ bool TopicBroadcasts::is_newest(const std::string& name, std::uint64_t number) {
 
 void TopicBroadcasts::take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit,
                            std::vector<Bytes>& out) {
-    core::PacketRoom room{.bytes = limit, .part_overhead = overhead, .parts = wire::compound_parts_max};
-    queue_.take(room, transmit_limit, [&](BytesView message) { out.push_back(to_bytes(message)); });
-    queue_.end_packet();
+    queue_.take(overhead, limit, transmit_limit, out);
 }
 
-void TopicBroadcasts::add_own(const TopicEnvelope& envelope, BytesView message, OpId waiter) {
-    queue_.add(TimePoint{}, name_in_queue(envelope), message, core::Urgency::patient, waiter);
+void TopicBroadcasts::add_own(TimePoint now, const TopicEnvelope& envelope, BytesView message, OpId waiter) {
+    queue_.add(now, name_in_queue(envelope), message, waiter);
 }
 
 std::uint64_t TopicBroadcasts::highest_number(const std::string& sender) const {

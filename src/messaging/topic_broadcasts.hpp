@@ -2,8 +2,8 @@
 //
 // Memberlist's gossip carries a user message from one node to a few others and no further (Serf
 // also relays its events itself). A node that receives a broadcast for the first time therefore
-// queues it and sends it as many times as membership news. Memory is bounded, provided forget() is
-// called for every sender that is no longer a member. Not thread-safe.
+// queues it and sends it up to as many times as membership news. Memory is bounded, provided
+// forget() is called for every sender that is no longer a member. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "core/state/broadcast_queue.hpp"
+#include "base/keyed_hash.hpp"
 #include "messaging/topic_envelope.hpp"
+#include "messaging/topic_queue.hpp"
 
 namespace memberlist::messaging {
 
@@ -56,7 +57,7 @@ public:
     // `queued_max`: the most messages queued, and the most keys remembered. `message_bytes_max`:
     // the largest message that fits a gossip packet.
     TopicBroadcasts(std::size_t queued_max, std::size_t message_bytes_max, const HashKey& hash_key = {})
-        : queue_({.messages = queued_max}, hash_key),
+        : queue_(queued_max),
           keys_max_(queued_max),
           message_bytes_max_(message_bytes_max),
           senders_(0, KeyedHash(hash_key)) {}
@@ -71,12 +72,9 @@ public:
     void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
 
     // Queues a broadcast of ours. take_finished() reports `waiter` when it has left the queue.
-    void add_own(const TopicEnvelope& envelope, BytesView message, OpId waiter);
+    void add_own(TimePoint now, const TopicEnvelope& envelope, BytesView message, OpId waiter);
     void take_finished(std::vector<OpId>& out) { queue_.take_finished(out); }
-    // Whether the queue holds a quarter of what it can.
-    bool is_crowded() const {
-        return size() > keys_max_ / 4 || queue_.bytes() > core::BroadcastQueue::Limits{}.bytes / 4;
-    }
+    const TopicQueue& queue() const { return queue_; }
 
     // The highest number received from `sender`; 0 if there is none.
     std::uint64_t highest_number(const std::string& sender) const;
@@ -101,7 +99,7 @@ private:
 
     bool is_newest(const std::string& name, std::uint64_t number);
 
-    core::BroadcastQueue queue_;
+    TopicQueue queue_;
     std::size_t keys_max_;
     std::size_t message_bytes_max_;
     std::uint64_t too_large_ = 0;

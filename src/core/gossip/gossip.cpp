@@ -40,15 +40,18 @@ void Gossip::on_tick(TimePoint now, Effects& out) {
     pick_random(
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,
         [&](const Member& member) { return may_receive(now, member); }, receivers_);
-    // The successor gets one packet per tick. More would slow down the spread of a backlog.
-    bool may_aim = context_.config.gossips_along_ring;
+    // The successor gets one packet of membership news per tick. More would slow down the spread of
+    // a backlog, and a push/pull repairs a miss. That holds for Serf's messages, too. Nothing
+    // repairs the miss of an application's message, so each of those follows the ring.
+    const Aim later_aim = context_.layer == nullptr ? Aim::user_messages : Aim::none;
+    Aim aim = context_.config.gossips_along_ring ? Aim::all : Aim::none;
     for (std::span<MemberId> rest = receivers_; !rest.empty(); rest = rest.subspan(1)) {
         taken_.clear();
         taken_.begin_packet({}, false);
         fill(empty_packet_room(), taken_);
         if (taken_.message_count() == 0) return on_idle();
         taken_.messages({.to = {}, .message_count = taken_.message_count()}, messages_);
-        may_aim = may_aim && !aim_taken(now, rest, out);
+        if (aim != Aim::none && aim_taken(now, aim, rest, out)) aim = later_aim;
         withhold_members_from(context_.members[rest.front()]);
         send_to(rest.front(), messages_, out);
     }
@@ -73,12 +76,13 @@ void Gossip::withhold_members_from(const Member& receiver) {
 
 // Lets the successor have those of `messages_` that it has not got from us. The others stay there
 // for the first of `receivers`. Returns whether there were any.
-bool Gossip::aim_taken(TimePoint now, std::span<MemberId> receivers, Effects& out) {
+bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out) {
     const MemberId successor = context_.successor.find().value_or(context_.self);
     if (successor == context_.self) return false;
     fresh_.clear();
     std::erase_if(messages_, [&](BytesView message) {
-        const bool is_fresh = mark_as_aimed(successor, message);
+        const bool is_users = static_cast<wire::MessageType>(message.front()) == wire::MessageType::user;
+        const bool is_fresh = (aim == Aim::all || is_users) && mark_as_aimed(successor, message);
         if (is_fresh) fresh_.push_back(message);
         return is_fresh;
     });

@@ -67,12 +67,15 @@ public:
     }
 
 private:
+    // The messages of a packet that may go to the successor.
+    enum class Aim : std::uint8_t { all, user_messages, none };
+
     // For a packet that is not addressed to a known record. True only if a member that understands
     // a CRC has the receiver's IP as its name (Go: rawSendMsgPacket).
     bool understands_crc(const SocketAddress& to) const;
     bool may_receive(TimePoint now, const Member& member) const;
     void withhold_members_from(const Member& receiver);
-    bool aim_taken(TimePoint now, std::span<MemberId> receivers, Effects& out);
+    bool aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out);
     bool mark_as_aimed(MemberId successor, BytesView message);
     void send_to(MemberId id, std::span<const BytesView> messages, Effects& out) const;
     std::uint32_t transmit_limit() const {
