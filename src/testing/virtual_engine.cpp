@@ -30,7 +30,7 @@ Result<void> VirtualEngine::start(const std::shared_ptr<void>& owner) {
 
 void VirtualEngine::post(Completion<> command) {
     if (is_stopped_) return refusals_.refuse(std::move(command));
-    world_->post([this, owner = owner_.lock(), command = std::move(command)](std::error_code) mutable {
+    world_->post(host_, [this, owner = owner_.lock(), command = std::move(command)](std::error_code) mutable {
         command(is_stopped_ ? make_error_code(Errc::shutting_down) : std::error_code());
     });
 }

@@ -14,7 +14,7 @@ public:
     ~VirtualEngine() override;
 
     const SocketAddress& bound_address() const override { return world_->world().host(host_).address; }
-    TimePoint now() const override { return world_->world().now(); }
+    TimePoint now() const override { return world_->world().now_at(host_); }
     Result<void> start(const std::shared_ptr<void>& owner) override;
     void post(Completion<> command) override;
     void shutdown() override;
@@ -25,6 +25,7 @@ public:
     void step(Input input) override;
     // For faults that a Network does not offer.
     sim::World& world() { return world_->world(); }
+    sim::HostId host() const { return host_; }
     void set_clocks_back(Duration time) { world_->set_clocks_back(time); }
 
 private:

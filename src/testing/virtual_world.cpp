@@ -11,8 +11,12 @@ std::chrono::system_clock::time_point VirtualWorld::time_of_day() const {
     return first_day + duration_cast<system_clock::duration>(world_.now().time_since_epoch() - set_back_);
 }
 
-void VirtualWorld::post(Completion<> task) {
-    tasks_.push_back(std::move(task));
+void VirtualWorld::post(sim::HostId host, Completion<> task) {
+    if (world_.now_at(host) > world_.now() || held_.contains(host)) {
+        held_[host].tasks.push_back(std::move(task));
+    } else {
+        tasks_.push_back(std::move(task));
+    }
     if (is_busy_) return;
     const Busy busy(is_busy_);
     run_tasks();
@@ -34,6 +38,18 @@ void VirtualWorld::run_tasks() {
         tasks_.pop_front();
         task({});
         deliver();
+    }
+    schedule_held_tasks();
+}
+
+// One tick after the node's work, so that the input that has waited for it comes first.
+void VirtualWorld::schedule_held_tasks() {
+    for (auto& [host, held] : held_) {
+        if (std::exchange(held.is_scheduled, true)) continue;
+        world_.call_at(world_.now_at(host) + Duration(1), [this, id = host] {
+            for (Completion<>& task : held_.at(id).tasks) tasks_.push_back(std::move(task));
+            held_.erase(id);
+        });
     }
 }
 

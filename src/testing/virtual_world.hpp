@@ -3,7 +3,8 @@
 //
 // Tasks posted to an engine run at once or, if posted within a step or a callback, as soon as that
 // returns. Reports of nodes are delivered after the step that made them. So steps never nest, as in
-// production. Single-threaded.
+// production. A task for a node that computes (sim::World::spend()) waits until the node has read
+// the input of that time, as in an event loop. Single-threaded.
 #pragma once
 
 #include <deque>
@@ -39,7 +40,7 @@ public:
 
     // Whether a step or a callback is running.
     bool is_busy() const { return is_busy_; }
-    void post(Completion<> task);
+    void post(sim::HostId host, Completion<> task);
     // Handles the next event if it is due by `end`. Otherwise moves the time to `end` and returns
     // false.
     bool advance(TimePoint end);
@@ -48,6 +49,11 @@ public:
 
 private:
     using Report = std::variant<endpoint::Announce, endpoint::Finish, endpoint::KeptReport>;
+
+    struct HeldTasks {
+        std::vector<Completion<>> tasks;
+        bool is_scheduled = false;
+    };
 
     // Marks the world as busy, and this thread as working for a node, for the lifetime of this
     // object.
@@ -67,11 +73,13 @@ private:
     void on_action(sim::HostId host, const endpoint::Action& action, BytesView datagram) override;
     void on_step(sim::HostId host) override;
     void run_tasks();
+    void schedule_held_tasks();
 
     sim::World world_;
     std::map<sim::HostId, net::EngineListener*> nodes_;
     std::deque<std::pair<sim::HostId, Report>> reports_;
     std::deque<Completion<>> tasks_;
+    std::map<sim::HostId, HeldTasks> held_;
     std::shared_ptr<const std::function<void(const Packet&)>> on_packet_;
     Duration set_back_{};
     bool is_busy_ = false;

@@ -36,6 +36,8 @@ struct Host {
     Duration read_time{};                                 // for each packet that arrives
     TimePoint busy_until{};                               // when it will have read the last one
     std::map<StreamId, StreamRef> streams;                // those the process believes to be open
+    TimePoint works_until{};                              // see World::spend()
+    bool has_proxy = false;                               // see World::set_proxy()
 
     bool is_running() const { return process != nullptr; }
 };

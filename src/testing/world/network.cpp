@@ -2,6 +2,15 @@
 
 namespace memberlist::sim {
 
+namespace {
+
+Duration sending_time(std::size_t bytes, std::uint64_t bytes_per_second) {
+    constexpr std::uint64_t second = 1'000'000'000;
+    return Duration(static_cast<Duration::rep>(bytes * second / bytes_per_second));
+}
+
+}  // namespace
+
 const LinkProfile& Network::profile(HostId from, HostId to) const {
     const LinkProfile& usual = at(from).zone == at(to).zone ? profile_ : between_zones_;
     if (links_.empty()) return usual;
@@ -61,13 +70,20 @@ Network::Arrivals Network::send_packet(TimePoint now, HostId from, HostId to, st
 std::optional<Duration> Network::queueing_delay(TimePoint now, const Pair& pair, const LinkProfile& profile,
                                                 std::size_t bytes) {
     if (profile.bytes_per_second == 0) return Duration::zero();
-    constexpr std::uint64_t second = 1'000'000'000;
-    const Duration sending(static_cast<Duration::rep>(bytes * second / profile.bytes_per_second));
+    const Duration sending = sending_time(bytes, profile.bytes_per_second);
     TimePoint& free_at = links_[pair].free_at;
     const Duration waiting = std::max(free_at, now) - now;
     if (waiting > profile.queue_max) return std::nullopt;
     free_at = now + waiting + sending;
     return waiting + sending;
+}
+
+TimePoint Network::charge_piece(TimePoint now, HostId from, HostId to, std::size_t bytes) {
+    const std::uint64_t rate = profile(from, to).stream_bytes_per_second;
+    if (rate == 0) return now;
+    TimePoint& free_at = links_[{from, to}].free_for_streams_at;
+    free_at = std::max(free_at, now) + sending_time(bytes, rate);
+    return free_at;
 }
 
 Duration Network::latency(HostId from, HostId to, Rng& rng) const {

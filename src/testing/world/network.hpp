@@ -27,7 +27,7 @@ struct LinkProfile {
     std::uint32_t duplicate_ppm = 0;
     std::uint32_t reorder_ppm = 0;  ///< These packets are delayed by another `reorder_by`.
     Duration reorder_by = 20ms;
-    std::uint64_t bytes_per_second = 0;  ///< 0 for no limit.
+    std::uint64_t bytes_per_second = 0;  ///< Of packets; 0 for no limit.
     Duration queue_max = 500ms;          ///< Packets that would wait longer for bandwidth are lost.
     bool rejects_packets = false;        ///< As a closed port does.
     /// Larger packets are lost.
@@ -40,6 +40,8 @@ struct LinkProfile {
     std::uint32_t reset_ppm = 0;       ///< Per piece.
     std::uint32_t dial_refused_ppm = 0;
     std::uint32_t dial_hangs_ppm = 0;
+    /// Shared by all streams; 0 for no limit. Packets do not wait behind them, as with fair queuing.
+    std::uint64_t stream_bytes_per_second = 0;
 };
 
 struct NetworkCounters {
@@ -95,6 +97,8 @@ public:
     Arrivals send_packet(TimePoint now, HostId from, HostId to, std::size_t bytes, Rng& rng);
     // Draws the travel time of a piece of a stream.
     Duration latency(HostId from, HostId to, Rng& rng) const;
+    // Takes the bandwidth for a piece of a stream, and returns when that stream's next may arrive.
+    TimePoint charge_piece(TimePoint now, HostId from, HostId to, std::size_t bytes);
 
     NetworkCounters& counters() { return counters_; }
     const NetworkCounters& counters() const { return counters_; }
@@ -111,6 +115,7 @@ private:
         std::optional<LinkProfile> profile;
         int blocks = 0;
         TimePoint free_at{};  // when the last packet has left
+        TimePoint free_for_streams_at{};
     };
     using Pair = std::pair<HostId, HostId>;
 

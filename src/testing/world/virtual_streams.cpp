@@ -117,12 +117,23 @@ void VirtualStreams::on_dial_arrived(std::uint64_t name, Connection& connection)
     End& dialer = connection.ends[0];
     End& acceptor = connection.ends[1];
     const Host& host = world_.host(acceptor.host);
+    if (host.has_proxy && !host.is_running()) return accept_and_close(name, connection);
     if (host.is_powered_off) return retry(name, connection);
     const TimePoint answered = world_.now() + latency(acceptor, dialer);
     world_.queue_.push(answered, SimEventKind::dial_answered, dialer.host, name, host.is_running() ? 1 : 0);
     if (!host.is_running()) return;
     acceptor.boots = host.boots;
     world_.queue_.push(world_.now(), SimEventKind::dial_accepted, acceptor.host, name);
+}
+
+// The proxy is an end outside the world, which discards what it receives.
+void VirtualStreams::accept_and_close(std::uint64_t name, Connection& connection) {
+    const End& dialer = connection.ends[0];
+    const Duration way_back = latency(connection.ends[1], dialer);
+    world_.queue_.push(world_.now() + way_back, SimEventKind::dial_answered, dialer.host, name, 1);
+    connection.is_pending = false;
+    connection.ends[1] = End{.is_open = true, .is_finishing = true};
+    send_more(name, connection, 1, way_back);
 }
 
 void VirtualStreams::on_dial_accepted(std::uint64_t name, Connection& connection) {
@@ -171,8 +182,8 @@ void VirtualStreams::send_more(std::uint64_t name, Connection& connection, std::
     const End& to = connection.ends[other(side)];
     if (from.is_sending || !from.has_more()) return;
     from.is_sending = true;
-    world_.queue_.push(world_.now() + wait + latency(from, to), SimEventKind::stream_ready, to.host, name,
-                       side);
+    const TimePoint arrival = std::max(world_.now() + wait + latency(from, to), from.next_piece_at);
+    world_.queue_.push(arrival, SimEventKind::stream_ready, to.host, name, side);
 }
 
 // The next piece that `side` sends, or its end, reaches the other side.
@@ -199,10 +210,11 @@ void VirtualStreams::on_ready(std::uint64_t name, Connection& connection, std::u
     }
     hand_over(connection, side);
     if (connections_.find(name) == nullptr) return;
-    // The next piece follows at once.
+    // The next piece follows as soon as the bandwidth allows.
     if (!from.is_sending && from.has_more()) {
         from.is_sending = true;
-        world_.queue_.push(world_.now(), SimEventKind::stream_ready, to.host, name, side);
+        world_.queue_.push(std::max(world_.now(), from.next_piece_at), SimEventKind::stream_ready, to.host,
+                           name, side);
     }
     report_closed_once_written(name, from, side);
     remove_if_over(name, connection);
@@ -229,8 +241,10 @@ void VirtualStreams::hand_over(Connection& connection, std::uint8_t side) {
     const Bytes piece(first, first + static_cast<std::ptrdiff_t>(size));
     from.sent += size;
     if (from.left() == 0) from.drop_unsent();
-    if (receiver == no_host) return append(answer_, piece);
+    if (!is_outside)
+        from.next_piece_at = world_.network().charge_piece(world_.now(), from.host, receiver, size);
     if (to.is_finishing) return;
+    if (receiver == no_host) return append(answer_, piece);
     world_.step(receiver, [&](Endpoint& process, TimePoint now, Actions& out) {
         process.on_stream_data(now, id, piece, out);
     });
@@ -290,6 +304,14 @@ void VirtualStreams::on_crash(HostId id, Host& host) {
     }
 }
 
+void VirtualStreams::silence(HostId host) {
+    for (const auto& [id, ref] : world_.host(host).streams) {
+        Connection* connection = connections_.find(ref.connection);
+        if (connection == nullptr || connection->is_pending) continue;
+        for (End& end : connection->ends) end.is_silenced = true;
+    }
+}
+
 void VirtualStreams::forget(End& end) {
     if (end.host != no_host) world_.at(end.host).streams.erase(end.id);
     end.is_open = false;
@@ -327,7 +349,7 @@ Duration VirtualStreams::latency(const End& from, const End& to) {
 
 bool VirtualStreams::passes(const End& from, const End& to) const {
     if (from.host == no_host || to.host == no_host) return true;
-    return world_.network().passes(from.host, to.host);
+    return !from.is_silenced && world_.network().passes(from.host, to.host);
 }
 
 // --- outside traffic -----------------------------------------------------------------------------

@@ -41,6 +41,9 @@ public:
     // --- events of the world ---
     void on_event(const SimEvent& event);
     void on_crash(HostId id, Host& host);
+    // The host's established connections carry nothing more, not even a reset, as if a firewall had
+    // forgotten them. New ones work.
+    void silence(HostId host);
 
     // Opens a stream from outside the world and sends `data`, then the end. answer() collects the
     // reply until the next call. Returns false if the stream was not accepted.
@@ -63,6 +66,8 @@ private:
         Bytes unsent{};
         std::size_t sent = 0;  // of `unsent`
         Duration backoff{};
+        TimePoint next_piece_at{};  // the earliest that the bandwidth allows
+        bool is_silenced = false;
 
         std::size_t left() const { return unsent.size() - sent; }
         bool has_more() const { return left() > 0 || (is_finishing && !end_was_sent); }
@@ -81,6 +86,7 @@ private:
     void attempt(std::uint64_t name, Connection& connection);
     void retry(std::uint64_t name, Connection& connection);
     void on_dial_arrived(std::uint64_t name, Connection& connection);
+    void accept_and_close(std::uint64_t name, Connection& connection);
     void on_dial_accepted(std::uint64_t name, Connection& connection);
     void on_dial_answered(std::uint64_t name, Connection& connection, bool is_connected);
     void on_ready(std::uint64_t name, Connection& connection, std::uint8_t side);

@@ -46,6 +46,7 @@ void World::crash(HostId id, bool power_off) {
     host.is_powered_off = power_off;
     streams_.on_crash(id, host);
     host.process.reset();
+    host.works_until = {};
     host.armed_at = TimePoint::max();
     host.is_paused = false;
     // What the system held back for the process is lost.
@@ -157,7 +158,7 @@ void World::handle(const SimEvent& event) {
 // connections by itself.
 bool World::defer(const SimEvent& event) {
     Host& host = at(event.host);
-    if (!host.is_paused && !host.is_blocked) return wait_for_turn(host, event);
+    if (!host.is_paused && !host.is_blocked) return wait_for_work(host, event) || wait_for_turn(host, event);
     if (event.kind == SimEventKind::wake) return host.is_paused;
     if (event.kind == SimEventKind::dial_arrived || event.kind == SimEventKind::dial_retried) return false;
     if (event.kind == SimEventKind::datagram) {
@@ -171,6 +172,15 @@ bool World::defer(const SimEvent& event) {
     }
     host.backlog.push_back(event);
     if (event.kind == SimEventKind::datagram) host.backlog.back().detail = 0;
+    return true;
+}
+
+// Holds an event back while the process computes.
+bool World::wait_for_work(const Host& host, const SimEvent& event) {
+    const bool is_for_system =
+        event.kind == SimEventKind::dial_arrived || event.kind == SimEventKind::dial_retried;
+    if (host.works_until <= now_ || is_for_system) return false;
+    queue_.push(host.works_until, event.kind, event.host, event.subject, event.detail);
     return true;
 }
 

@@ -78,6 +78,11 @@ public:
     void step_clock(HostId id, Duration time);
     // Sets how long the process takes to read each packet. Default: no time.
     void set_read_time(HostId id, Duration time) { at(id).read_time = time; }
+    // Lets the process compute for that long: its own time runs ahead of the world's, and what it
+    // does next takes effect that late. Its input and its timers wait until the world has caught up.
+    void spend(HostId id, Duration time) { at(id).works_until = now_at(id) + time; }
+    // Puts a TCP proxy in front of the host. While no process runs, it accepts dials and closes them.
+    void set_proxy(HostId id, bool has_proxy) { at(id).has_proxy = has_proxy; }
 
     // One call of a process, the actions that it asks for included.
     template <class Call>
@@ -85,8 +90,10 @@ public:
         Host& host = at(id);
         MEMBERLIST_ASSERT(host.process != nullptr);
         actions_.clear();
-        call(*host.process, host.clock.show(now_), actions_);
+        call(*host.process, host.clock.show(now_at(id)), actions_);
+        const TimePoint of_world = std::exchange(now_, now_at(id));
         perform(id, host);
+        now_ = of_world;
     }
     // Begins an operation of the process there.
     void begin(HostId id, OpId operation_id, endpoint::Operation operation) {
@@ -105,6 +112,8 @@ public:
 
     // --- time ---
     TimePoint now() const { return now_; }
+    // The time that the process there has reached; see spend().
+    TimePoint now_at(HostId id) const { return std::max(now_, host(id).works_until); }
     // Handles the next event if it is due by `end`. Otherwise moves the time to `end` and returns
     // false.
     bool advance(TimePoint end);
@@ -150,6 +159,7 @@ private:
     void arm_again(HostId id, Host& host);
     void handle(const SimEvent& event);
     bool defer(const SimEvent& event);
+    bool wait_for_work(const Host& host, const SimEvent& event);
     bool wait_for_turn(Host& host, const SimEvent& event);
     void wake(HostId id, TimePoint at);
     void deliver(const SimEvent& event);
