@@ -47,8 +47,15 @@ void AnswerMemory::forget_oldest() {
 }
 
 // A pause of the process ends one period at most, because duplicates may wait in its socket.
-void AnswerMemory::on_deadline(TimePoint now) {
+void AnswerMemory::on_deadline(TimePoint now, FunctionRef<bool(Ticket)> is_any_queued_up_to) {
     if (now < next_deadline()) return;
+    // On a slow link, the refusal of a late repeat would end a call whose answer is still to come.
+    const auto newest =
+        of_earlier_period_ > 0 ? entries_.find(order_[of_earlier_period_ - 1]) : entries_.end();
+    if (newest != entries_.end() && is_any_queued_up_to(newest->second.ticket)) {
+        period_end_ = now + period;
+        return;
+    }
     constexpr std::size_t forgotten_per_call = 4'096;
     for (std::size_t i = 0; i < forgotten_per_call && of_earlier_period_ > 0; ++i) forget_oldest();
     if (of_earlier_period_ > 0) return;

@@ -7,13 +7,13 @@
 
 #include "base/function_ref.hpp"
 #include "base/keyed_hash.hpp"
-#include "messaging/host.hpp"
+#include "messaging/message_queue.hpp"
 
 namespace memberlist::messaging {
 
 class AnswerMemory {
 public:
-    // A request is remembered for one to two such periods.
+    // A request is remembered for one to two such periods, and while its answer waits to be sent.
     static constexpr Duration period = std::chrono::seconds(15);
 
     struct Entry {
@@ -21,6 +21,7 @@ public:
         std::string sender;
         Bytes answer;  // empty if it cannot have been lost
         Traffic traffic = Traffic::application;
+        Ticket ticket = 0;  // of its answer, if that was queued
     };
 
     explicit AnswerMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -34,7 +35,7 @@ public:
     bool may_have_forgotten(TimePoint first_sent) const { return first_sent <= forgotten_until_; }
     void visit_since(TimePoint time, FunctionRef<void(RequestId, const Entry&)> visit) const;
 
-    void on_deadline(TimePoint now);
+    void on_deadline(TimePoint now, FunctionRef<bool(Ticket)> is_any_queued_up_to);
     TimePoint next_deadline() const { return order_.empty() ? TimePoint::max() : period_end_; }
 
 private:

@@ -22,6 +22,11 @@ bool is_timeout(const std::error_code& code) {
     return code == Errc::timed_out || code == std::errc::timed_out;
 }
 
+// The member owes us a greeting or a confirmation.
+bool awaits_frame(Link::State state) {
+    return state == Link::State::connected || state == Link::State::sending;
+}
+
 }  // namespace
 
 // --- what is due ---------------------------------------------------------------------------------
@@ -68,9 +73,9 @@ Link::Step Link::next(TimePoint now, bool has_work) const {
         case State::idle:
             if (may_begin) return Step::send_batch;
             return now >= since_ + idle_time ? Step::close : Step::wait;
+        case State::connected:
         case State::sending: return now >= since_ + silence_time() ? Step::close_silent : Step::wait;
         case State::dialing:
-        case State::connected:
         case State::pinging: break;  // their streams have timeouts
     }
     return Step::wait;
@@ -83,7 +88,7 @@ TimePoint Link::next_deadline(TimePoint now) const {
     if (is_waiting()) consider(since_ + stall_time());
     if (state_ == State::dialing || state_ == State::connected) consider(since_ + probe_timeout_);
     if (state_ == State::dialing) consider(since_ + shortest_silence);
-    if (state_ == State::sending) consider(since_ + silence_time());
+    if (awaits_frame(state_)) consider(since_ + silence_time());
     if (state_ == State::greeted || state_ == State::idle) consider(since_ + idle_time);
     return next;
 }
@@ -93,6 +98,7 @@ TimePoint Link::next_deadline(TimePoint now) const {
 void Link::enter(TimePoint now, State state) {
     state_ = state;
     since_ = now;
+    bytes_under_way_ = 0;
 }
 
 void Link::on_greeted(TimePoint now) {
@@ -113,7 +119,7 @@ Link::Prospect Link::on_closed(TimePoint now, std::error_code why, bool has_ever
     if (before == State::connected && why == Errc::stream_closed) return on_hung_up(now, has_ever_greeted);
     if (before == State::idle) return Prospect::retry;  // nothing was under way
     // A firewall that has forgotten a connection lets a new one through.
-    const Prospect prospect = on_failure(now, is_break(why) || (before == State::sending && is_timeout(why)));
+    const Prospect prospect = on_failure(now, is_break(why) || (awaits_frame(before) && is_timeout(why)));
     if (prospect == Prospect::give_up && is_timeout(why)) avoid(now);
     return prospect;
 }

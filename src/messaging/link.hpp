@@ -33,7 +33,7 @@ public:
         send_batch,
         send_singles,
         close,         ///< The connection has been idle for long.
-        close_silent,  ///< Its confirmation is overdue.
+        close_silent,  ///< Its greeting or confirmation is overdue.
     };
     // What a setback means for the queued messages.
     enum class Prospect : std::uint8_t { retry, give_up };

@@ -162,7 +162,8 @@ Bytes Responder::failure(std::string_view topic, RequestId id, Verdict verdict, 
 void Responder::close(TimePoint now, Opens::iterator open, BytesView answer) {
     Open& request = open->second;
     if (request.may_come_again)
-        memory_.add(open->first, {now, request.sender.name, to_bytes(answer), request.traffic});
+        memory_.add(open->first,
+                    {now, request.sender.name, to_bytes(answer), request.traffic, outbox_.last_ticket() + 1});
     expiries_.cancel(request.expiry);
     if (request.traffic == Traffic::application) --of_application_;
     open_.erase(open);
@@ -179,7 +180,7 @@ void Responder::expire(TimePoint now) {
 
 void Responder::on_deadline(TimePoint now) {
     expire(now);
-    memory_.on_deadline(now);
+    memory_.on_deadline(now, [&](Ticket ticket) { return outbox_.has_any_up_to(ticket); });
 }
 
 // The member may have been declared dead by mistake, so it is told, and gets what is answered.

@@ -95,6 +95,23 @@ TEST_CASE_METHOD(Bench, "a silent connection is dialed again, with growing patie
     CHECK(host.finished == std::vector{make_error_code(Errc::timed_out)});
 }
 
+TEST_CASE_METHOD(Bench, "a connection that goes silent before its greeting is dialed again") {
+    const bool has_stream_timed_out = GENERATE(false, true);
+    send(message);
+    take_turn();
+    node.outbox().on_frame(now, StreamId{host.streams}, {});
+    now += 1s;
+    take_turn();
+    CHECK(node.next_deadline() == now + 1s);
+    if (has_stream_timed_out) node.outbox().on_closed(now, StreamId{host.streams}, Errc::timed_out);
+    now += 1s;
+    take_turn();
+    REQUIRE(host.streams == 2);
+    greet();
+    confirm(Verdict::accepted);
+    CHECK(host.finished == std::vector{make_error_code(Errc::ok)});
+}
+
 TEST_CASE_METHOD(Bench, "a large message goes in pieces that fit the speed of the link") {
     const Duration per_byte = GENERATE(Duration(1ns), Duration(20us));
     send(Bytes(15 << 20));
@@ -145,6 +162,28 @@ TEST_CASE_METHOD(Bench, "a send outlasts a full queue and a long wait for its ha
     CHECK(host.finished.empty());
     confirm(Verdict::accepted);
     CHECK(host.finished == std::vector{make_error_code(Errc::ok)});
+}
+
+TEST_CASE_METHOD(Bench, "a request is remembered for as long as its answer waits for the link") {
+    const bool is_answer_queued = GENERATE(false, true);
+    receive_request(2, 10min);
+    take_turn();
+    Outgoing reply{member("b"), message, SendMode::stream, Kind::answer};
+    reply.share = context.stream_quota.take("b", message.size());
+    node.responder().answer(now, {context.hash("b"), 2}, std::move(reply));
+    greet();
+    for (int i = 0; i < 60; ++i) {
+        confirm(Verdict::full);
+        now += 1s;
+        take_turn();
+    }
+    if (!is_answer_queued) {
+        confirm(Verdict::accepted);
+        now += AnswerMemory::period;
+    }
+    const Verdict verdict = is_answer_queued ? Verdict::accepted : Verdict::forgotten;
+    CHECK(receive({{1, 2min, envelope({CallPart::request, 2})}}) ==
+          Bytes{static_cast<std::uint8_t>(verdict)});
 }
 
 TEST_CASE_METHOD(Bench, "dials of dead members leave places for a live one") {
