@@ -1,6 +1,7 @@
 #include "api/running_table.hpp"
 
 #include "api/running_node.hpp"
+#include "base/deadline.hpp"
 #include "base/table_rows.hpp"
 #include "memberlist/memberlist.hpp"
 
@@ -47,7 +48,7 @@ void RunningTable::add_watcher(std::shared_ptr<TableWatcher> watcher) {
     node_.engine().post(
         [this, kept = shared_from_this(), added = std::move(watcher)](std::error_code refused) {
             if (refused || is_closed_) return added->release();
-            watchers_.push_back(added);
+            watchers_.add(added);
             wake();
         });
 }
@@ -57,7 +58,10 @@ OpId RunningTable::start_sync(Duration timeout, Completion<endpoint::Finish> don
     return node_.open(id, std::move(done), [this, kept = shared_from_this(), id, timeout]() -> Result<void> {
         if (auto open = status(); !open) return open;
         if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
-        apply([&](TimePoint now) { core_.syncs().begin(now, id, timeout); });
+        apply([&](TimePoint now) {
+            syncs_[id] = {.deadline = deadline_after(now, timeout)};
+            core_.syncs().begin(now, id, timeout);
+        });
         wake();
         return {};
     });
@@ -89,6 +93,7 @@ void RunningTable::close() {
             last = core_.advance(now);
         });
         report(last);
+        while (!syncs_.empty()) end_sync(syncs_.begin()->first, status().error());
     });
 }
 
@@ -137,7 +142,8 @@ void RunningTable::on_request(const TopicRequest& request) {
 
 bool RunningTable::cancel_sync(OpId id) {
     const std::lock_guard lock(mutex_);
-    return core_.syncs().cancel(id);
+    core_.syncs().cancel(id);
+    return syncs_.erase(id) > 0;
 }
 
 void RunningTable::take_turn() try {
@@ -151,8 +157,9 @@ void RunningTable::take_turn() try {
     const tables::Outputs outputs = *std::exchange(unsent_, std::nullopt);
     sent_ = 0;
     wake_at(due);
-    call_watchers();  // first, so that they are up to date when a sync ends
     report(outputs);
+    call_watchers();
+    end_fetched_syncs();
 } catch (const std::bad_alloc&) {
     wake();
 }
@@ -216,13 +223,44 @@ void RunningTable::report(const tables::Outputs& outputs) {
         failed_pulls_ += outputs.failed_pulls;
         node_.metrics().count(failed_pulls_metric, {table_label, label_}, outputs.failed_pulls);
     }
-    for (const auto& [id, result] : outputs.ended_syncs) node_.complete({.operation = id, .error = result});
+    for (const auto& [id, result] : outputs.ended_syncs) on_sync_over(id, result);
 }
 
 void RunningTable::call_watchers() {
-    if (watchers_.empty()) return;
-    const auto current = view();
-    std::erase_if(watchers_, [&](const auto& watcher) { return !watcher->catch_up(current); });
+    constexpr Duration slice = std::chrono::milliseconds(1);
+    constexpr int steps_max = 256;  // for a clock that stands still
+    if (watchers_.is_empty()) return;
+    const auto latest = view();
+    const TimePoint end = node_.engine().now() + slice;
+    for (int steps = 0; steps < steps_max && !is_closed_; ++steps) {
+        if (!watchers_.step(latest)) return;
+        if (node_.engine().now() >= end) break;
+    }
+    wake();
+}
+
+// With `limit_exceeded`, too, the sync has fetched all that it can.
+void RunningTable::on_sync_over(OpId id, const Error& result) {
+    if (result.code && result.code != Errc::limit_exceeded) return end_sync(id, result);
+    syncs_[id].fetched = Fetched{.result = result, .round = watchers_.round_for(view())};
+}
+
+// These deadlines need no timer: while the watchers are behind, one turn follows the other.
+void RunningTable::end_fetched_syncs() {
+    for (auto next = syncs_.begin(); next != syncs_.end();) {
+        const auto& [id, sync] = *next++;
+        if (!sync.fetched) continue;
+        if (watchers_.is_empty() || watchers_.has_finished(sync.fetched->round)) {
+            end_sync(id, sync.fetched->result);
+        } else if (sync.deadline && node_.engine().now() >= *sync.deadline) {
+            end_sync(id, {Errc::timed_out, "timed out: the table's watchers have not seen all entries yet"});
+        }
+    }
+}
+
+void RunningTable::end_sync(OpId id, Error result) {
+    syncs_.erase(id);
+    node_.complete({.operation = id, .error = std::move(result)});
 }
 
 void RunningTable::wake_at(TimePoint due) {
@@ -241,7 +279,7 @@ void RunningTable::stop() {
     std::unique_lock lock(mutex_);
     const auto watchers = std::exchange(watchers_, {});
     lock.unlock();
-    for (const auto& watcher : watchers) watcher->release();
+    watchers.release_all();
 }
 
 }  // namespace memberlist::api

@@ -1,14 +1,14 @@
 // RunningTable: runs a tables::Replicator on a node's engine.
 //
 // The application's threads write and read under a mutex. The engine's thread sends, and calls the
-// application, in turns and without that mutex.
+// application, in turns and without that mutex. A turn calls watchers for about a millisecond.
 #pragma once
 
 #include <atomic>
 #include <mutex>
 #include <set>
 
-#include "api/table_watcher.hpp"
+#include "api/table_watchers.hpp"
 #include "endpoint/actions.hpp"
 #include "memberlist/config.hpp"
 #include "memberlist/stats.hpp"
@@ -53,6 +53,16 @@ public:
     void stop();
 
 private:
+    // A sync that has its entries, and ends when the watchers have seen them.
+    struct Fetched {
+        Error result;
+        TableWatchers::Round round = 0;
+    };
+    struct Sync {
+        std::optional<TimePoint> deadline;
+        std::optional<Fetched> fetched{};  // empty while the core has the sync
+    };
+
     void apply(FunctionRef<void(TimePoint now)> input);
     void take_turn();
     void send(const tables::Outputs::Send& message);
@@ -62,6 +72,9 @@ private:
     Completion<endpoint::Finish> when_over(Input input);
     void report(const tables::Outputs& outputs);
     void call_watchers();
+    void on_sync_over(OpId id, const Error& result);
+    void end_fetched_syncs();
+    void end_sync(OpId id, Error result);
     void wake_at(TimePoint due);
 
     RunningNode& node_;
@@ -80,7 +93,8 @@ private:
     tables::Replicator core_;
     // --- the engine's thread only ---
     bool knows_members_ = false;
-    std::vector<std::shared_ptr<TableWatcher>> watchers_;
+    TableWatchers watchers_;
+    std::map<OpId, Sync> syncs_;
     std::set<TimePoint> timers_;
 };
 

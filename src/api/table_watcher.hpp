@@ -1,5 +1,5 @@
-// TableWatcher: one handler of Table::watch(). It remembers the view that it has reported, and
-// reports the difference to the next. So nothing queues up behind a slow handler.
+// TableWatcher: one handler of Table::watch(), which any thread may end while the engine's thread
+// calls it. TableWatchers decides what it is told, and when.
 #pragma once
 
 #include <atomic>
@@ -8,29 +8,33 @@
 #include <thread>
 
 #include "memberlist/table.hpp"
-#include "tables/writer_map.hpp"
 
 namespace memberlist::api {
 
 class TableWatcher {
 public:
     TableWatcher(std::string_view key, bool is_prefix, Table::Handler handler)
-        : key_(key), is_prefix_(is_prefix), handler_(std::move(handler)) {}
+        : key_(key), is_prefix_(is_prefix), handler_(std::move(handler)), has_ended_(!handler_) {}
 
-    // Returns false once the watch has ended. For the engine's thread.
-    bool catch_up(const std::shared_ptr<const tables::View>& view);
+    // The lowest key that it watches.
+    const std::string& key() const { return key_; }
+    bool is_prefix() const { return is_prefix_; }
+    bool watches(std::string_view key) const { return is_prefix_ ? key.starts_with(key_) : key == key_; }
+    bool has_ended() const { return has_ended_; }
+
+    // Calls the handler, unless the watch has ended. For the engine's thread.
+    void call(const TableChange& change);
     // Ends the watch, and destroys the handler. See TableWatch.
     void release();
 
 private:
-    void report_changes(const tables::View& view) const;
+    void end_call();
 
     const std::string key_;
     const bool is_prefix_;
     Table::Handler handler_;
-    std::shared_ptr<const tables::View> reported_ = std::make_shared<tables::View>();
-    std::atomic<bool> has_ended_{false};
-    std::mutex mutex_;  // guards `caller_`, and the handler and view while that is empty
+    std::atomic<bool> has_ended_;
+    std::mutex mutex_;  // guards `caller_`, and the handler while that is empty
     std::condition_variable returned_;
     std::thread::id caller_;
 };

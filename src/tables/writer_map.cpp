@@ -145,20 +145,35 @@ std::optional<std::string_view> WriterMap::find(std::string_view key) const {
     return found;
 }
 
-void WriterMap::visit_from(std::string_view first,
-                           FunctionRef<bool(std::string_view, std::string_view)> visit) const {
+WriterMap::Cursor WriterMap::seek(std::string_view first) const {
     auto block = std::ranges::upper_bound(blocks_, first, {}, &Block::first_key);
     if (block != blocks_.begin()) --block;
     const auto skipped = static_cast<std::size_t>(block - blocks_.begin());
-    for (Cursor cursor{std::span(blocks_).subspan(skipped)}; cursor; cursor.advance()) {
+    Cursor cursor{std::span(blocks_).subspan(skipped)};
+    while (cursor && cursor->key < first) cursor.advance();
+    return cursor;
+}
+
+void WriterMap::visit_from(std::string_view first,
+                           FunctionRef<bool(std::string_view, std::string_view)> visit) const {
+    for (Cursor cursor = seek(first); cursor; cursor.advance()) {
         const Record& record = *cursor;
-        if (record.value && record.key >= first && !visit(record.key, *record.value)) return;
+        if (record.value && !visit(record.key, *record.value)) return;
     }
 }
 
 void WriterMap::visit_changes_since(const WriterMap& earlier, OnChange on_change) const {
-    Cursor before(earlier.blocks_);
-    Cursor after(blocks_);
+    visit_changes_from({}, earlier, [&](std::string_view key, std::optional<std::string_view> value) {
+        on_change(key, value);
+        return true;
+    });
+}
+
+void WriterMap::visit_changes_from(
+    std::string_view first, const WriterMap& earlier,
+    FunctionRef<bool(std::string_view, std::optional<std::string_view>)> visit) const {
+    Cursor before = earlier.seek(first);
+    Cursor after = seek(first);
     while (before || after) {
         if (before->key.data() == after->key.data()) {  // the maps share this block
             before.skip_block();
@@ -174,7 +189,7 @@ void WriterMap::visit_changes_since(const WriterMap& earlier, OnChange on_change
             cursor.advance();
             return value;
         };
-        if (const auto value = take_value(after); value != take_value(before)) on_change(key, value);
+        if (const auto value = take_value(after); value != take_value(before) && !visit(key, value)) return;
     }
 }
 

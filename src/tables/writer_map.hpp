@@ -36,6 +36,10 @@ public:
     void visit_from(std::string_view first,
                     FunctionRef<bool(std::string_view key, std::string_view value)> visit) const;
     void visit_changes_since(const WriterMap& earlier, OnChange on_change) const;
+    // The same from the key `first` on, until `visit` returns false.
+    void visit_changes_from(
+        std::string_view first, const WriterMap& earlier,
+        FunctionRef<bool(std::string_view key, std::optional<std::string_view> value)> visit) const;
 
     Section head() const {
         return {.writer = writer_, .run = run_, .version = version_, .map_bytes = bytes()};
@@ -60,6 +64,7 @@ private:
     class Builder;
     class Cursor;
 
+    Cursor seek(std::string_view first) const;
     WriterMap without_older_tombstones() const;
 
     std::string writer_;
@@ -77,9 +82,9 @@ struct View {
     std::vector<SharedMap> maps;  // sorted by writer
     std::vector<std::string> omitted;
 
-    // Null if there is none.
     std::size_t entries() const;
     std::size_t stored_bytes() const;  // with the tombstones
+    // Null if there is none.
     const WriterMap* find(std::string_view writer) const;
     // Visits the maps that differ. A missing map counts as an empty one.
     void visit_changes_since(
