@@ -1,7 +1,10 @@
 #include "net/listener.hpp"
 
 #include <algorithm>
+#include <array>
 #include <asio/error.hpp>
+#include <new>
+#include <optional>
 
 #include "net/tcp_endpoint.hpp"
 
@@ -14,6 +17,38 @@ constexpr std::chrono::milliseconds pause_max{1000};
 
 // Limits how long refusing connections can occupy the strand.
 constexpr int refused_per_turn = 256;
+
+struct AcceptedSocket {
+    asio::ip::tcp::socket socket;
+    SocketAddress from;
+};
+
+// A slow handler may run between two turns. With one connection per turn, an overload would queue
+// up in the system's backlog, where nothing is refused and pings wait, too. Many more would fill a
+// source's places before the first of them is read.
+using Newcomers = std::array<std::optional<AcceptedSocket>, 8>;
+
+// Returns `socket`, and the connections that wait behind it. The next turn deals with errors.
+Newcomers accept_more(asio::ip::tcp::acceptor& acceptor, asio::ip::tcp::socket socket,
+                      asio::ip::tcp::endpoint peer) {
+    Newcomers newcomers;
+    const auto take = [&](std::size_t place, asio::ip::tcp::socket accepted) {
+        os::keep_from_children(accepted.native_handle());
+        newcomers[place] = AcceptedSocket{std::move(accepted), from_tcp_endpoint(peer)};
+    };
+    take(0, std::move(socket));
+    std::error_code error;
+    if (!acceptor.non_blocking()) acceptor.non_blocking(true, error);
+    try {
+        for (std::size_t place = 1; place < newcomers.size() && !error; ++place) {
+            asio::ip::tcp::socket next = acceptor.accept(peer, error);
+            if (!error) take(place, std::move(next));
+        }
+    } catch (const std::bad_alloc&) {
+        return newcomers;
+    }
+    return newcomers;
+}
 
 }  // namespace
 
@@ -44,10 +79,12 @@ void Listener::accept() {
         if (!self->acceptor_.is_open()) return;
         if (error) return self->on_error(error);
         self->backoff_ = {};
-        os::keep_from_children(socket.native_handle());
-        const SocketAddress from = from_tcp_endpoint(self->peer_);
-        self->accept();  // first, because a lack of memory may interrupt the report
-        self->observer_.on_accepted(std::move(socket), from);
+        Newcomers newcomers = accept_more(self->acceptor_, std::move(socket), self->peer_);
+        self->accept();  // first, because a lack of memory may interrupt the reports
+        for (auto& newcomer : newcomers) {
+            if (!newcomer || !self->acceptor_.is_open()) break;
+            self->observer_.on_accepted(std::move(newcomer->socket), newcomer->from);
+        }
     };
     acceptor_.async_accept(peer_, accepting_.completed_by(on_accept));
 }

@@ -4,6 +4,7 @@
 #include <asio/write.hpp>
 
 #include "net/descriptor_limit.hpp"
+#include "net/listener.hpp"
 #include "net/tcp_endpoint.hpp"
 #include "support/eventually.hpp"
 #include "unit/net/one_thread_room.hpp"
@@ -109,6 +110,29 @@ TEST_CASE("messages on more streams of a transport than there are places all arr
         stream.closed({});
     }
     CHECK(node.runs_until([&] { return node.arrived == 10; }));
+}
+
+TEST_CASE("a listener takes several waiting connections in one turn, in order, but not all") {
+    struct Arrivals final : Listener::Observer {
+        void on_accepted(tcp::socket, const SocketAddress& from) override { ports.push_back(from.port); }
+        std::vector<std::uint16_t> ports;
+    } arrivals;
+    asio::io_context io;
+    tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
+    std::vector<tcp::socket> dialed;
+    std::vector<std::uint16_t> ports;
+    for (int i = 0; i < 20; ++i) {
+        dialed.emplace_back(io).connect(acceptor.local_endpoint());
+        ports.push_back(dialed.back().local_endpoint().port());
+    }
+    const auto listener = std::make_shared<Listener>(std::move(acceptor), arrivals, Logger{});
+    listener->start();
+    io.run_one();
+    CHECK(arrivals.ports.size() == 8);
+    while (arrivals.ports.size() < ports.size()) io.run_one();
+    CHECK(arrivals.ports == ports);
+    listener->close();
+    io.run();
 }
 
 }  // namespace
