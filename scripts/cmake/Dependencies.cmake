@@ -60,6 +60,11 @@ macro(memberlist_find name)
         if(has_${name} AND NOT TARGET memberlist_headers::${name})
             add_library(memberlist_headers::${name} INTERFACE IMPORTED)
             target_include_directories(memberlist_headers::${name} SYSTEM INTERFACE ${${name}_INCLUDE_DIR})
+            # Beast wrongly asserts that the last chunk of an empty body does not come in parts.
+            # The network must not be able to abort a build with asserts.
+            if("${name}" STREQUAL "Beast")
+                target_compile_definitions(memberlist_headers::Beast INTERFACE BOOST_DISABLE_ASSERTS)
+            endif()
         endif()
     else()
         if(NOT DEFINED arguments_of_${name})
