@@ -52,6 +52,9 @@ Batches::Frame Batches::next(TimePoint now) {
         note_sent(message);
     }
     Frame frame{encode_frame(batch), bytes_ > tickets_.size() * compressed_from_bytes};
+    // Release 0.3 takes no pieces, so we know nothing of the link's speed for such a message.
+    const std::chrono::microseconds per_byte(bytes_ > bytes_limit_ ? 64 : 4);
+    frame.transfer_time = per_byte * static_cast<Duration::rep>(frame.bytes.size());
     begun_ = begun;
     return frame;
 }

@@ -20,6 +20,7 @@ public:
     struct Frame {
         Bytes bytes;
         bool may_compress = false;
+        Duration transfer_time{};  ///< At most, on a link that works.
     };
     enum class Reception : std::uint8_t {
         malformed,

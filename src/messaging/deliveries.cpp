@@ -4,23 +4,33 @@
 
 namespace memberlist::messaging {
 
-void Deliveries::Pace::on_taken(TimePoint now) {
-    if (taken_++ % handlers != 0) return;
-    if (taken_ > 1) last_ = {last_[1], now - began_};
+void Deliveries::Pace::on_handler(TimePoint now) {
+    if (count_++ % handlers != 0) return;
+    if (count_ > 1) last_ = {last_[1], now - began_};
     began_ = now;
+}
+
+// A batch may hold seconds of work, and what comes in packets has no order relative to it.
+Deliveries::LaneId Deliveries::lane_for(const Delivery& delivery) const {
+    LaneId id{delivery.message.sender.name, Track::main};
+    if (delivery.record) return id;
+    const auto main = lanes_.find(id);
+    id.second = Track::packets;
+    if ((main == lanes_.end() || main->second.held == 0) && !lanes_.contains(id)) id.second = Track::main;
+    return id;
 }
 
 // An answer does not overtake the messages that its sender has posted before it.
 bool Deliveries::is_prompt(const Delivery& delivery) const {
     if (delivery.traffic == Traffic::background) return true;
     if (!delivery.part.is_answer()) return false;
-    const auto lane = lanes_.find(delivery.message.sender.name);
+    const auto lane = lanes_.find(lane_for(delivery));
     return lane == lanes_.end() || lane->second.messages == 0;
 }
 
 bool Deliveries::has_room(const Delivery& delivery) const {
     static const Lane none;
-    const auto found = lanes_.find(delivery.message.sender.name);
+    const auto found = lanes_.find(lane_for(delivery));
     const Lane& own = found == lanes_.end() ? none : found->second;
     const Lane& lane = is_prompt(delivery) ? prompt_ : own;
     const std::size_t bytes = delivery.message.payload.size();
@@ -28,31 +38,40 @@ bool Deliveries::has_room(const Delivery& delivery) const {
                            Quota::has_room(bytes_max_, total_.bytes + bytes, lane.bytes + bytes));
 }
 
-bool Deliveries::is_overloaded(TimePoint now, const std::string& sender,
-                               std::optional<Duration> time_left) const {
-    const auto lane = lanes_.find(sender);
-    if (lane == lanes_.end()) return false;
+bool Deliveries::is_overloaded(const Delivery& request, std::optional<Duration> time_left) const {
+    using std::chrono::milliseconds;
+    const auto lane = lanes_.find(lane_for(request));
+    if (lane == lanes_.end() || is_prompt(request)) return false;
     const std::list<Delivery>& waiting = lane->second.waiting;
     const std::size_t ahead = std::min(size() - prompt_.waiting.size(), waiting.size() * lanes_.size());
-    // The last quarter is for the handler and the way back.
-    if (time_left) return pace_.per_handler() * static_cast<Duration::rep>(ahead) > *time_left / 4 * 3;
-    // Go and older releases do not say how long they wait. We take their bursts and their pools of
-    // workers, and refuse only while a long queue stands.
-    constexpr std::size_t workers_max = 64;
-    return ahead > workers_max && now - waiting.front().arrived > std::chrono::milliseconds(750);
+    const Duration wait = pace_.per_handler() * static_cast<Duration::rep>(ahead);
+    // The other half is for the handler and the way back.
+    if (time_left) return wait > *time_left / 2;
+    // Go and older releases do not say how long they wait, so we assume a second. But we take their
+    // bursts and their pools of workers, which are larger where a connection holds them back.
+    const std::size_t workers_max = request.record ? 64 : 8;
+    const bool is_standing = request.arrived - waiting.front().arrived > milliseconds(250);
+    return is_standing && ahead > workers_max && wait > milliseconds(500);
+}
+
+// Serving each request at its last moment would make every answer late. On a connection, an answer
+// takes a few turns, and each turn has a handler.
+bool Deliveries::is_too_late(Duration time_left, Duration timeout) const {
+    return !lanes_.empty() && time_left < std::clamp(4 * pace_.per_handler(), timeout / 4, timeout / 2);
 }
 
 void Deliveries::add(Delivery delivery) {
     // All memory is taken first, so that a lack of it changes nothing.
     std::set<RecordId> record;
-    if (delivery.record) record.insert(*delivery.record);
+    if (delivery.is_held()) record.insert(*delivery.record);
     std::list<Delivery> entry;
     const Delivery& added = entry.emplace_back(std::move(delivery));
-    Lane& lane = is_prompt(added) ? prompt_ : lanes_[added.message.sender.name];
+    Lane& lane = is_prompt(added) ? prompt_ : lanes_[lane_for(added)];
     lane.bytes += added.message.payload.size();
     total_.bytes += added.message.payload.size();
     ++total_.messages;
     if (added.part.role == CallPart::none) ++lane.messages;
+    lane.held += record.size();
     records_.merge(record);
     lane.waiting.splice(lane.waiting.end(), entry);
 }
@@ -73,7 +92,6 @@ std::optional<Delivery> Deliveries::take(TimePoint now) {
     if (lane == lanes_.end()) lane = lanes_.begin();
     last_served_ = lane->first;
     Delivery delivery = pop(lane->second);
-    pace_.on_taken(now);
     if (lane->second.waiting.empty()) lanes_.erase(lane);
     if (lanes_.empty()) pace_ = {};
     return delivery;
@@ -86,7 +104,10 @@ Delivery Deliveries::pop(Lane& lane) {
     total_.bytes -= delivery.message.payload.size();
     --total_.messages;
     if (delivery.part.role == CallPart::none) --lane.messages;
-    if (delivery.record) records_.erase(*delivery.record);
+    if (delivery.is_held()) {
+        --lane.held;
+        records_.erase(*delivery.record);
+    }
     return delivery;
 }
 

@@ -1,9 +1,10 @@
 // Deliveries: what we have received, and the application has not seen yet. The protocol only adds
 // to this queue, so it never waits for a handler.
 //
-// Each sender has a lane, which keeps its order, and the lanes take turns. Answers to our requests
-// and background traffic have a lane that gets up to half of the time, so a member that is
-// overloaded can still make requests. Not thread-safe.
+// Each sender has a lane, which keeps its order, and the lanes take turns. While messages of a
+// connection wait there, the sender's packets get a second lane. Answers to our requests and
+// background traffic have a lane that gets up to half of the time, so a member that is overloaded
+// can still make requests. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -37,7 +38,10 @@ struct Delivery {
     Traffic traffic = Traffic::application;
     SocketAddress from{};
     TimePoint arrived{};
-    std::optional<RecordId> record{};  // if its sender waits until it is handled
+    std::optional<RecordId> record{};  // as in Arrival
+
+    // Its sender waits until it has been handled.
+    bool is_held() const { return record && part.role == CallPart::none; }
 };
 
 class Deliveries {
@@ -48,13 +52,19 @@ public:
 
     // As with a Quota, a sender that fills the queue does not block the others.
     bool has_room(const Delivery& delivery) const;
-    // Whether a request of this sender would begin too late to be worth queuing.
-    bool is_overloaded(TimePoint now, const std::string& sender, std::optional<Duration> time_left) const;
+    // Whether the request would begin too late to be worth queuing.
+    bool is_overloaded(const Delivery& request, std::optional<Duration> time_left) const;
+    // Whether a request that was taken should make way for those behind it.
+    bool is_too_late(Duration time_left, Duration timeout) const;
+    // What was taken goes to a handler, and is not merely refused.
+    void note_handler(TimePoint now) {
+        if (!lanes_.empty()) pace_.on_handler(now);
+    }
     void add(Delivery delivery);
     std::optional<Delivery> take(TimePoint now);
 
     bool holds(RecordId record) const { return records_.contains(record); }
-    bool has_any_of(const std::string& sender) const { return lanes_.contains(sender); }
+    bool has_any_of(const std::string& sender) const { return lanes_.contains({sender, Track::main}); }
     // Whether one of the application's is left that had arrived by then.
     bool has_any_until(TimePoint time) const;
     std::size_t size() const { return total_.messages; }
@@ -66,29 +76,33 @@ private:
         std::list<Delivery> waiting;
         std::size_t bytes = 0;
         std::size_t messages = 0;  // as opposed to requests and answers
+        std::size_t held = 0;
     };
-    using Lanes = std::map<std::string, Lane>;
+    enum class Track : std::uint8_t { main, packets };
+    using LaneId = std::pair<std::string, Track>;
+    using Lanes = std::map<LaneId, Lane>;
 
     // The time from one handler to the next, since the lanes were last empty.
     class Pace {
     public:
-        void on_taken(TimePoint now);
+        void on_handler(TimePoint now);
         // The faster of two measurements, so that one pause does not count. Zero before that.
         Duration per_handler() const { return std::min(last_[0], last_[1]) / handlers; }
 
     private:
-        static constexpr int handlers = 8;  // per measurement
-        std::uint64_t taken_ = 0;
+        static constexpr int handlers = 4;  // per measurement
+        std::uint64_t count_ = 0;
         TimePoint began_{};
         std::array<Duration, 2> last_{};
     };
 
+    LaneId lane_for(const Delivery& delivery) const;
     bool is_prompt(const Delivery& delivery) const;
     Delivery pop(Lane& lane);
 
     const std::size_t bytes_max_;
     Lanes lanes_;
-    std::string last_served_;  // lanes take turns in the order of their names
+    LaneId last_served_;  // lanes take turns in the order of their names
     Lane prompt_;
     Quota::Amount total_;
     std::set<RecordId> records_;

@@ -43,10 +43,7 @@ bool Link::is_slow_dial(TimePoint now) const {
 // Batches are sized to take a fraction of this, so it measures progress, however large the message.
 // It doubles with each failure, in case that the link or the member is merely that slow.
 Duration Link::silence_time() const {
-    constexpr Duration per_byte = std::chrono::microseconds(4);  // 2 Mbit/s
-    return (std::max(shortest_silence, 4 * probe_timeout_) +
-            per_byte * static_cast<Duration::rep>(bytes_under_way_)) *
-           (1 << failures_);
+    return (std::max(shortest_silence, 4 * probe_timeout_) + transfer_time_) * (1 << failures_);
 }
 
 Reach Link::reach(TimePoint now) const {
@@ -98,7 +95,7 @@ TimePoint Link::next_deadline(TimePoint now) const {
 void Link::enter(TimePoint now, State state) {
     state_ = state;
     since_ = now;
-    bytes_under_way_ = 0;
+    transfer_time_ = Duration::zero();
 }
 
 void Link::on_greeted(TimePoint now) {
@@ -108,9 +105,9 @@ void Link::on_greeted(TimePoint now) {
     acks_ = 0;
 }
 
-void Link::on_batch_sent(TimePoint now, std::size_t bytes) {
+void Link::on_batch_sent(TimePoint now, Duration transfer_time) {
     enter(now, State::sending);
-    bytes_under_way_ = bytes;
+    transfer_time_ = transfer_time;
 }
 
 Link::Prospect Link::on_closed(TimePoint now, std::error_code why, bool has_ever_greeted) {

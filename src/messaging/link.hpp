@@ -57,7 +57,8 @@ public:
     // For the arrows above that need no judgment.
     void enter(TimePoint now, State state);
     void on_greeted(TimePoint now);
-    void on_batch_sent(TimePoint now, std::size_t bytes);
+    // `transfer_time`: how long its bytes may take on a link that works.
+    void on_batch_sent(TimePoint now, Duration transfer_time);
     // The member has taken a whole message, or there is none left.
     void on_progress() { failures_ = acks_ = 0; }
     // `has_ever_greeted` demands more evidence that the member now lacks connections.
@@ -81,7 +82,7 @@ private:
     const Duration probe_timeout_;
     State state_ = State::closed;
     TimePoint since_{};
-    std::size_t bytes_under_way_ = 0;  // while `sending`
+    Duration transfer_time_{};  // while `sending`
     Standing standing_ = Standing::unknown;
     unsigned failures_ = 0;  // of connections, since the last progress
     unsigned acks_ = 0;      // of pings, each after a hang-up, in a row

@@ -13,6 +13,7 @@ void MessageQueue::end(Ticket ticket, Outcome outcome) {
     const Outgoing& message = found->second;
     outcome.operation = message.operation;
     outcome.ticket = ticket;
+    outcome.kind = message.kind;
     outcome.stage = message.stage;
     if (outcome.error.code) outcome.member = message.to.name;
     if ((outcome.error.code && !message.is_spare) || message.operation != OpId{})

@@ -60,6 +60,7 @@ struct Outcome {
     Error error{Errc::ok};  // a code of zero means success
     std::uint64_t run = 0;  // of the member, if it has confirmed the message
     Verdict verdict = Verdict::accepted;
+    Kind kind = Kind::message;
     Stage stage = Stage::unsent;
 };
 

@@ -121,6 +121,9 @@ void Messaging::report(const Outcome& outcome) {
         return context_.host.finish(outcome.operation, std::move(error), {});
     }
     context_.counters.count<&Stats::posts_failed>();
+    // Its caller has been told by its own timeout, and under overload, there are many.
+    if (outcome.kind == Kind::answer && outcome.error.code == Errc::timed_out)
+        return context_.counters.count<&Stats::requests_expired>();
     if (outcome.error.code != Errc::shutting_down)
         context_.log.write(LogLevel::warn, "a message on a topic has not reached {node}: {error}",
                            {{"node", outcome.member}, {"error", outcome.error}});

@@ -229,7 +229,7 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
         case Link::Step::send_singles: return singles_.send(now, wire);
         case Link::Step::send_batch: {
             const Batches::Frame frame = batches_.next(now);
-            link_.on_batch_sent(now, frame.bytes.size());
+            link_.on_batch_sent(now, frame.transfer_time);
             wire.send_frame(connection_.value_or(StreamId{}), frame.bytes, frame.may_compress);
             break;
         }

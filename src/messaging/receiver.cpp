@@ -64,13 +64,11 @@ Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envel
     message.payload.erase(message.payload.begin(), message.payload.begin() + envelope_bytes);
     opened.payload = std::move(message.payload);
     const Traffic traffic = context_.host.traffic_of(opened.topic);
-    Delivery delivery{std::move(opened), envelope.part, traffic, message.from, now};
-    if (envelope.part.role == CallPart::none) {
-        delivery.record = arrival.record;
-    } else if (!envelope.part.is_answer()) {
+    Delivery delivery{std::move(opened), envelope.part, traffic, message.from, now, arrival.record};
+    if (envelope.part.is_answer()) {
+        if (!calls_.awaits(envelope.part)) return Verdict::accepted;
+    } else if (envelope.part.role != CallPart::none) {
         return responder_.on_request(now, std::move(delivery), arrival);
-    } else if (!calls_.awaits(envelope.part)) {
-        return Verdict::accepted;
     }
     if (!deliveries_.has_room(delivery)) {
         if (arrival.record) return Verdict::full;  // its sender tries again
@@ -81,7 +79,7 @@ Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envel
             {{"node", delivery.message.sender.name}});
         return Verdict::full;
     }
-    const Verdict verdict = delivery.record ? Verdict::held : Verdict::accepted;
+    const Verdict verdict = delivery.is_held() ? Verdict::held : Verdict::accepted;
     deliveries_.add(std::move(delivery));
     return verdict;
 }
@@ -93,8 +91,10 @@ bool Receiver::deliver_next(TimePoint now) {
         calls_.on_answer(now, next->part, std::move(next->message));
     } else if (next->part.role != CallPart::none) {
         responder_.deliver(now, std::move(*next));
-    } else if (!context_.host.handle_message(next->message)) {
-        context_.drop_unhandled(next->message.topic, next->from);
+    } else {
+        if (next->traffic == Traffic::application) deliveries_.note_handler(now);
+        if (!context_.host.handle_message(next->message))
+            context_.drop_unhandled(next->message.topic, next->from);
     }
     return true;
 }

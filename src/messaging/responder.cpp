@@ -19,15 +19,14 @@ Duration assumed_timeout(const Context& context) { return 3 * context.tcp_timeou
 
 // --- until the handler ---------------------------------------------------------------------------
 
-Verdict Responder::judge(TimePoint now, const Delivery& request, const Arrival& arrival) const {
+Verdict Responder::judge(const Delivery& request, const Arrival& arrival) const {
     const std::string& sender = request.message.sender.name;
     if (arrival.first_sent && memory_.may_have_forgotten(*arrival.first_sent)) return Verdict::forgotten;
     if (is_draining_ || context_.host.has_left()) return Verdict::leaving;
     // The handler of an earlier message may yet register one.
     const bool is_behind = request.traffic == Traffic::application && deliveries_.has_any_of(sender);
     if (!is_behind && !context_.host.handles_requests(request.message.topic)) return Verdict::no_handler;
-    if (!deliveries_.has_room(request) ||
-        (is_behind && deliveries_.is_overloaded(now, sender, arrival.time_left)))
+    if (!deliveries_.has_room(request) || deliveries_.is_overloaded(request, arrival.time_left))
         return Verdict::overloaded;
     return Verdict::accepted;
 }
@@ -36,7 +35,7 @@ Verdict Responder::on_request(TimePoint now, Delivery request, const Arrival& ar
     const RequestId id = id_of(request);
     const TopicMessage& message = request.message;
     if (is_known(now, id, message.sender, arrival)) return Verdict::accepted;
-    const Verdict verdict = judge(now, request, arrival);
+    const Verdict verdict = judge(request, arrival);
     if (verdict == Verdict::forgotten) return verdict;
     if (verdict == Verdict::leaving || verdict == Verdict::no_handler) {
         count_refusal(request.traffic, verdict);
@@ -102,10 +101,10 @@ void Responder::deliver(TimePoint now, Delivery request) {
     const auto open = open_.find(id);
     if (open == open_.end() || !open->second.is_queued) return;
     const std::optional<TimePoint> deadline = open->second.deadline;
-    // Serving each request at its last moment would make every answer late.
-    if (deadline && deliveries_.size() > 0 && *deadline - now < (*deadline - request.arrived) / 8)
+    if (deadline && deliveries_.is_too_late(*deadline - now, *deadline - request.arrived))
         return fail(now, id, Verdict::overloaded);
     open->second.is_queued = false;
+    if (request.traffic == Traffic::application) deliveries_.note_handler(now);
     const SendMode mode =
         request.part.role == CallPart::stream_request ? SendMode::stream : SendMode::automatic;
     if (context_.host.handle_request(std::move(request.message), {id, mode, deadline})) return;

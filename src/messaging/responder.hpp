@@ -61,7 +61,7 @@ private:
         return {context_.hash(request.message.sender.name), request.part.call};
     }
     bool is_known(TimePoint now, RequestId id, const Node& sender, const Arrival& arrival);
-    Verdict judge(TimePoint now, const Delivery& request, const Arrival& arrival) const;
+    Verdict judge(const Delivery& request, const Arrival& arrival) const;
     void note_deadline(TimePoint now, Opens::iterator open, const Arrival& arrival);
     void count_refusal(Traffic traffic, Verdict verdict);
     Bytes failure(std::string_view topic, RequestId id, Verdict verdict, std::string_view text) const;

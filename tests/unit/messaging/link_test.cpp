@@ -148,6 +148,9 @@ TEST_CASE_METHOD(Bench, "release 0.3 gets a large message whole") {
     greet(1);
     CHECK(batch().dialect == Dialect::basic);
     CHECK(batch().records.at(0).envelope.size() == 1 << 20);
+    now += 20s;
+    take_turn();
+    CHECK(host.closed == 0);
 }
 
 TEST_CASE_METHOD(Bench, "a send outlasts a full queue and a long wait for its handler") {

@@ -21,6 +21,29 @@ TEST_CASE("senders take turns, and answers overtake all but their own sender's m
     CHECK(order == "d! b e! e! c d b c b! ");
 }
 
+TEST_CASE("packets do not wait behind their sender's batch") {
+    Deliveries queue(1'000);
+    for (std::uint64_t number = 1; number <= 3; ++number) {
+        Delivery held = from("b");
+        held.record = {7, number};
+        queue.add(std::move(held));
+    }
+    queue.add(from("b", CallPart::request));
+    queue.add(from("b", CallPart::reply));
+    for (const auto role : {CallPart::reply, CallPart::none, CallPart::request})
+        CHECK(queue.take({}).value().part.role == role);
+}
+
+TEST_CASE("slow handlers need more of a request's time for its way back") {
+    Deliveries queue(1'000);
+    queue.add(from("b"));
+    CHECK_FALSE(queue.is_too_late(700ms, 2s));
+    for (int i = 0; i < 9; ++i) queue.note_handler(TimePoint(i * 200ms));
+    CHECK(queue.is_too_late(700ms, 2s));
+    queue.take({});
+    CHECK_FALSE(queue.is_too_late(1ms, 2s));
+}
+
 TEST_CASE("a sender that fills the queue of deliveries does not block the others") {
     Deliveries queue(1'000);
     queue.add(from("b", CallPart::none, 500));
@@ -138,7 +161,7 @@ TEST_CASE_METHOD(Bench, "at twice the capacity, the excess is refused at once, a
         node.deliver_next(now);
         now += 10ms;
         REQUIRE(host.requests.size() == call / 4);
-        REQUIRE(now - accepted.at(host.requests.back().call) < 1'700ms);
+        REQUIRE(now - accepted.at(host.requests.back().call) <= timeout.value_or(1s) / 2 + 20ms);
     }
     take_turn();
     receive_request(refused, timeout);
