@@ -57,8 +57,8 @@ struct NodeLimits {
     /// that holds the most, then the largest stream of that address. An eighth as much may be used
     /// to remember answered requests, so that their repeats are recognized. Above half of this
     /// limit, the large messages of one address are read one after the other. Received messages on
-    /// topics may hold this much again while they arrive in pieces, and while they wait for their
-    /// handlers.
+    /// topics may hold 1.25 times this limit while they arrive in pieces, and as much again while
+    /// they wait for their handlers.
     std::size_t held_bytes = 256 * 1024 * 1024;
     /// Addresses that one join dials at a time; 1 to 256. Go: one.
     std::size_t join_parallel = 8;

@@ -246,7 +246,7 @@ public:
     //
     // Success does not mean that the member has a handler. A receiver that has not heard of this
     // node yet keeps the message for up to two seconds, until gossip has announced this node to it.
-    // Go has no counterpart.
+    // Go programs get this from our package (interop/go).
     //
     // - `topic`: 1 to 255 bytes.
     // - `mode`: as a packet, over a stream, or whichever fits; see SendMode.
@@ -290,12 +290,15 @@ public:
     // - `timed_out`, or an error of the stream.
     //
     // After the last two kinds, a cancellation or a shutdown, the request may be handled
-    // nevertheless. Go has no counterpart.
+    // nevertheless. Go programs get this from our package (interop/go).
     Result<Bytes> request(std::string_view node, std::string_view topic, BytesOrText payload,
                           Duration timeout, SendMode mode = SendMode::automatic);
     // Gossips a message on a topic to all other members, without confirmation of delivery. Does not
-    // block. C++ nodes pass it on like membership news and deliver it once. Go nodes receive every
-    // copy and do not pass it on. Each broadcast carries a number derived from our clock
+    // block. Beyond the cluster's capacity (docs/guide/messages.md), broadcasts wait, and the log
+    // warns. C++ nodes, and Go nodes with our package (interop/go), pass it on and deliver it once.
+    // Other Go nodes receive every copy and do not pass it on.
+    //
+    // Each broadcast carries a number derived from our clock
     // (topic.hpp). If a member's clock is more than a day behind ours, that member drops the
     // broadcast (`future_broadcast`).
     //
@@ -334,7 +337,8 @@ public:
     //
     // Messages from a sender that does not become a member within two seconds are dropped and
     // counted as `unknown_sender`. Messages without a handler are counted as `unhandled_topic`;
-    // broadcasts among them are still passed on. Go has no counterpart.
+    // broadcasts among them are still passed on. Go programs get this from our package
+    // (interop/go).
     void on_message(std::string topic, MessageHandler handler);
     // Registers `handler` for the requests on `topic` (see request()), under the rules of
     // on_message(). Requests and messages have separate handlers, even if their topics are equal.
@@ -347,7 +351,7 @@ public:
     // If the table is already open, returns another handle to it: the table keeps the limits with
     // which it was opened, and `limits` is ignored. Does not block, so the entries of other members
     // arrive later; Table::sync() waits for them. If the table cannot be opened, Table::status()
-    // returns the error. Go has no counterpart.
+    // returns the error. Go programs get this from our package (interop/go).
     Table table(std::string_view name, const TableLimits& limits = {});
     // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
     void wake_gossip();

@@ -95,7 +95,7 @@ struct Stats {
     /// Events dropped because an EventStream was not read fast enough; all streams together.
     std::uint64_t events_dropped = 0;
 
-    /// Broadcasts on topics that were not passed on, or were passed on fewer times than intended,
+    /// Broadcasts on topics that were not passed on, or were passed on fewer than three times,
     /// because the queue was full (Config::limits.broadcasts) or because they are too large for our
     /// packets (Config::udp_buffer_size). Also our own that a leave or shutdown found unsent.
     std::uint64_t topic_broadcasts_dropped = 0;

@@ -125,6 +125,7 @@ private:
 class MEMBERLIST_API Table {
 public:
     /// Called on the node's thread, like Config::on_event. May call the table. Must not throw.
+    /// Calls come in slices, between the node's other work, so snapshot() may be ahead of them.
     using Handler = std::function<void(const TableChange&)>;
 
     Table(const Table&) = default;             ///< Moving copies, too, so no handle is empty.
@@ -156,7 +157,8 @@ public:
 
     /// Waits until the node is ready (Memberlist::wait_until_ready()), asks the members that may
     /// have the table, and waits until this node has all that they had at the call. A member that
-    /// opens the table is found a moment later.
+    /// opens the table is found a moment later. The sync ends after the watchers have seen these
+    /// entries, and their time counts toward `timeout`.
     ///
     /// A member that is silent for three Config::probe_timeout is skipped if another, which is
     /// caught up, has answered. Otherwise, the sync waits until that member answers or fails. Plain

@@ -122,9 +122,9 @@ struct TransportLimits {
 std::shared_ptr<Transport> make_transport(Framing framing, std::shared_ptr<Tls> tls = nullptr,
                                           const TransportLimits& limits = {});
 
-/// Returns the settings of a guest in a dskit cluster: its transport and timing, packets of up to
-/// 16 MiB, Snappy, relaying, no topics, and no rejoining (Config::seed_rejoin_interval). `tls` is
-/// null unless the cluster uses TLS.
+/// Returns the settings of a guest in a dskit cluster: its transport and default timing, packets of
+/// up to 16 MiB, Snappy, relaying, no topics, and no rejoining (Config::seed_rejoin_interval).
+/// `tls` is null unless the cluster uses TLS.
 Config dskit_config(std::shared_ptr<Tls> tls = nullptr, const TransportLimits& limits = {});
 
 /// The same for Alertmanagers with TLS, on port 9094; without `tls`, none will answer. Choose a

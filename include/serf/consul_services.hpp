@@ -22,8 +22,9 @@ namespace memberlist::serf {
 
 /// The state of a check in Consul.
 enum class ConsulHealth : std::uint8_t {
-    passing,   ///< The service is offered.
-    warning,   ///< It is offered with its weight for warnings, unless a caller wants only `passing`.
+    passing,  ///< The service is offered.
+    /// It is offered with its weight for warnings, unless a caller wants only `passing`.
+    warning,
     critical,  ///< It is not offered.
 };
 

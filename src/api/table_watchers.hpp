@@ -37,7 +37,8 @@ private:
     // A walk through the difference between `before` and `view_`, by writer and then by key.
     struct Walk {
         SharedView before;
-        SharedWatcher newcomer;                   // the only one to be told; null: those in `by_key_`
+        // The only one to be told; null: those in `by_key_`.
+        SharedWatcher newcomer;
         std::vector<std::string_view> writers{};  // that are left; the current one is the last
         std::string_view next_key{};
     };

@@ -62,7 +62,8 @@ Result<ApiClient> ApiClient::create(const serf::Serf& node, serf::ConsulApi api)
 Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()> gives_up) {
     const std::string last_token = settings_.token();
     if (auto read = settings_.renew_token(); !read) return read.error();
-    if (settings_.token() != last_token) connection_.close();  // it may have been chosen without one
+    // It may have been chosen without one.
+    if (settings_.token() != last_token) connection_.close();
     const auto why_give_up = [&]() -> std::error_code {
         if (gives_up()) return Errc::shutting_down;
         return has_lost_a_server() ? Errc::operation_canceled : std::error_code();

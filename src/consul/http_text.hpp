@@ -23,8 +23,9 @@ struct HttpAnswer {
     unsigned status = 0;
     std::string body = {};
     std::optional<std::uint64_t> index = {};  ///< X-Consul-Index.
-    bool is_filtered = false;                 ///< Consul 1.11 and later say if the token hides some results.
-    std::string location = {};                ///< Where a redirect leads.
+    /// Consul 1.11 and later say if the token hides some results.
+    bool is_filtered = false;
+    std::string location = {};  ///< Where a redirect leads.
 };
 
 // The status and the start of the body, for an error.

@@ -30,7 +30,8 @@ private:
     std::optional<std::uint32_t> incarnation_;
     std::size_t failures_ = 0;
     bool needs_second_look_ = false;  // Consul may act on the old news after our first one
-    RateLimit writes_{4, std::chrono::milliseconds(500)};  // each goes through the servers' Raft log
+    // Each goes through the servers' Raft log.
+    RateLimit writes_{4, std::chrono::milliseconds(500)};
 };
 
 }  // namespace memberlist::consul

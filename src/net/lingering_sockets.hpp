@@ -1,4 +1,5 @@
-// LingeringSockets: sockets whose message is written, and that wait for the receiver to close first.
+// LingeringSockets: sockets whose message is written, and that wait for the receiver to close
+// first.
 //
 // The side that closes first keeps the connection in TIME_WAIT, for a minute on Linux. That costs a
 // dialer one of its ports, and a listener none. Go's sender closes at once (net.go sendUserMsg).

@@ -39,7 +39,7 @@ int main(int argc, char** argv) try {
     };
 
     // --- from start to stop ---
-    Config config = Config::own_cluster("hello", parse_key(key).value(), base);  // base: name and address
+    Config config = Config::own_cluster("hello", parse_key(key).value(), base);  // base: our name
     config.seeds = seeds;
     config.on_request["greet"] = [](const TopicRequest& request) { std::ignore = request.reply("hello"); };
     Memberlist node = Memberlist::create(config).value();

@@ -20,7 +20,7 @@ int main(int argc, char** argv) try {
     const std::vector<std::string> seeds(argv + 3, argv + argc);
 
     // --- joining ---
-    Config config = Config::production(base);  // base: name, address, and the cluster's label and key
+    Config config = Config::production(base);  // base: name, address, label and key
     config.seeds = seeds;
     Memberlist node = Memberlist::create(config).value();
     node.wait_until_ready(1min).value();

@@ -1,7 +1,7 @@
 // messaging_cluster FIRST LAST: for each of these seeds, lets four nodes send messages and requests
 // through one mild fault alone: slow handlers, silent connections or slow links. Then these mix
-// with loss, broken streams, pauses, crashes, restarts, leaves, proxies and heirs. An heir is another
-// node at the address of a crashed member. These rules must hold:
+// with loss, broken streams, pauses, crashes, restarts, leaves, proxies and heirs. An heir is
+// another node at the address of a crashed member. These rules must hold:
 //
 // - Every request and every send ends once. A reply is the one to its request.
 // - A request is handled at most once per run of a node, and not at all if its caller was told so.

@@ -40,7 +40,8 @@ struct LinkProfile {
     std::uint32_t reset_ppm = 0;       ///< Per piece.
     std::uint32_t dial_refused_ppm = 0;
     std::uint32_t dial_hangs_ppm = 0;
-    /// Shared by all streams; 0 for no limit. Packets do not wait behind them, as with fair queuing.
+    /// Shared by all streams; 0 for no limit. Packets do not wait behind them, as with fair
+    /// queuing.
     std::uint64_t stream_bytes_per_second = 0;
 };
 

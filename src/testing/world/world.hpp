@@ -79,9 +79,11 @@ public:
     // Sets how long the process takes to read each packet. Default: no time.
     void set_read_time(HostId id, Duration time) { at(id).read_time = time; }
     // Lets the process compute for that long: its own time runs ahead of the world's, and what it
-    // does next takes effect that late. Its input and its timers wait until the world has caught up.
+    // does next takes effect that late. Its input and its timers wait until the world has caught
+    // up.
     void spend(HostId id, Duration time) { at(id).works_until = now_at(id) + time; }
-    // Puts a TCP proxy in front of the host. While no process runs, it accepts dials and closes them.
+    // Puts a TCP proxy in front of the host. While no process runs, it accepts dials and closes
+    // them.
     void set_proxy(HostId id, bool has_proxy) { at(id).has_proxy = has_proxy; }
 
     // One call of a process, the actions that it asks for included.

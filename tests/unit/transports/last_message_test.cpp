@@ -66,7 +66,8 @@ TEST_CASE(
     asio::ssl::stream<tcp::socket&> stream(socket, TlsContexts::of(*tls).new_connection(nullptr));
     stream.handshake(asio::ssl::stream_base::server);
     CHECK(SSL_get_num_tickets(stream.native_handle()) == 0);
-    is_sent.wait_for(std::chrono::milliseconds(200));  // a sender that does not wait has ended by then
+    // A sender that does not wait has ended by then.
+    is_sent.wait_for(std::chrono::milliseconds(200));
     REQUIRE(SSL_new_session_ticket(stream.native_handle()) == 1);
     Bytes bytes(stream_of(payload).size());
     std::error_code error;

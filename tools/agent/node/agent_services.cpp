@@ -111,7 +111,8 @@ void AgentServices::on_checked(ServiceState& service, std::size_t check, HealthR
 void AgentServices::publish(const ServiceState& service, const HealthReport& before) {
     const HealthReport report = service.report();
     if (report == before) return;
-    std::ignore = registration_->set_health(service.id, report.health, report.note);  // it has the id
+    // It has the id.
+    std::ignore = registration_->set_health(service.id, report.health, report.note);
     const std::string health(consul::health_name(report.health));
     const bool is_as_intended = service.maintenance || report.health == serf::ConsulHealth::passing;
     const LogField fields[] = {{"service", service.id}, {"health", health}, {"note", report.note}};

@@ -24,11 +24,13 @@ struct ConsulOptions {
     serf::ConsulClient client;
     std::string new_id_file;  ///< Where save_node_id() writes the new id; empty: it is not new.
     std::vector<serf::ConsulService> services;
-    std::vector<std::string> service_tags;       ///< As given; apply_consul() adds them to `services`.
+    /// As given; apply_consul() adds them to `services`.
+    std::vector<std::string> service_tags;
     std::vector<std::string> service_meta;       ///< Likewise.
     std::vector<std::string> service_addresses;  ///< Likewise.
     std::vector<std::string> service_weights;    ///< Likewise.
-    std::vector<std::string> service_checks;     ///< As given; apply_consul() makes `checks` of them.
+    /// As given; apply_consul() makes `checks` of them.
+    std::vector<std::string> service_checks;
     std::vector<ServiceCheck> checks;
     Duration check_interval = std::chrono::seconds(2);
     bool prunes = false;
