@@ -97,8 +97,8 @@ std::optional<BytesView> Inbox::due_verdicts(TimePoint now, Receipt& receipt) co
         receipt.verdicts[i] = static_cast<std::uint8_t>(Verdict::accepted);
     }
     if (receipt.settled == all.size()) return all;
+    if (receipt.dialect == Dialect::extended && now - receipt.received >= confirm_extended_within) return all;
     if (now - receipt.received < confirm_within) return std::nullopt;
-    if (receipt.dialect == Dialect::extended) return all;
     // A confirmation without verdicts would say that we do not list the sender.
     return receipt.settled > 0 ? std::optional(all.first(receipt.settled)) : std::nullopt;
 }

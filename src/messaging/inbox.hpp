@@ -16,6 +16,8 @@ class Inbox {
 public:
     // A batch that takes longer is confirmed in part, so that its sender sees progress.
     static constexpr Duration confirm_within = std::chrono::milliseconds(500);
+    // Held messages are not sent again, so it costs little to let new requests follow sooner.
+    static constexpr Duration confirm_extended_within = std::chrono::milliseconds(50);
     // At least this many senders' channels are remembered.
     static constexpr std::size_t channels_min = 16'384;
 

@@ -55,8 +55,7 @@ Reach Link::reach(TimePoint now) const {
         now >= since_ + shortest_silence)
         return Reach::packets_only;
     if (failures_ > 0 || (is_waiting() && now >= since_ + stall_time())) return Reach::stalled;
-    const bool is_open = state_ == State::greeted || state_ == State::sending || state_ == State::idle;
-    return is_open ? Reach::connected : Reach::dialable;
+    return is_open() ? Reach::connected : Reach::dialable;
 }
 
 Link::Step Link::next(TimePoint now, bool has_work) const {

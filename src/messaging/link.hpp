@@ -41,6 +41,9 @@ public:
     explicit Link(Duration probe_timeout) : probe_timeout_(probe_timeout) {}
 
     State state() const { return state_; }
+    bool is_open() const {
+        return state_ == State::greeted || state_ == State::sending || state_ == State::idle;
+    }
     Standing standing() const { return standing_; }
     Reach reach(TimePoint now) const;
     Step next(TimePoint now, bool has_work) const;

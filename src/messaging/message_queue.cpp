@@ -39,6 +39,17 @@ void MessageQueue::expire(TimePoint now) {
     }
 }
 
+void MessageQueue::extend_assumed(TimePoint now, TimePoint later) {
+    for (auto next = deadlines_.begin(); next != deadlines_.end() && next->first <= now;) {
+        const auto due = next++;
+        const auto found = messages_.find(due->second);
+        if (found == messages_.end() || !found->second.is_deadline_assumed) continue;
+        auto entry = deadlines_.extract(due);
+        entry.value().first = found->second.deadline = later;
+        deadlines_.insert(std::move(entry));
+    }
+}
+
 void MessageQueue::move_to(MessageQueue& other, Ticket ticket) {
     auto entry = messages_.extract(ticket);
     other.deadlines_.insert(deadlines_.extract({entry.mapped().deadline, ticket}));

@@ -39,6 +39,7 @@ struct Outgoing {
     Stage stage = Stage::unsent;
     bool is_spare = false;  // an answer that has also gone out in a packet; its failure is no loss
     bool lacks_room_for_preface = false;  // in its packet
+    bool is_deadline_assumed = false;     // an answer whose caller has told us none
 
     bool may_be_packet() const { return mode != SendMode::stream && stage == Stage::unsent; }
     // An answer needs none, because only its caller knows its number.
@@ -80,6 +81,8 @@ public:
         return fail_if(why, [](const Outgoing&) { return true; });
     }
     void expire(TimePoint now);
+    // Moves the assumed deadlines that have passed to `later`.
+    void extend_assumed(TimePoint now, TimePoint later);
     // The ticket must be queued here.
     void move_to(MessageQueue& other, Ticket ticket);
 

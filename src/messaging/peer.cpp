@@ -205,6 +205,9 @@ void Peer::on_setback(TimePoint now, Link::Prospect prospect, const Error& why) 
 // --- sending -------------------------------------------------------------------------------------
 
 bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
+    // Such a member tells its deadlines from its first connection on. The few answers that it asked
+    // for before cannot pile up, so they wait for as long as the connection lasts.
+    if (reads_prefaces() && link_.is_open()) queue_.extend_assumed(now, now + commons_.context.tcp_timeout);
     queue_.expire(now);
     singles_.cancel_unwanted(now, wire);
     if (link_.is_slow_dial(now)) limit_slow_dial(now);

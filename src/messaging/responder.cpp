@@ -118,6 +118,7 @@ void Responder::answer(TimePoint now, RequestId id, Outgoing reply) {
     const auto open = open_.find(id);
     if (open == open_.end()) return;
     reply.deadline = open->second.deadline.value_or(now + assumed_timeout(context_));
+    reply.is_deadline_assumed = !open->second.deadline;
     if (reply.deadline <= now) return;  // expire() ends it
     // Nobody would ask again for a lost answer.
     if (open->second.is_on_connection || is_draining_) reply.pressure = Pressure::high;

@@ -10,8 +10,8 @@
 //   told.
 // - A send succeeds only after its handler has returned.
 // - An heir handles nothing, except packets of a sender that the member had not greeted.
-// - A mild fault alone gets nobody suspected, and loses nothing. Sent::may_fail() has the two
-//   exceptions, both for requests.
+// - A mild fault alone gets nobody suspected, and loses nothing. But slow handlers may refuse
+//   requests.
 // - When the faults are over, everything succeeds.
 #include <algorithm>
 #include <array>
@@ -42,16 +42,12 @@ struct Sent {
     TimePoint handler_returned = TimePoint::max();
     int handled = 0;
     int ended = 0;
-    Duration took{};
     std::error_code error{};
 
     bool has_completion() const { return kind == request || kind == send; }
     bool may_fail() const {
         if (faults == Faults::mixed) return true;
-        if (kind != request) return false;
-        if (faults == Faults::slow_handlers) return error == Errc::limit_exceeded;
-        // A member that was not told the timeout keeps its reply for three `tcp_timeout`s.
-        return faults == Faults::slow_links && may_lack_preface && handled == 1 && took >= 30s;
+        return kind == request && faults == Faults::slow_handlers && error == Errc::limit_exceeded;
     }
     bool is_over() const { return ended > 0 || (!has_completion() && handled > 0); }
 };
@@ -283,7 +279,6 @@ private:
         const auto end = [this, number](std::error_code error, const Bytes& reply = {}) {
             Sent& sent = sent_[number];
             ++sent.ended;
-            sent.took = network_.now() - sent.time;
             sent.error = error;
             if (error) return;
             if (sent.kind == Sent::request) return expect(number_in(reply) == number, "a wrong reply");

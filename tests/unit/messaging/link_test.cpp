@@ -189,6 +189,26 @@ TEST_CASE_METHOD(Bench, "a request is remembered for as long as its answer waits
           Bytes{static_cast<std::uint8_t>(verdict)});
 }
 
+TEST_CASE_METHOD(Bench,
+                 "the answer to a first request outlasts a slow link, but not a deadline that was told") {
+    const bool is_told = GENERATE(false, true);
+    receive_request(2, is_told ? std::optional<Duration>(40s) : std::nullopt);
+    take_turn();
+    node.responder().answer(now, host.requests.at(0),
+                            {.to = member("b"),
+                             .message = Bytes(4 << 20),
+                             .mode = SendMode::stream,
+                             .kind = Kind::answer,
+                             .share = context.stream_quota.take("b", 1)});
+    greet();
+    for (int i = 0; i < 60 && !batch().records.empty(); ++i) {
+        now += 1s;
+        confirm(Verdict::piece);
+    }
+    CHECK(batch().records.empty() == is_told);
+    CHECK(stats().requests_expired == (is_told ? 1 : 0));
+}
+
 TEST_CASE_METHOD(Bench, "dials of dead members leave places for a live one") {
     for (int i = 0; i < 200; ++i) node.send(now, {member(std::to_string(i)), message, SendMode::stream});
     for (int i = 0; i < 200; ++i, now += 10ms) take_turn();

@@ -61,7 +61,7 @@ TEST_CASE_METHOD(Bench, "a batch is confirmed only after its handlers, and outli
     CHECK(receive_extended({{1, {}, message}, {2, {}, message}}).empty());
     node.deliver_next(now);
     CHECK(flush_verdicts().empty());
-    now += Inbox::confirm_within;
+    now += Inbox::confirm_extended_within;
     CHECK(flush_verdicts() == Bytes{0, 7});
     CHECK(receive_extended({{2, {}, {}}}).empty());
     node.inbox().on_closed(StreamId{1});
