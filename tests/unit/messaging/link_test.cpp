@@ -209,6 +209,53 @@ TEST_CASE_METHOD(Bench,
     CHECK(stats().requests_expired == (is_told ? 1 : 0));
 }
 
+TEST_CASE_METHOD(Bench, "an ack from before a failed dial is no evidence") {
+    send(message);
+    hang_up();
+    end_ping(Errc::ok);
+    take_turn();
+    node.outbox().on_closed(now, StreamId{host.streams}, std::make_error_code(std::errc::connection_reset));
+    hang_up();
+    CHECK(host.singles == 0);
+}
+
+TEST_CASE_METHOD(Bench,
+                 "pieces are small after a silence, and keep their connection while others wait for one") {
+    send(Bytes(1 << 20));
+    greet();
+    now += 3s;
+    greet();
+    CHECK(batch().records.at(0).envelope.size() == Batches::bytes_min);
+    for (int i = 0; i < 200; ++i) node.send(now, {member(std::to_string(i)), message, SendMode::stream});
+    while (node.next_deadline() <= now) take_turn();
+    node.outbox().on_frame(now, StreamId{2}, encode_frame(Confirmation{{batch().tokens.fresh, 1}, Bytes{8}}));
+    take_turn();
+    CHECK(batch().records.at(0).bytes_before == Batches::bytes_min);
+}
+
+TEST_CASE_METHOD(Bench, "a request that may have arrived does not fail as one that was not handled") {
+    REQUIRE(node.request(now, {.to = member("b"),
+                               .message = envelope({CallPart::request, 1}),
+                               .mode = SendMode::stream,
+                               .kind = Kind::request,
+                               .deadline = now + 3s,
+                               .operation = OpId{1}}));
+    greet();
+    node.outbox().on_closed(now, StreamId{1}, Errc::limit_exceeded);
+    take_turn();
+    CHECK(host.finished == std::vector{make_error_code(Errc::no_response)});
+}
+
+TEST_CASE_METHOD(Bench, "single streams to dead Go members leave places for live ones") {
+    for (int i = 0; i < 10; ++i) {
+        for (int k = 0; k < 20; ++k) node.send(now, {member(std::to_string(i)), message, SendMode::stream});
+        hang_up();
+        end_ping(Errc::ok);
+        hang_up();
+    }
+    CHECK(host.singles == PeerCommons::doubtful_streams_max + 7);
+}
+
 TEST_CASE_METHOD(Bench, "dials of dead members leave places for a live one") {
     for (int i = 0; i < 200; ++i) node.send(now, {member(std::to_string(i)), message, SendMode::stream});
     for (int i = 0; i < 200; ++i, now += 10ms) take_turn();

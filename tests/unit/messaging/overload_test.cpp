@@ -42,6 +42,36 @@ TEST_CASE("slow handlers need more of a request's time for its way back") {
     CHECK(queue.is_too_late(700ms, 2s));
     queue.take({});
     CHECK_FALSE(queue.is_too_late(1ms, 2s));
+    queue.add(from("b"));
+    CHECK_FALSE(queue.is_too_late(700ms, 2s));
+}
+
+TEST_CASE("background traffic does not wait behind the application's") {
+    Deliveries queue(1'000);
+    queue.add(from("b"));
+    Delivery background = from("b");
+    background.traffic = Traffic::background;
+    queue.add(std::move(background));
+    CHECK(queue.take({}).value().traffic == Traffic::background);
+}
+
+TEST_CASE_METHOD(Bench, "a preface says nothing about the packet of another sender") {
+    UserMessage preface{encode_preface({"b", "former", message.size()}),
+                        SocketAddress::parse("10.0.0.9:1").value()};
+    UserMessage packet{message, {}};
+    node.receiver().on_user_message(now, preface);
+    node.receiver().on_user_message(now, packet);
+    take_turn();
+    CHECK(host.messages == 1);
+}
+
+TEST_CASE_METHOD(Bench, "a repeat brings the deadline that its packet lacked") {
+    receive_request(2, std::nullopt);
+    accept();
+    receive_extended({{1, 1ms, envelope({CallPart::request, 2}), 1s}});
+    now += 1s;
+    take_turn();
+    CHECK(host.requests.empty());
 }
 
 TEST_CASE("a sender that fills the queue of deliveries does not block the others") {
@@ -125,6 +155,7 @@ TEST_CASE_METHOD(Bench, "a request past its deadline is not handled, answered or
     take_turn();
     CHECK((host.requests.size() == 1 && host.packets == 0 && host.streams == 1));
     CHECK((stats().requests_expired == 2 && stats().requests_unanswered == 0));
+    CHECK(stats().posts_failed == 0);
     CHECK(node.is_drained(now));
 }
 

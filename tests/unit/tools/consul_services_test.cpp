@@ -246,7 +246,7 @@ TEST_CASE("a change of health is written at once, at a bounded rate, and soon af
 
 TEST_CASE("Consul's variables mean what they mean to its commands") {
     const auto settings = ApiSettings::create(
-        {.address = ":8500", .basic_auth = "me", .tls = {.server_name = "server.dc1.consul:8501"}});
+        {.address = ":8500", .basic_auth = "me", .tls = {"", "", "", "server.dc1.consul:8501"}});
     CHECK(settings.value().host() == "localhost");
     CHECK(settings->rules("dc1").tls_name == "server.dc1.consul");
     CHECK(settings->rules("dc1").has_secret);

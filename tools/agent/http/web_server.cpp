@@ -1,5 +1,3 @@
-// Beast wrongly asserts that the end of an empty body in chunks never arrives one byte at a time.
-#define BOOST_DISABLE_ASSERTS
 #include "agent/http/web_server.hpp"
 
 #include <sys/socket.h>
