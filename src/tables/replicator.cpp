@@ -97,8 +97,9 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
     const bool is_settled = reply.answer->type == Message::settled_answer;
     accept_or_pull(now, reply.sender, *reply.answer);
     // A member that we meet later may come from another cluster, of which this holder knows
-    // nothing.
-    if (is_settled && !syncs_.is_caught_up()) partners_.note_all_named(now, reply.sender);
+    // nothing. So may the members of a seed that had not answered when the compare left.
+    if (is_settled && !syncs_.is_caught_up() && syncs_.was_node_ready_at(reply.request))
+        partners_.note_all_named(now, reply.sender);
     partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
     if (std::ranges::any_of(reply.answer->sections,
                             [&](const Section& any) { return is_of_unlisted_writer(any); }))

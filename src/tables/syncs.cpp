@@ -86,7 +86,7 @@ bool Syncs::advance(TimePoint now, Sync& sync) {
         sync.stage =
             Poll{.begun = ++context_.last_ticket, .skips_from = now + context_.timing.answer_timeout};
     };
-    if (std::holds_alternative<AwaitingJoin>(sync.stage) && is_node_ready_) {
+    if (std::holds_alternative<AwaitingJoin>(sync.stage) && is_node_ready()) {
         sync.first_poll = now;
         begin_poll();
     }

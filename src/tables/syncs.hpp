@@ -23,7 +23,10 @@ public:
     // Ends those of the application.
     void fail_all(const Error& why);
 
-    void on_node_ready() { is_node_ready_ = true; }
+    void on_node_ready() {
+        if (!ready_since_) ready_since_ = context_.last_ticket;
+    }
+    bool was_node_ready_at(Ticket request) const { return ready_since_ && request > *ready_since_; }
     void on_joined();
     // These nodes count as silent members, although we cannot ask them.
     void expect(const UnlistedSuspects& suspects) {
@@ -39,7 +42,7 @@ public:
     TimePoint next_deadline(TimePoint now) const;
 
     std::vector<Poll> polls() const;
-    bool is_node_ready() const { return is_node_ready_; }
+    bool is_node_ready() const { return ready_since_.has_value(); }
     bool is_caught_up() const { return !syncs_.contains(the_table); }
     // What keeps the table from catching up, if that has lasted too long to be chance.
     std::optional<std::string> lasting_obstacle(TimePoint now) const;
@@ -77,7 +80,7 @@ private:
     Replicas& replicas_;
     std::map<Caller, Sync> syncs_{{the_table, Sync{}}};
     UnlistedSuspects suspects_;
-    bool is_node_ready_ = false;
+    std::optional<Ticket> ready_since_;
     bool has_met_a_member_ = false;
 };
 

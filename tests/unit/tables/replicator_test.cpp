@@ -175,6 +175,20 @@ TEST_CASE("an unnamed member is skipped only while a holder speaks for it") {
     CHECK(bench.sync(3s));
 }
 
+TEST_CASE("the first seed's holder does not speak for the members of a later seed") {
+    Bench bench({}, false);
+    for (const char* const name : {"a", "c"}) {
+        bench.add(name).answers(message_of(Message::settled_answer));
+        bench.node.on_news(bench.now, name, message_of(Message::news));
+    }
+    bench.run_for(100us);
+    bench.add("b").answers(message_of(Message::settled_answer, "b"));
+    bench.run_for(2ms);
+    bench.node.syncs().on_node_ready();
+    REQUIRE(bench.sync(10ms));
+    CHECK(bench.node.view()->entries() == 1);
+}
+
 TEST_CASE("a sync takes an answer that comes just after a settled one") {
     Bench bench;
     bench.add("a").answers(message_of(Message::settled_answer));
