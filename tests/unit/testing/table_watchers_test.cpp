@@ -22,6 +22,14 @@ struct SlowWatcher {
             engine.world().spend(engine.host(), 20ms);
         });
     }
+    // A node that is still spending virtual time would never get to its shutdown.
+    ~SlowWatcher() {
+        watch = {};
+        network.run_for(1s);
+    }
+    SlowWatcher(const SlowWatcher&) = delete;
+    SlowWatcher& operator=(const SlowWatcher&) = delete;
+
     OpId start_sync() {
         return reader.start_sync(2min, [this](std::error_code error) { ends.push_back(error); });
     }
