@@ -163,10 +163,14 @@ TEST_CASE("outsiders, unknown topics and broken envelopes are dropped and counte
     send("b", "chat", "to nobody");
     REQUIRE(b->send_best_effort(a->local_node(), as_bytes("raw")));
     REQUIRE(a.events().wait_for_payload("raw"));
+    // An event may overtake the queue of handlers. A sender's next message on a topic may not.
+    a->on_message("last", inbox.handler());
+    send("b", "last", "the end");
+    inbox.wait_for("the end");
     CHECK(drops(a.list(), "malformed_message") == 1);
     CHECK(drops(a.list(), "unhandled_topic") == 2);
     CHECK(inbox.count("from an outsider") == 0);
-    CHECK(a->stats().user_messages_received == 5);
+    CHECK(a->stats().user_messages_received == 6);
 }
 
 TEST_CASE("an application's own broadcasts and ours share the packets", "[net]") {
