@@ -144,6 +144,10 @@ struct Stats {
     /// The open tables. At most 256 are listed by name. Those that were opened beyond that number
     /// are added up in one entry with an empty name, which is caught up if all of them are.
     std::vector<TableStats> tables{};
+
+    /// Packets and messages on streams that this node has encrypted. Each uses up a random nonce,
+    /// and a key is good for 2^32 of them in the whole cluster.
+    std::uint64_t encryptions = 0;
 };
 
 }  // namespace memberlist

@@ -123,6 +123,8 @@ inline constexpr CounterRow counter_rows[] = {
      "Received requests that were refused, because this node was overloaded or leaving."},
     {&Stats::requests_expired, "requests_expired", "memberlist.requests_expired",
      "Received requests whose callers stopped waiting before we had answered."},
+    {&Stats::encryptions, "encryptions", "memberlist.encryptions",
+     "Packets and stream messages encrypted, each with a random nonce."},
 };
 
 // The index of a field's row, and its metric. A field without a row does not compile.

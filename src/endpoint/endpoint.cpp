@@ -51,7 +51,7 @@ Endpoint::Endpoint(EndpointConfig config, Rng rng, Entropy& entropy, core::Quest
     : config_(std::move(config)),
       budget_(config_.frame),
       swim_(config_.swim, config_.local, rng, questions, gossip_budget_, std::move(telemetry)),
-      cipher_(config_.frame.keyring, entropy),
+      cipher_(config_.frame.keyring, entropy, &swim_.counters()),
       packet_writer_(config_.frame, cipher_),
       packet_reader_(config_.frame, cipher_),
       joins_(config_.streams, swim_.state().log),

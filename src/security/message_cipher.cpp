@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "base/counters.hpp"
 #include "security/wipe.hpp"
 
 namespace memberlist::security {
@@ -52,8 +53,8 @@ Result<void> check_cipher() {
     return {};
 }
 
-MessageCipher::MessageCipher(std::shared_ptr<const Keyring> keyring, Entropy& entropy)
-    : keyring_(std::move(keyring)), entropy_(&entropy), keys_(make_keys()) {}
+MessageCipher::MessageCipher(std::shared_ptr<const Keyring> keyring, Entropy& entropy, Counters* counters)
+    : keyring_(std::move(keyring)), entropy_(&entropy), counters_(counters), keys_(make_keys()) {}
 
 bool MessageCipher::is_enabled() const { return keyring_ && !keyring_->empty(); }
 
@@ -81,8 +82,13 @@ MessageCipher::Keys& MessageCipher::current_keys() {
     return keys_;
 }
 
+void MessageCipher::count_nonce() const {
+    if (counters_ != nullptr) counters_->count<&Stats::encryptions>();
+}
+
 Result<void> MessageCipher::seal(EncryptionVersion version, BytesView plaintext, BytesView associated_data,
                                  Bytes& out) {
+    count_nonce();
     Sealing sealing(version, plaintext, associated_data);
     return without_value(advance_sealing(sealing, current_keys().seal, *entropy_, all_bytes, out));
 }
@@ -97,7 +103,9 @@ SealJob::SealJob(const MessageCipher& cipher, EncryptionVersion version, BytesVi
     : entropy_(cipher.entropy_),
       keys_(cipher.make_keys().seal),
       associated_data_(std::move(associated_data)),
-      sealing_(version, plaintext, associated_data_) {}
+      sealing_(version, plaintext, associated_data_) {
+    cipher.count_nonce();
+}
 
 Result<bool> SealJob::advance(std::size_t bytes, Bytes& out) {
     return advance_sealing(sealing_, keys_, *entropy_, bytes, out);

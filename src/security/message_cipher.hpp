@@ -17,6 +17,10 @@
 #include "memberlist/result.hpp"
 #include "security/sealed_message.hpp"
 
+namespace memberlist {
+class Counters;
+}
+
 namespace memberlist::security {
 
 // Whether OpenSSL can encrypt. Error: `encryption_failed`, with a text that names OpenSSL.
@@ -24,9 +28,9 @@ Result<void> check_cipher();
 
 class MessageCipher {
 public:
-    // If `keyring` is null, encryption is off permanently. `entropy` provides the nonces and must
-    // outlive this object.
-    MessageCipher(std::shared_ptr<const Keyring> keyring, Entropy& entropy);
+    // If `keyring` is null, encryption is off permanently. `entropy` provides the nonces, and
+    // `counters`, if any, count them. Both must outlive this object.
+    MessageCipher(std::shared_ptr<const Keyring> keyring, Entropy& entropy, Counters* counters = nullptr);
 
     // Whether the keyring has a key right now. Go: evaluated per message.
     bool is_enabled() const;
@@ -56,9 +60,11 @@ private:
 
     Keys make_keys() const;
     Keys& current_keys();
+    void count_nonce() const;
 
     std::shared_ptr<const Keyring> keyring_;
     Entropy* entropy_;
+    Counters* counters_;
     Keys keys_;
 };
 
