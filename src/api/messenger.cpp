@@ -201,7 +201,7 @@ void Messenger::wake() try {
 
 void Messenger::take_turn() try {
     // The answer of one slow handler must not wait for the next.
-    if (is_behind_ && core_.outbox().next_deadline() == TimePoint::min()) flush();
+    if (is_behind_ && core_.outbox().has_work()) flush();
     TimePoint now = engine().now();
     const TimePoint end = now + turn_time;
     int handled = 0;

@@ -154,8 +154,10 @@ void Outbox::serve_starved(TimePoint now, Wire& wire) {
     }
 }
 
+bool Outbox::has_work() const { return !due_.empty() || has_packets() || !commons_.outcomes.empty(); }
+
 TimePoint Outbox::next_deadline() const {
-    if (!due_.empty() || has_packets() || !commons_.outcomes.empty()) return TimePoint::min();
+    if (has_work()) return TimePoint::min();
     return timers_.next().value_or(TimePoint::max());
 }
 

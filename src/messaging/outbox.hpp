@@ -33,7 +33,8 @@ public:
     void on_single_over(TimePoint now, OpId single, const Error& result);
 
     void flush(TimePoint now, Wire& wire);
-    // TimePoint::min() if flush() has work now; max() if it has none in sight.
+    bool has_work() const;  // for flush(), now
+    // TimePoint::min() if it has work; max() if it has none in sight.
     TimePoint next_deadline() const;
 
     Ticket last_ticket() const { return commons_.last_ticket; }
