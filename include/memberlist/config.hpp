@@ -1,5 +1,6 @@
-// Config: all settings of a node. Start from lan(), wan() or local(), change fields, then pass it
-// to Memberlist::create().
+// Config: all settings of a node. Start from own_cluster() for a cluster of your own, or from
+// lan(), wan() or local() to match a Go cluster. Change fields, then pass it to
+// Memberlist::create().
 //
 // Field names follow Go's Config, and the defaults are those of its DefaultLANConfig.
 // include/README.md maps the fields of Go's Config to their counterparts here. The ranges in the
