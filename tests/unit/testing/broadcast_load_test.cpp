@@ -118,7 +118,7 @@ TEST_CASE("a broadcast that waits for a first member is no overload", "[broadcas
 }
 
 // Prints the figures of docs/guide/messages.md.
-TEST_CASE("broadcasts are prompt at the rates that the guide gives", "[.capacity]") {
+TEST_CASE("broadcasts are prompt at the rates that the guide gives", "[capacity][slow]") {
     const auto [members, bytes, rate, minutes] =
         GENERATE(table<std::size_t, std::size_t, int, int>({{10, 200, 20, 60},
                                                             {2, 200, 12, 5},
