@@ -100,6 +100,22 @@ TEST_CASE("Prometheus gets the value of every row, and no name twice") {
     }
 }
 
+TEST_CASE("each encrypted packet and stream message counts as one encryption") {
+    CHECK(BusyNode(nullptr).node.stats().encryptions == 0);
+    testing::Network network;
+    const auto start = [&](const std::string& name) {
+        Config config = test::named(name);
+        config.secret_key = Bytes(16, 7);
+        return network.create(config).value();
+    };
+    Memberlist sender = start("a");
+    const Memberlist receiver = start("b");
+    REQUIRE(sender.send_best_effort(receiver.local_node(), as_bytes("hello")));
+    CHECK(sender.stats().encryptions == 1);
+    REQUIRE(sender.send_reliable(receiver.local_node(), Bytes(GENERATE(5U, 1'000'000U), 'x')));
+    CHECK(sender.stats().encryptions == 2);
+}
+
 TEST_CASE("the sink gets every gauge, and its sums equal the counters") {
     const auto sink = std::make_shared<test::MetricsRecorder>();
     const BusyNode busy(sink);
