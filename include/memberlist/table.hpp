@@ -138,10 +138,15 @@ public:
     /// - `shutting_down`: the table is closed, or the node is shut down.
     Result<void> status() const;
 
-    /// Sets our entry for `key`. snapshot() shows it at once. Errors, which change nothing:
+    /// Sets our entry for `key`, without a time to live. snapshot() shows it at once. Errors, which
+    /// change nothing:
     /// - `invalid_argument`: `key` does not have 1 to 1024 bytes.
     /// - `limit_exceeded`: the detail names the field of TableLimits.
     Result<void> set(std::string_view key, std::string_view value);
+    /// Sets our entry like set(), and erases it after `ttl` unless it is set again by then. Setting
+    /// the same value again sends nothing. Errors, which change nothing: those of set(), and
+    /// `invalid_argument` if `ttl` is not between a millisecond and a year.
+    Result<void> set_with_ttl(std::string_view key, std::string_view value, Duration ttl);
     /// Erases our entry for `key`, if there is one. Error: `invalid_argument`, as for set().
     Result<void> erase(std::string_view key);
 

@@ -28,11 +28,14 @@ Result<void> RunningTable::status() const {
     return node_.messenger().check_topics();
 }
 
-Result<void> RunningTable::write(std::string_view key, std::optional<std::string_view> value) {
+Result<void> RunningTable::write(std::string_view key, std::optional<std::string_view> value,
+                                 std::optional<Duration> ttl) {
     Result<void> result = status();
+    if (result && ttl) result = tables::check_ttl(*ttl);
     if (result) {
+        const auto end = ttl ? std::optional(node_.engine().now() + *ttl) : std::nullopt;
         const std::lock_guard lock(mutex_);
-        result = core_.write(key, value);
+        result = core_.write(key, value, end);
     }
     if (result) wake();
     return result;

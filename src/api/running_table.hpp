@@ -33,7 +33,8 @@ public:
     const std::string& name() const { return name_; }
     const std::string& label() const { return label_; }
     Result<void> status() const;
-    Result<void> write(std::string_view key, std::optional<std::string_view> value);
+    Result<void> write(std::string_view key, std::optional<std::string_view> value,
+                       std::optional<Duration> ttl = {});
     std::shared_ptr<const tables::View> view();
     void add_watcher(std::shared_ptr<TableWatcher> watcher);
     OpId start_sync(Duration timeout, Completion<endpoint::Finish> done, OpId id);

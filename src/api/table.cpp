@@ -76,6 +76,9 @@ Table Memberlist::table(std::string_view name, const TableLimits& limits) {
 
 Result<void> Table::status() const { return table_->status(); }
 Result<void> Table::set(std::string_view key, std::string_view value) { return table_->write(key, value); }
+Result<void> Table::set_with_ttl(std::string_view key, std::string_view value, Duration ttl) {
+    return table_->write(key, value, ttl);
+}
 Result<void> Table::erase(std::string_view key) { return table_->write(key, std::nullopt); }
 TableSnapshot Table::snapshot() const { return TableSnapshot(table_->view()); }
 Memberlist Table::node() const { return table_->node().handle(); }

@@ -13,13 +13,23 @@ void News::add(std::string_view writer, std::uint64_t version) {
 void News::send_due(TimePoint now) {
     if (now < next_deadline()) return;
     next_round_ = now + context_.timing.round;
-    const Versions repeated = std::exchange(sent_once_, fresh_);
-    for (const auto& [writer, version] : repeated) add(writer, version);
-    const std::vector<Bytes> packets = pack(std::exchange(fresh_, {}));
+    const std::vector<Bytes> packets = take_round();
     for (const std::string& member : partners_.pick_for_news()) {
         for (const Bytes& packet : packets)
             context_.out.sends.push_back({.kind = Outputs::Send::news, .member = member, .payload = packet});
     }
+}
+
+// Under steady writes, repeats would be two fifths of all bytes, although a writer's next change
+// soon reveals a loss. After a mere burst, no change follows, so its repeats are needed.
+std::vector<Bytes> News::take_round() {
+    constexpr std::uint64_t burst_rounds_max = 20;
+    const Versions repeated = std::exchange(sent_once_, fresh_);
+    for (const auto& [writer, version] : repeated) add(writer, version);
+    std::vector<Bytes> with_repeats = pack(std::exchange(fresh_, {}));
+    crowded_rounds_ = with_repeats.size() > 1 && !sent_once_.empty() ? crowded_rounds_ + 1 : 0;
+    if (crowded_rounds_ <= burst_rounds_max) return with_repeats;
+    return pack(sent_once_);
 }
 
 // Ours comes first. The others begin behind it, so that each holder leaves out different ones.

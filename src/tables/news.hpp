@@ -1,5 +1,5 @@
-// News: passes changes on to other holders, each in two rounds. A round has a few packets; what
-// does not fit is left to the compares. Not thread-safe.
+// News: passes changes on to other holders, each in up to two rounds. A round has a few packets;
+// what does not fit is left to the compares. Not thread-safe.
 #pragma once
 
 #include "tables/partners.hpp"
@@ -23,6 +23,7 @@ public:
 private:
     using Versions = std::map<std::string, std::uint64_t, std::less<>>;
 
+    std::vector<Bytes> take_round();
     std::vector<Bytes> pack(const Versions& changes);
 
     Context& context_;
@@ -30,6 +31,8 @@ private:
     Partners& partners_;
     Versions fresh_;
     Versions sent_once_;
+    // Rounds in a row that had fresh changes, and more than a packet with their repeats.
+    std::uint64_t crowded_rounds_ = 0;
     TimePoint next_round_ = TimePoint::min();
 };
 

@@ -10,6 +10,16 @@ namespace {
 
 constexpr std::size_t sources_max = 32;  // without those that have stalled
 constexpr std::size_t wishes_per_pull = 4'096;
+// We turn to other members if a source seems slower than 8 Mbit/s.
+constexpr Duration usual_time_per_byte = std::chrono::microseconds(1);
+// The slow link may be our own, and then each further pull makes all the others late.
+constexpr Duration slow_time_per_byte = std::chrono::microseconds(8);
+// We still take an answer at 0.5 Mbit/s, because its bytes would otherwise cross the link again.
+constexpr Duration longest_time_per_byte = std::chrono::microseconds(16);
+
+Duration time_for(std::size_t bytes, Duration per_byte) {
+    return static_cast<Duration::rep>(bytes) * per_byte;
+}
 
 }  // namespace
 
@@ -24,50 +34,106 @@ void Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
 }
 
 void Pulls::send_due(TimePoint now) {
-    const auto busy = static_cast<std::size_t>(
-        std::ranges::count_if(open_, [&](const auto& pull) { return now < pull.second.stalls_at; }));
-    std::map<std::string, Wishes> by_source;
-    for (auto next = waiting_.begin(); next != waiting_.end();) {
-        const auto entry = next++;
-        const auto& [writer, wish] = *entry;
-        if (open_.contains(wish.source)) continue;
-        if (busy + by_source.size() >= sources_max && !by_source.contains(wish.source)) continue;
-        if (replicas_.has(writer, wish.run, wish.version)) {
-            waiting_.erase(entry);
-        } else if (!is_under_way(now, writer)) {
-            Wishes& wishes = by_source[wish.source];
-            if (wishes.size() < wishes_per_pull) wishes.insert(waiting_.extract(entry));
-        }
-    }
-    for (auto& [source, wishes] : by_source) send(now, source, std::move(wishes));
+    Load load = load_at(now);
+    for (auto& [source, pull] : take_due(now, load)) send(now, source, std::move(pull), load);
 }
 
-// Only the timeout tells us of a lost answer. It allows for a megabyte a second, and doubles.
-void Pulls::send(TimePoint now, const std::string& source, Wishes wishes) {
+Pulls::Load Pulls::load_at(TimePoint now) const {
+    Load load;
+    for (const auto& [source, pull] : open_) {
+        if (now < pull.stalls_at) {
+            ++load.busy_sources;
+            load.awaited_bytes += pull.bulk_bytes;
+        } else {
+            load.stalled_bytes += pull.bulk_bytes;
+        }
+    }
+    return load;
+}
+
+// Zero for a change that fits a packet, which never waits for large ones.
+std::size_t Pulls::bulk_bytes_of(const Wishes::value_type& entry) const {
+    const auto& [writer, wish] = entry;
+    const std::size_t bytes = replicas_.missing_bytes(
+        {.writer = writer, .run = wish.run, .version = wish.version, .map_bytes = wish.map_bytes});
+    return bytes > context_.packet_bytes ? bytes : 0;
+}
+
+// In this order, no busy writer starves another, and a stalled pull is repeated last.
+std::vector<Pulls::Wishes::iterator> Pulls::oldest_first() {
+    std::vector<Wishes::iterator> all;
+    for (auto entry = waiting_.begin(); entry != waiting_.end(); ++entry) {
+        if (!open_.contains(entry->second.source)) all.push_back(entry);
+    }
+    std::ranges::sort(all, {}, [](Wishes::iterator entry) { return entry->second.ticket; });
+    return all;
+}
+
+// Decides which wishes are pulled now, and adds their bytes to `load`.
+Pulls::BySource Pulls::take_due(TimePoint now, Load& load) {
+    BySource due;
+    for (const auto entry : oldest_first()) {
+        const auto& [writer, wish] = *entry;
+        if (load.busy_sources + due.size() >= sources_max && !due.contains(wish.source)) continue;
+        if (replicas_.has(writer, wish.run, wish.version)) {
+            waiting_.erase(entry);
+            continue;
+        }
+        const std::size_t bytes = bulk_bytes_of(*entry);
+        if ((bytes > 0 && load.awaited_bytes >= Replicas::answer_bytes) || is_under_way(now, writer))
+            continue;
+        Pull& pull = due[wish.source];
+        if (pull.wishes.size() == wishes_per_pull) continue;
+        pull.wishes.insert(waiting_.extract(entry));
+        pull.bulk_bytes += bytes;
+        load.awaited_bytes += bytes;
+    }
+    return due;
+}
+
+// Only the timeout tells us of a lost answer. It doubles with each failure.
+void Pulls::send(TimePoint now, const std::string& source, Pull pull, const Load& load) {
     Bytes request = begin_message(Message::pull);
-    std::size_t answer_bytes = 0;
-    for (auto& [writer, wish] : wishes) {
+    std::size_t most_bytes = 0;  // the source may have to send whole maps after all
+    for (auto& [writer, wish] : pull.wishes) {
         const Section position = replicas_.position(writer);
         wish.pulled_run = position.run;
         append_section(position, request);
-        if (answer_bytes < Replicas::answer_bytes) answer_bytes += wish.map_bytes;
+        if (most_bytes < Replicas::answer_bytes) most_bytes += wish.map_bytes;
     }
     const Timing& timing = context_.timing;
-    const Backoff timeouts{timing.answer_timeout + std::chrono::microseconds(answer_bytes),
+    const Load ahead = pull.bulk_bytes > 0 ? load : Load{};
+    const Backoff timeouts{timing.answer_timeout + time_for(most_bytes, usual_time_per_byte),
                            timing.pull_timeout};
-    context_.out.sends.push_back({.kind = Outputs::Send::plain_request,
-                                  .member = source,
-                                  .payload = std::move(request),
-                                  .request = ++context_.last_ticket,
-                                  .timeout = timeouts.after(timeouts_[source] + 1)});
-    open_[source] = {context_.last_ticket, now + timing.answer_timeout, std::move(wishes)};
+    pull.request = ++context_.last_ticket;
+    pull.stalls_at = now + timing.answer_timeout + time_for(ahead.awaited_bytes, usual_time_per_byte) +
+                     time_for(ahead.stalled_bytes, slow_time_per_byte);
+    context_.out.sends.push_back(
+        {.kind = Outputs::Send::plain_request,
+         .member = source,
+         .payload = std::move(request),
+         .request = pull.request,
+         .timeout = timeouts.after(timeouts_[source] + 1) +
+                    time_for(ahead.awaited_bytes + ahead.stalled_bytes, longest_time_per_byte)});
+    open_[source] = std::move(pull);
 }
 
-Pulls::Wishes Pulls::finish(const std::string& source, bool has_timed_out) {
+TimePoint Pulls::next_deadline(TimePoint now) const {
+    TimePoint next = TimePoint::max();
+    if (waiting_.empty()) return next;
+    for (const auto& [source, pull] : open_) {
+        if (now < pull.stalls_at) next = std::min(next, pull.stalls_at);
+    }
+    return next;
+}
+
+Pulls::Wishes Pulls::finish(TimePoint now, const std::string& source, std::error_code error) {
     ++timeouts_[source];
-    if (!has_timed_out) timeouts_.erase(source);
+    if (error != Errc::timed_out) timeouts_.erase(source);
     auto pull = open_.extract(source);
-    return pull.empty() ? Wishes() : std::move(pull.mapped().wishes);
+    if (pull.empty()) return {};
+    if (!error && pull.mapped().bulk_bytes > 0) last_progress_ = now;
+    return std::move(pull.mapped().wishes);
 }
 
 bool Pulls::is_open(const std::string& source, Ticket request) const {

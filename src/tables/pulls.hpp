@@ -1,6 +1,8 @@
 // Pulls: the maps in which we are behind, and the requests that fetch them.
 //
-// A member has one pull open, and a map is in one pull, unless that has stalled. Not thread-safe.
+// A member has one pull open, and a map is in one pull, unless that has stalled. Answers that are
+// too large for a packet share our link, so we await about a megabyte of them at a time: if all came
+// at once, all would be late, and be fetched again. Not thread-safe.
 #pragma once
 
 #include "base/function_ref.hpp"
@@ -27,8 +29,12 @@ public:
 
     void add(TimePoint now, std::string_view writer, Wish wish);
     void send_due(TimePoint now);
+    // When the next pull stalls, if a wish may be waiting for that.
+    TimePoint next_deadline(TimePoint now) const;
     // The pull from `source` has ended. Returns what it was for.
-    Wishes finish(const std::string& source, bool has_timed_out);
+    Wishes finish(TimePoint now, const std::string& source, std::error_code error);
+    // When a pull of large maps was last answered, if ever.
+    std::optional<TimePoint> last_progress() const { return last_progress_; }
     bool is_open(const std::string& source, Ticket request) const;
     // A pull has ended without what this wish was for.
     void note_failure(const Wishes::value_type& entry);
@@ -53,11 +59,24 @@ private:
     };
     struct Pull {
         Ticket request = 0;
-        TimePoint stalls_at;
-        Wishes wishes;
+        TimePoint stalls_at{};
+        Wishes wishes{};
+        std::size_t bulk_bytes = 0;  // the sum of bulk_bytes_of() its wishes
     };
 
-    void send(TimePoint now, const std::string& source, Wishes wishes);
+    using BySource = std::map<std::string, Pull>;
+    // What the open pulls put on our link. Those that have stalled may still be arriving.
+    struct Load {
+        std::size_t busy_sources = 0;
+        std::size_t awaited_bytes = 0;
+        std::size_t stalled_bytes = 0;
+    };
+
+    Load load_at(TimePoint now) const;
+    std::size_t bulk_bytes_of(const Wishes::value_type& entry) const;
+    std::vector<Wishes::iterator> oldest_first();
+    BySource take_due(TimePoint now, Load& load);
+    void send(TimePoint now, const std::string& source, Pull pull, const Load& load);
     bool has_any(FunctionRef<bool(const Wishes::value_type&)> is_chosen) const;
     bool has_stalled(TimePoint now, const std::string& source) const;
     bool is_under_way(TimePoint now, const std::string& writer) const;
@@ -65,7 +84,8 @@ private:
     Context& context_;
     const Replicas& replicas_;
     Wishes waiting_;
-    std::map<std::string, Pull> open_;                       // by source
+    BySource open_;
+    std::optional<TimePoint> last_progress_;
     std::map<std::string, std::size_t> timeouts_;            // in a row, by source
     std::map<std::string, Failures, std::less<>> failures_;  // by writer
 };

@@ -36,7 +36,7 @@ Replicas::Replicas(Context& context) : context_(context), own_(replicas_[context
 
 // --- changes -------------------------------------------------------------------------------------
 
-Result<bool> Replicas::write(std::string_view key, std::optional<std::string_view> value) {
+Result<void> Replicas::write(std::string_view key, std::optional<std::string_view> value) {
     const TableLimits& limits = context_.limits;
     if (key.empty() || key.size() > key_bytes_max)
         return Error{Errc::invalid_argument, "a key is " + std::to_string(key.size()) +
@@ -44,7 +44,7 @@ Result<bool> Replicas::write(std::string_view key, std::optional<std::string_vie
                                                  std::to_string(key_bytes_max)};
     if (value && value->size() > limits.value_bytes)
         return beyond("the value is too long", "value_bytes", limits.value_bytes);
-    if (own_.map->find(key) == value) return false;
+    if (own_.map->find(key) == value) return {};
     Bytes record;
     append_record({own_.version + 1, key, value}, record);
     auto map = std::make_shared<const WriterMap>(own_.map->with(record, own_.version + 1));
@@ -56,7 +56,7 @@ Result<bool> Replicas::write(std::string_view key, std::optional<std::string_vie
         return beyond("the members' entries are too large", "total_bytes", limits.total_bytes);
     ++own_.version;
     store(own_, std::move(map));
-    return true;
+    return {};
 }
 
 Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const Origin& origin) {
@@ -68,7 +68,8 @@ Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const 
     if (section.kind == Section::ended) return is_same_run ? Outcome::ask_writer : Outcome::ignored;
     if (replica.is_former(section.run) && !is_from_writer) return Outcome::ignored;
     if (is_from_writer && origin.pulled_run) replica.awaits_writer_until = TimePoint::min();
-    if (now < replica.awaits_writer_until) return Outcome::known;
+    // Our first pull from the writer may fail, or bring less than this section shows.
+    if (now < replica.awaits_writer_until) return Outcome::ask_writer;
     if (!is_same_run) {
         const bool is_vouched = section.kind == Section::snapshot && origin.pulled_run == replica.run;
         return replica.run == 0 || is_vouched ? apply(replica, section, origin) : Outcome::lacking;
@@ -190,6 +191,17 @@ Section Replicas::position(std::string_view writer) const {
 bool Replicas::has(std::string_view writer, std::uint64_t run, std::uint64_t version) const {
     const Replica& replica = find(writer);
     return replica.is_shown() && replica.run == run && replica.version >= version;
+}
+
+// A head does not say which entries have changed, so each version counts as an average one.
+std::size_t Replicas::missing_bytes(const Section& head) const {
+    const Replica& replica = find(head.writer);
+    if (replica.map == nullptr || replica.run != head.run) return head.map_bytes;
+    const WriterMap& map = *replica.map;
+    const std::uint64_t changes = head.version - std::min(head.version, replica.version);
+    if (changes >= map.entries()) return head.map_bytes;
+    const std::size_t growth = head.map_bytes - std::min<std::size_t>(head.map_bytes, map.bytes());
+    return std::max(growth, static_cast<std::size_t>(changes) * (map.bytes() / map.entries()));
 }
 
 std::vector<std::uint64_t> Replicas::digests(std::size_t count) const {

@@ -23,8 +23,8 @@ public:
     // `context` outlives this object.
     explicit Replicas(Context& context);
 
-    // Sets or erases our entry. Returns whether that has changed anything. See Table::set().
-    Result<bool> write(std::string_view key, std::optional<std::string_view> value);
+    // Sets or erases our entry. If that changes nothing, the version stays. See Table::set().
+    Result<void> write(std::string_view key, std::optional<std::string_view> value);
     // The section's writer is another member.
     Outcome accept(TimePoint now, const Section& section, const Origin& origin);
     // The writer no longer has the table. Returns false unless `run` was its current one.
@@ -37,6 +37,8 @@ public:
     // The head that asks for what we lack.
     Section position(std::string_view writer) const;
     bool has(std::string_view writer, std::uint64_t run, std::uint64_t version) const;
+    // An estimate of what it takes to bring our replica up to this head.
+    std::size_t missing_bytes(const Section& head) const;
     bool shows(std::string_view writer) const { return find(writer).is_shown(); }
     bool is_former(std::string_view writer, std::uint64_t run) const { return find(writer).is_former(run); }
     Bytes compare() const;

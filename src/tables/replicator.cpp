@@ -1,18 +1,19 @@
 #include "tables/replicator.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace memberlist::tables {
 
 using Outcome = Replicas::Outcome;
 
-Result<void> Replicator::write(std::string_view key, std::optional<std::string_view> value) {
-    const std::uint64_t version = replicas_.position(context_.self).version;
-    const auto has_changed = replicas_.write(key, value);
-    if (!has_changed) return has_changed.error();
-    if (*has_changed) news_.add(context_.self, version);
-    return {};
+Result<void> Replicator::write(std::string_view key, std::optional<std::string_view> value,
+                               std::optional<TimePoint> end) {
+    const std::uint64_t before = replicas_.position(context_.self).version;
+    auto written = expiries_.set_after([&] { return replicas_.write(key, value); }, key, end);
+    if (replicas_.position(context_.self).version != before) news_.add(context_.self, before);
+    return written;
 }
 
 // --- what the cluster did ------------------------------------------------------------------------
@@ -113,7 +114,7 @@ bool Replicator::is_of_unlisted_writer(const Section& section) const {
 }
 
 void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
-    Pulls::Wishes unmet = pulls_.finish(reply.sender, reply.error == Errc::timed_out);
+    Pulls::Wishes unmet = pulls_.finish(now, reply.sender, reply.error);
     if (reply.answer) {
         for (const Section& section : reply.answer->sections) {
             const auto wish = unmet.find(section.writer);
@@ -189,6 +190,7 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
 // --- a turn --------------------------------------------------------------------------------------
 
 Outputs Replicator::advance(TimePoint now) {
+    erase_expired(now);
     replicas_.expire(now);
     syncs_.advance(now);
     send_compares(now);
@@ -198,6 +200,16 @@ Outputs Replicator::advance(TimePoint now) {
     auto obstacle = syncs_.lasting_obstacle(now);
     if (!std::exchange(is_stuck_, obstacle.has_value())) context_.out.why_stuck = std::move(obstacle);
     return std::exchange(context_.out, {});
+}
+
+// When an application dies, all its entries expire together. Probes must get through in between.
+void Replicator::erase_expired(TimePoint now) {
+    constexpr int entries_per_turn = 64;
+    for (int erased = 0; erased < entries_per_turn; ++erased) {
+        const auto key = expiries_.first_due(now);
+        if (!key) return;
+        std::ignore = write(*key, std::nullopt);  // no limit refuses an erasure
+    }
 }
 
 void Replicator::send_compares(TimePoint now) {
@@ -217,7 +229,7 @@ void Replicator::send_compares(TimePoint now) {
 
 TimePoint Replicator::next_deadline(TimePoint now) const {
     return std::min({partners_.next_deadline(), inquiries_.next_deadline(), syncs_.next_deadline(now),
-                     news_.next_deadline()});
+                     news_.next_deadline(), expiries_.next_deadline(), pulls_.next_deadline(now)});
 }
 
 }  // namespace memberlist::tables

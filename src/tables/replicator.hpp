@@ -5,6 +5,7 @@
 // one on_ping_over(). Not thread-safe.
 #pragma once
 
+#include "tables/expiries.hpp"
 #include "tables/inquiries.hpp"
 #include "tables/news.hpp"
 #include "tables/syncs.hpp"
@@ -18,8 +19,9 @@ public:
     Replicator& operator=(const Replicator&) = delete;
 
     // --- what the application wants ---
-    // Without a value, erases the key. See Table::set().
-    Result<void> write(std::string_view key, std::optional<std::string_view> value);
+    // Without a value, erases the key. With an `end`, the entry is erased then. See Table::set().
+    Result<void> write(std::string_view key, std::optional<std::string_view> value,
+                       std::optional<TimePoint> end = {});
     const std::shared_ptr<const View>& view() { return replicas_.view(); }
     Syncs& syncs() { return syncs_; }
 
@@ -61,10 +63,12 @@ private:
     void on_pull_over(TimePoint now, const Reply& reply);
     bool take_pulled(TimePoint now, const Reply& reply, const Section& section, const Pulls::Wish& wish);
     void on_refused(const Reply& reply, std::uint64_t run);
+    void erase_expired(TimePoint now);
     void send_compares(TimePoint now);
 
     Context context_;
     Replicas replicas_{context_};
+    Expiries expiries_;
     Partners partners_{context_};
     Pulls pulls_{context_, replicas_};
     News news_{context_, replicas_, partners_};

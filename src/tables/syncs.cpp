@@ -148,13 +148,18 @@ std::string Syncs::obstacle(TimePoint now, const Sync& sync) const {
 }
 
 // A member that has crashed holds a sync up until it is declared failed, which is worth no warning.
-// While the node joins, its seeds have a warning of their own.
+// While the node joins, its seeds have a warning of their own. A slow link is no obstacle while
+// maps keep arriving.
 std::optional<std::string> Syncs::lasting_obstacle(TimePoint now) const {
-    constexpr int timeouts_max = 10;
-    if (const auto own = syncs_.find(the_table);
-        own != syncs_.end() && !std::holds_alternative<AwaitingJoin>(own->second.stage) &&
-        now - own->second.first_poll >= timeouts_max * context_.timing.answer_timeout)
-        return obstacle(now, own->second);
+    const Duration wait_max = 10 * context_.timing.answer_timeout;
+    if (const auto own = syncs_.find(the_table); own != syncs_.end()) {
+        const Sync& sync = own->second;
+        TimePoint since = sync.first_poll;
+        if (std::holds_alternative<Pulling>(sync.stage))
+            since = std::max(since, pulls_.last_progress().value_or(since));
+        if (!std::holds_alternative<AwaitingJoin>(sync.stage) && now - since >= wait_max)
+            return obstacle(now, sync);
+    }
     if (pulls_.keeps_failing()) return entries_missing_from(pulls_.sources());
     return std::nullopt;
 }

@@ -1,9 +1,10 @@
 // tables_cluster FIRST LAST: for each of these seeds, lets five nodes write to a table through
 // loss, pauses, restarts with the clock set back, leaves, and partitions longer than the retention.
-// Some runs open the table late or never. These rules must hold:
+// Links may be slow, and some runs open the table late or never. These rules must hold:
 //
 // - What a node shows of a member is what that member had at some moment, and never an earlier
 //   moment than before. So no erased key returns, and no value goes back.
+// - An entry ends when its latest time to live does, and no other entry ends by itself.
 // - A watcher's changes add up to the snapshot.
 // - A sync that succeeds, even right after a start through Config::seeds, has all that reachable
 //   holders had published at its call. Trial::is_reachable() says who they are.
@@ -56,6 +57,7 @@ struct Run {
     enum State : std::uint8_t { down, up, paused } state = up;
     bool is_open = false;
     Entries own{};
+    std::multimap<TimePoint, std::string> ends{};  // of those with a time to live
     ByMember watched{};
     std::map<std::string, std::ptrdiff_t> moments{};  // the latest seen of each member
     bool is_check_due = false;
@@ -86,7 +88,7 @@ public:
         for (int round = 0; round < 60; ++round) {
             if (rng_.below(3) == 0) disturb(rng_.below(places_.size()));
             forgive_unreachable();
-            write_some(rng_.below(places_.size()));
+            write_some(rng_.below(places_.size()), Lifetimes::mixed);
             if (rng_.below(3) == 0) begin_sync(*places_.at(rng_.below(places_.size())));
             network_.run_for(rng_.below(20) == 0 ? 25s
                                                  : rng_.below(rng_.below(4) == 0 ? Duration(2s) : 60ms));
@@ -95,11 +97,13 @@ public:
         engine().world().network().profile() = {};
         for (std::size_t i = 0; i < places_.size(); ++i) recover(i);
         network_.run_for(45s);
+        note_expiries();
         for (int wait = 0; wait < 40 && !has_converged(); ++wait) network_.run_for(10s);
         expect(has_converged(), "the replicas do not converge");
         check_sync();
         for (Run& run : runs_) run.node.shutdown();
         totals["writes"] += writes_;
+        totals["expiries"] += expiries_;
         totals["checks"] += checks_;
         totals["writers covered by syncs"] += covered_;
         totals["writers covered by syncs at a start"] += covered_at_start_;
@@ -108,6 +112,8 @@ public:
     }
 
 private:
+    enum class Lifetimes : std::uint8_t { endless, mixed };
+
     void expect(bool holds, const char* otherwise) {
         if (!holds) broken_.emplace_back(otherwise);
     }
@@ -116,7 +122,19 @@ private:
     }
     sim::HostId host_of(const Run& run) { return engine().world().find(run.node.bound_address()); }
 
+    // Brings our own account of each writer up to the present.
+    void note_expiries() {
+        for (Run* const run : places_) {
+            while (run != nullptr && !run->ends.empty() && run->ends.begin()->first <= engine().now()) {
+                run->own.erase(run->ends.extract(run->ends.begin()).mapped());
+                histories_[run->name].push_back(hash_of(run->own));
+                ++expiries_;
+            }
+        }
+    }
+
     void start(std::size_t place) {
+        note_expiries();
         Config config = config_of(place);
         config.advertise = *SocketAddress::parse("10.1.0." + std::to_string(place + 1) + ":7946");
         config.seeds = {"n0", "n1", "n2", "n3", "n4"};
@@ -156,6 +174,7 @@ private:
 
     void begin_sync(Run& reader, bool is_at_start = false) {
         if (reader.state != Run::up || !reader.is_open) return;
+        note_expiries();
         const auto sync = syncs_.insert(syncs_.end(), {.reader = &reader, .is_at_start = is_at_start});
         for (Run* const writer : places_) {
             // One that has not caught up may still be making itself known.
@@ -173,6 +192,7 @@ private:
 
     void check_debts(const OpenSync& sync) {
         forgive_unreachable();
+        note_expiries();
         ByMember shown = by_member(sync.reader->table().snapshot());
         for (const auto& [writer, moment] : sync.debts) {
             const std::vector<std::size_t>& history = histories_[writer->name];
@@ -199,6 +219,7 @@ private:
     void check(Run& run) {
         run.is_check_due = false;
         ++checks_;
+        note_expiries();
         for (const auto& [member, entries] : run.watched) {
             const std::vector<std::size_t>& history = histories_[member];
             const auto moment =
@@ -208,32 +229,44 @@ private:
         }
     }
 
-    void write_some(std::size_t place) {
+    void write_some(std::size_t place, Lifetimes lifetimes) {
         Run& run = *places_.at(place);
         if (run.state == Run::up && !run.is_open && rng_.below(6) == 0) open(run);
         if (run.state != Run::up || !run.is_open) return;
-        constexpr std::array<std::size_t, 6> sizes{8, 8, 8, 40, 300, 2'500};
-        for (std::uint64_t left = 1 + rng_.below(rng_.below(8) == 0 ? 80 : 4); left > 0; --left) {
-            // The tombstones of long keys are collected soon.
-            const std::uint64_t number = rng_.below(20);
-            const std::string key = std::to_string(number) + std::string(number % 2 * 1'000, 'k');
-            const bool erases = rng_.below(2) == 0;
-            std::string value = std::to_string(++writes_);
-            value.resize(sizes.at(rng_.below(sizes.size())), ' ');
-            run.own[key] = value;
-            if (erases) run.own.erase(key);
-            histories_[name_of(place)].push_back(hash_of(run.own));
-            expect((erases ? run.table().erase(key) : run.table().set(key, value)).has_value(),
-                   "a write failed");
-        }
+        note_expiries();
+        std::ignore = run.table().erase("unused");  // gives a turn to a run that has just resumed
+        expect(run.own == by_member(run.table().snapshot())[run.name],
+               "an entry ended too early or too late");
+        for (std::uint64_t left = 1 + rng_.below(rng_.below(8) == 0 ? 80 : 4); left > 0; --left)
+            expect(write_one(run, lifetimes).has_value(), "a write failed");
         expect(run.watched == by_member(run.table().snapshot()), "the changes do not add up to the snapshot");
+    }
+
+    Result<void> write_one(Run& run, Lifetimes lifetimes) {
+        constexpr std::array<std::size_t, 6> sizes{8, 8, 8, 40, 300, 2'500};
+        // The tombstones of long keys are collected soon.
+        const std::uint64_t number = rng_.below(20);
+        const std::string key = std::to_string(number) + std::string(number % 2 * 1'000, 'k');
+        const bool erases = rng_.below(2) == 0;
+        std::string value = std::to_string(++writes_);
+        value.resize(sizes.at(rng_.below(sizes.size())), ' ');
+        if (run.own.contains(key) && rng_.below(4) == 0) value = run.own[key];  // a renewal
+        run.own[key] = value;
+        if (erases) run.own.erase(key);
+        std::erase_if(run.ends, [&](const auto& end) { return end.second == key; });
+        histories_[run.name].push_back(hash_of(run.own));
+        if (erases) return run.table().erase(key);
+        if (lifetimes == Lifetimes::endless || rng_.below(3) > 0) return run.table().set(key, value);
+        const Duration ttl = 1ms + rng_.below(rng_.below(2) == 0 ? Duration(1s) : 30s);
+        run.ends.emplace(engine().now() + ttl, key);
+        return run.table().set_with_ttl(key, value, ttl);
     }
 
     void disturb(std::size_t place) {
         Run& run = *places_.at(place);
         if (run.state != Run::up) return recover(place);
         const auto ppm = [&](std::uint64_t most) { return static_cast<std::uint32_t>(rng_.below(most)); };
-        switch (rng_.below(7)) {
+        switch (rng_.below(8)) {
             case 0: run.state = Run::paused; return engine().world().pause(host_of(run));
             case 1:
                 run.state = Run::down;
@@ -250,6 +283,10 @@ private:
             case 5:
                 return engine().world().network().block_link(
                     host_of(run), host_of(*places_.at(rng_.below(places_.size()))), true);
+            case 6:
+                engine().world().network().profile().stream_bytes_per_second = 20'000 + rng_.below(200'000);
+                engine().world().network().profile().is_limited_at_receiver = true;
+                return;
             default:
                 engine().world().network().profile() = {.jitter = 5ms,
                                                         .loss_ppm = ppm(500'000),
@@ -284,7 +321,7 @@ private:
     void check_sync() {
         for (Run* const reader : places_) {
             const std::size_t writer = rng_.below(places_.size());
-            if (places_.at(writer)->is_open) write_some(writer);
+            if (places_.at(writer)->is_open) write_some(writer, Lifetimes::endless);
             if (!reader->is_open) open(*reader);
             expect(reader->table().sync(5s).has_value(), "a sync failed without faults");
             expect(by_member(reader->table().snapshot()) == written(), "a sync missed a write");
@@ -296,6 +333,7 @@ private:
     std::map<std::string, std::vector<std::size_t>> histories_;  // by member, across its runs
     std::vector<std::string> broken_;
     std::uint64_t writes_ = 0;
+    std::uint64_t expiries_ = 0;
     std::uint64_t checks_ = 0;
     std::uint64_t covered_ = 0;
     std::uint64_t covered_at_start_ = 0;
@@ -315,7 +353,8 @@ bool passes_seeds(std::uint64_t first, std::uint64_t last) {
     }
     for (const auto& [what, count] : totals) std::cout << count << ' ' << what << ", ";
     std::cout << failed << " seeds failed\n";
-    return failed == 0 && totals["checks"] > 0 && totals["writers covered by syncs"] > 0;
+    return failed == 0 && totals["checks"] > 0 && totals["expiries"] > 0 &&
+           totals["writers covered by syncs"] > 0;
 }
 
 // All open the table at the same moment, so none finds a holder that knows the others.

@@ -81,7 +81,8 @@ std::optional<Duration> Network::queueing_delay(TimePoint now, const Pair& pair,
 TimePoint Network::charge_piece(TimePoint now, HostId from, HostId to, std::size_t bytes) {
     const std::uint64_t rate = profile(from, to).stream_bytes_per_second;
     if (rate == 0) return now;
-    TimePoint& free_at = links_[{from, to}].free_for_streams_at;
+    const HostId sender = profile(from, to).is_limited_at_receiver ? to : from;
+    TimePoint& free_at = links_[{sender, to}].free_for_streams_at;
     free_at = std::max(free_at, now) + sending_time(bytes, rate);
     return free_at;
 }

@@ -43,6 +43,8 @@ struct LinkProfile {
     /// Shared by all streams; 0 for no limit. Packets do not wait behind them, as with fair
     /// queuing.
     std::uint64_t stream_bytes_per_second = 0;
+    /// That limit holds for all senders to a host together, as behind one slow line.
+    bool is_limited_at_receiver = false;
 };
 
 struct NetworkCounters {

@@ -283,5 +283,70 @@ TEST_CASE("the entries of a failed member are freed after the retention, and not
     CHECK(map.expired());
 }
 
+TEST_CASE("entries that expire together are erased over several turns") {
+    Bench bench;
+    for (int i = 0; i < 200; ++i) REQUIRE(bench.node.write(std::to_string(i), "v", bench.now));
+    int turns = 0;
+    for (; turns < 200 && bench.node.next_deadline(bench.now) <= bench.now; ++turns)
+        bench.node.advance(bench.now);
+    CHECK(turns > 1);
+    CHECK(bench.node.view()->entries() == 0);
+}
+
+TEST_CASE("news is repeated, except while steady writes fill more than a packet") {
+    Bench bench;
+    std::uint64_t version = 0;
+    const auto hear = [&](const char* writer) {
+        bench.add(writer);
+        bench.node.on_news(bench.now, writer,
+                           message_of(Message::news, writer, Section::snapshot, ++version));
+    };
+    const auto next_round = [&] {
+        std::string writers;
+        for (const Send& send : bench.node.advance(bench.now += 50ms).sends) {
+            if (send.kind != Send::news || send.member != "a") continue;
+            const Message news = decode_message(send.payload).value();
+            for (const Section& section : news.sections) writers += section.writer;
+        }
+        return writers;
+    };
+    for (int spell = 0; spell < 2; ++spell) {
+        hear("a");
+        CHECK(next_round() == "a");
+        for (int round = 0; round < 25; ++round) {
+            const char* const writer = round % 2 == 0 ? "b" : "a";
+            hear(writer);
+            CHECK(next_round() == (round < 20 ? "ab" : writer));
+        }
+        hear("a");
+        hear("b");
+        for (const char* const writers : {"ab", "ab", ""}) CHECK(next_round() == writers);
+    }
+    for (int round = 0; round < 25; ++round) {
+        hear("a");
+        next_round();
+        REQUIRE(bench.node.write("small", std::to_string(round)));
+        CHECK(next_round() == "usa");
+    }
+}
+
+TEST_CASE("a sync has what a returned member wrote while its confirmation was under way") {
+    Bench bench;
+    Member& member = bench.add("a");
+    member.answers(message_of(Message::settled_answer, "a"));
+    REQUIRE(bench.sync(1s));
+    bench.node.on_gone(bench.now, "a");
+    bench.node.on_joined(bench.now, "a");
+    member.reply = [&, pulls = 0](const Send& send) mutable {
+        const bool is_pull = send.payload.front() == Message::pull;
+        const bool is_confirmation = is_pull && pulls++ == 0;
+        member.round_trip = is_confirmation ? 100ms : 2ms;
+        return message_of(Message::settled_answer, "a", is_pull ? Section::snapshot : Section::head,
+                          is_confirmation ? 1 : 2);
+    };
+    REQUIRE(bench.sync(1s));
+    CHECK(bench.node.view()->maps.at(0)->head().version == 2);
+}
+
 }  // namespace
 }  // namespace memberlist::tables

@@ -128,6 +128,96 @@ TEST_CASE("the traffic of a table at rest does not depend on its entries", "[tab
     CHECK(bytes_with(10'000) == Approx(bytes_with(1)).epsilon(0.05));
 }
 
+TEST_CASE("an entry ends with its latest time to live, and a refused call changes nothing", "[tables]") {
+    Holders all(2);
+    all.open_all();
+    Table table = all.table(0);
+    REQUIRE(table.set_with_ttl("web", "a", 10s));
+    all.network.run_for(7s);
+    Duration left = 3s;
+    SECTION("a renewal") {
+        left = GENERATE(Duration(1s), Duration(20s));
+        REQUIRE(table.set_with_ttl("web", "a", left));
+    }
+    SECTION("a bad duration") {
+        for (const Duration ttl :
+             {Duration(), Duration(-1s), Duration(999us), Duration(8'761h), Duration::max()})
+            CHECK(table.set_with_ttl("web", "b", ttl).error().code == Errc::invalid_argument);
+    }
+    SECTION("a value beyond the limit") {
+        CHECK_FALSE(table.set_with_ttl("web", std::string(70'000, 'b'), 1h));
+        CHECK_FALSE(table.set("web", std::string(70'000, 'b')));
+    }
+    all.network.run_for(left - 1ms);
+    CHECK(all.table(1).snapshot().find("n0", "web") == "a");
+    all.network.run_for(2ms);
+    CHECK(table.snapshot().size() == 0);
+    CHECK(all.all_get(0, 60ms));
+}
+
+TEST_CASE("set() takes the time to live from an entry", "[tables]") {
+    Holders all(1);
+    REQUIRE(all.table(0).set_with_ttl("web", "a", 1ms));
+    REQUIRE(all.table(0).set("web", "a"));
+    all.network.run_for(1min);
+    CHECK(all.table(0).snapshot().size() == 1);
+}
+
+TEST_CASE("renewals of 10,000 entries add no traffic, and all end without them", "[tables]") {
+    const auto bytes_if = [](bool renews) {
+        std::size_t bytes = 0;
+        Holders all(3);
+        all.fill(0, 10'000, 1);
+        all.open_all();
+        all.network.run_for(1min);
+        all.network.on_packet([&](const testing::Packet& packet) { bytes += packet.bytes.size(); });
+        Table table = all.table(0);
+        for (int round = 0; round < 3; ++round) {
+            for (int i = 0; renews && i < 10'000; ++i) table.set_with_ttl(std::to_string(i), "v", 6s).value();
+            all.network.run_for(5s);
+        }
+        const std::size_t until_now = bytes;
+        CHECK(all.all_get(renews ? 0 : 10'000, 2s));
+        return until_now;
+    };
+    CHECK(bytes_if(true) == bytes_if(false));
+}
+
+TEST_CASE("a newcomer behind a slow link fetches each map once, and does not warn", "[tables]") {
+    constexpr std::size_t members = 12;
+    constexpr std::size_t map_bytes = 540'000;
+    const std::size_t bytes_per_second = GENERATE(1'250'000U, 250'000U);
+    std::size_t warnings = 0;
+    Holders all(0);
+    const auto start = [&] {
+        Config config = named("n" + std::to_string(all.nodes.size()));
+        config.compression = CompressionMethod::none;
+        config.log_level = LogLevel::warn;
+        config.log = [&](const LogRecord&) { ++warnings; };
+        all.nodes.push_back(all.network.create(config).value());
+        if (all.nodes.size() > 1) REQUIRE(all.nodes.back().join({"n0"}));
+    };
+    for (std::size_t i = 0; i < members; ++i) start();
+    auto& engine = dynamic_cast<testing::VirtualEngine&>(api::RunningNode::of(all.nodes[0]).engine());
+    sim::LinkProfile& links = engine.world().network().profile();
+    links.piece_max = 64'000;
+    for (std::size_t i = 0; i < members; ++i) all.fill(i, 10, map_bytes / 10);
+    REQUIRE(all.all_get(10 * members, 1min));
+    links.stream_bytes_per_second = bytes_per_second;
+    links.is_limited_at_receiver = true;
+    start();
+    warnings = 0;
+    const std::size_t tenths_of_seconds = 13 * members * map_bytes / bytes_per_second;
+    for (std::size_t i = 0; i < tenths_of_seconds && !all.table(members).is_caught_up(); ++i) {
+        REQUIRE(all.table(i % members).set("load", std::to_string(i)));
+        all.network.run_for(100ms);
+    }
+    CHECK(all.table(members).is_caught_up());
+    CHECK(all.table(members).snapshot().entries("9").size() == members);
+    CHECK(all.nodes.back().stats().tables.at(0).failed_pulls == 0);
+    CHECK(warnings == 0);
+}
+
 TEST_CASE("a failed member's entries are hidden, and return with it", "[tables]") {
     Holders all(3);
     all.fill(2, 5);

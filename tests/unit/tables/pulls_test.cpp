@@ -1,0 +1,84 @@
+// How Pulls shares our link among large maps.
+#include "tables/pulls.hpp"
+
+#include <utility>
+
+#include "support/catch.hpp"
+
+namespace memberlist::tables::pulls_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Reader {
+    void wish(const std::string& writer, std::size_t map_bytes) {
+        pulls.add(now, writer,
+                  {.source = writer,
+                   .run = 7,
+                   .version = 1,
+                   .ticket = ++context.last_ticket,
+                   .map_bytes = map_bytes});
+    }
+    // The names of the members that are asked now, joined.
+    std::string asked() {
+        pulls.send_due(now);
+        sends = std::exchange(context.out.sends, {});
+        std::string names;
+        for (const Outputs::Send& send : sends) names += send.member;
+        return names;
+    }
+
+    TimePoint now{1h};
+    Context context{"us", {}, {50ms, 1s, 1'500ms, 30s}, 1'000, Rng(1)};
+    Replicas replicas{context};
+    Pulls pulls{context, replicas};
+    std::vector<Outputs::Send> sends;
+};
+
+TEST_CASE("large maps are pulled a megabyte at a time, the oldest wish first") {
+    Reader reader;
+    for (const char* writer : {"d", "c", "b", "a"}) reader.wish(writer, 600'000);
+    REQUIRE(reader.asked() == "cd");
+    REQUIRE(reader.asked().empty());
+    SECTION("a small one does not wait, and is given up as soon as ever") {
+        reader.wish("small", 1'000);
+        REQUIRE(reader.asked() == "small");
+        CHECK(reader.sends.front().timeout < 2s);
+    }
+    SECTION("an answer makes room, and is progress") {
+        reader.pulls.finish(reader.now, "d", {});
+        CHECK(reader.asked() == "b");
+        CHECK(reader.pulls.last_progress() == reader.now);
+    }
+    SECTION("a failure makes room, and is none") {
+        reader.pulls.finish(reader.now, "d", Errc::timed_out);
+        CHECK(reader.asked() == "b");
+        CHECK_FALSE(reader.pulls.last_progress());
+    }
+    SECTION("pulls that stall make room, and the next ones allow for their bytes") {
+        REQUIRE(reader.pulls.next_deadline(reader.now) == reader.now + 2'700ms);
+        reader.now += 2'700ms;
+        REQUIRE(reader.asked() == "ab");
+        CHECK(reader.sends.front().timeout > 38s);
+        reader.wish("e", 600'000);
+        CHECK(reader.pulls.next_deadline(reader.now) == reader.now + 2'700ms + 9'600ms);
+    }
+}
+
+TEST_CASE("a change counts with its likely size, not with that of its map") {
+    Reader reader;
+    for (int key = 100; key < 200; ++key)
+        REQUIRE(reader.replicas.write(std::to_string(key), std::string(83, 'v')));
+    const std::uint64_t run = reader.replicas.position("us").run;
+    const auto missing = [&](std::uint64_t of_run, std::uint64_t version, std::size_t map_bytes) {
+        return reader.replicas.missing_bytes(
+            {.writer = "us", .run = of_run, .version = version, .map_bytes = map_bytes});
+    };
+    CHECK(missing(run, 102, 10'000) == 200);
+    CHECK(missing(run, 101, 60'000) == 50'000);
+    CHECK(missing(run, UINT64_MAX, 10'000) == 10'000);
+    CHECK(missing(run + 1, 101, 10'000) == 10'000);
+}
+
+}  // namespace
+}  // namespace memberlist::tables::pulls_test
