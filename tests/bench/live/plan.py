@@ -28,6 +28,7 @@ class Plan:
     steps_runs: int = 3
     steps_members: int = 100_000
     tables: tuple = (20, 10_000, 21, 5)  # nodes, entries, changes, newcomers
+    steady_writes: tuple = (50, 15)  # nodes, seconds at each rate
     push_pull_seconds: float = 30
     detection: tuple = (5, 100, 11)  # nodes of a small and a large cluster, kills per median
     detection_idle_seconds: float = 6  # after clusters have started
@@ -40,7 +41,8 @@ class Plan:
 QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=((3, 0.3),), changing=3, changes=1, pause=0.2,
              changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
              table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5, tables=(3, 100, 1, 1), push_pull_seconds=0.3,
-             detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1, lost_hosts=(3, 4, 1))
+             detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1, lost_hosts=(3, 4, 1),
+             steady_writes=(3, 1))
 
 
 @dataclasses.dataclass(frozen=True)

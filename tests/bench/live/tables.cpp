@@ -2,8 +2,9 @@
 //
 //   live_tables --name NAME --bind HOST:PORT [--join HOST:PORT] --report-from ENTRIES
 //
-// It ignores other flags. Each line `KEY VALUE` on its standard input sets a new entry. Once the
-// table has ENTRIES, it prints the count and the time for each entry. It ends with its input.
+// It ignores other flags. Each line `KEY VALUE` on its standard input sets an entry. Once the
+// table has ENTRIES, it prints the count and the time for each entry. It also prints each value of
+// the key `timed`. It ends with its input.
 #include <chrono>
 #include <cstdlib>
 #include <iostream>
@@ -48,9 +49,11 @@ int main(int argc, char** argv) {
     std::size_t entries = 0;
     const auto watch = table.watch([&](const TableChange& change) {
         entries = change.value ? entries + 1 : entries - 1;
-        if (entries < report_from) return;
+        if (entries < report_from && change.key != "timed") return;
         const auto unix_us = std::chrono::system_clock::now().time_since_epoch() / 1us;
-        print_object(R"("entries":)" + std::to_string(entries) + R"(,"unix_us":)" + std::to_string(unix_us));
+        const std::string what = change.key == "timed" ? R"("timed":")" + change.value.value_or("") + '"'
+                                                       : R"("entries":)" + std::to_string(entries);
+        print_object(what + R"(,"unix_us":)" + std::to_string(unix_us));
     });
     print_object(R"("event":"listening")");
     if (flags.contains("--join")) {

@@ -17,10 +17,14 @@ def pause(intervals: int) -> None:
     time.sleep((intervals + random.random()) * GOSSIP_SECONDS)
 
 
+def write(node: Node, lines: str) -> None:
+    node.process.stdin.write(lines.encode())
+    node.process.stdin.flush()
+
+
 def set_entries(node: Node, numbers: Iterable[int]) -> None:
     lines = (f"service-{number:05} {random.Random(number).randbytes(16).hex()}\n" for number in numbers)
-    node.process.stdin.write("".join(lines).encode())
-    node.process.stdin.flush()
+    write(node, "".join(lines))
 
 
 def wait_for_entries(nodes: list[Node], entries: int) -> float:
@@ -58,7 +62,57 @@ def measure_cluster(bench: Bench, kind: str, rest_from: float, rest_seconds: flo
             since = time.time()
             newcomer_ms.append(1000 * (wait_for_entries([cluster.start()], entries) - since))
             pause(1)
-    return {"tables": {"change": figure("ms", change_ms), "newcomer": figure("ms", newcomer_ms), "bytes": figure("B", [rate])}}
+    quiet = {"change": figure("ms", change_ms), "newcomer": figure("ms", newcomer_ms), "bytes": figure("B", [rate])}
+    return {"tables": quiet | measure_steady_writes(bench, kind)}
+
+
+def write_numbered(node: Node, key: str, number: int) -> None:
+    write(node, f"{key} {number:08}{random.randbytes(12).hex()}\n")
+
+
+def arrivals(node: Node) -> dict[int, float]:
+    """Returns the Unix time at which the node saw each number of the key `timed`. It may have skipped some."""
+    node.check_running()
+    found = re.findall(rb'"timed":"(\d{8})\w*","unix_us":(\d+)}', node.events.read_bytes())
+    return {int(number): int(unix_us) / 1e6 for number, unix_us in found}
+
+
+def wait_for_number(nodes: list[Node], number: int) -> None:
+    wait_until(f"all nodes have write {number}", lambda: all(number in arrivals(node) for node in nodes), 30)
+
+
+def write_steadily(nodes: list[Node], numbers: range, per_second: int) -> dict[int, float]:
+    """Lets each node write each number, in random order. Returns the Unix times of the first node's writes."""
+    written = {}
+    due = time.monotonic()
+    for number in numbers:
+        for node in random.sample(nodes, len(nodes)):
+            due += 1 / per_second / len(nodes)
+            time.sleep(max(0, due - time.monotonic()))
+            if node is nodes[0]:
+                written[number] = time.time()
+            write_numbered(node, "timed" if node is nodes[0] else "load", number)
+    return written
+
+
+def measure_steady_writes(bench: Bench, kind: str) -> dict[str, dict]:
+    size, seconds = bench.plan.steady_writes
+    figures = {}
+    with Cluster(bench, kind, stdin=subprocess.PIPE, arguments=["--report-from", str(10**9)]) as cluster:
+        nodes = cluster.grow(size)
+        last = max(write_steadily(nodes, range(1 + seconds // 3), 1))  # until the joins are over
+        wait_for_number(nodes, last)
+        for per_second in (1, 10):
+            before, began = kernel.sent_bytes(), time.monotonic()
+            written = write_steadily(nodes, range(last + 1, last + 1 + seconds * per_second), per_second)
+            figures[f"bytes at {per_second}"] = figure("B", [(kernel.sent_bytes() - before) / size / (time.monotonic() - began)])
+            last = max(written)
+            wait_for_number(nodes, last)
+            seen = [arrivals(node) for node in nodes]
+            delays = [max(min(at for later, at in times.items() if later >= number) for times in seen) - since
+                      for number, since in written.items()]
+            figures[f"change at {per_second}"] = figure("ms", [1000 * delay for delay in delays])
+    return figures
 
 
 def measure_tables(bench: Bench) -> dict[str, dict]:

@@ -135,7 +135,9 @@ TABLES = """\
 `scripts/bench --live --only tables` runs 20 nodes with a table, and then 20 of the Rust crate [chitchat](../interop/README.md#rust-peers).
 Both have a gossip interval of 200 ms and no encryption. Chitchat spreads changes only at that interval; tables also send them in between.
 Each node writes 500 entries, with keys of 13 bytes and values of 32 random hexadecimal digits. The times are medians of 21 changes and of
-five newcomers, which stay in the cluster. Bytes count all IP packets, including probes and push/pulls. Measured on: {machine}.
+five newcomers, which stay in the cluster. Bytes count all IP packets, including probes and push/pulls. For steady writes, each of
+50 nodes overwrites one entry for 15 seconds; the time is the median until all nodes have one node's write, or a later one.
+Measured on: {machine}.
 
 {table}
 """
@@ -143,6 +145,10 @@ TABLES_LINES = (
     ("until a change has reached all nodes", "tables/change"),
     ("from a newcomer's start until it has 10,000 entries", "tables/newcomer"),
     ("bytes per node and second at rest", "tables/bytes"),
+    ("each node writes once a second: until a change has reached all nodes", "tables/change at 1"),
+    ("each node writes once a second: bytes per node and second", "tables/bytes at 1"),
+    ("each node writes ten times a second: until a change has reached all nodes", "tables/change at 10"),
+    ("each node writes ten times a second: bytes per node and second", "tables/bytes at 10"),
 )
 # For each row: its text, its lines, and the column by which the others are divided.
 COMPARISONS = {"detection": (DETECTION, DETECTION_LINES, "Go"), "lost": (LOST, LOST_LINES, "Go"),

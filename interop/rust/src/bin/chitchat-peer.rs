@@ -30,10 +30,12 @@ async fn main() -> Result<()> {
     let handle = spawn_chitchat(config, Vec::new(), &UdpTransport).await?;
     let node = handle.chitchat();
     let count = AtomicUsize::new(0);
-    let _watch = node.lock().await.subscribe_event("", move |_| {
+    let _watch = node.lock().await.subscribe_event("", move |change| {
         let entries = count.fetch_add(1, Ordering::Relaxed) + 1;
-        if entries >= report_from {
-            let unix_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
+        let unix_us = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
+        if change.key == "timed" {
+            println!(r#"{{"timed":"{}","unix_us":{unix_us}}}"#, change.value);
+        } else if entries >= report_from {
             println!(r#"{{"entries":{entries},"unix_us":{unix_us}}}"#);
         }
     });
