@@ -24,6 +24,7 @@ interop_test(loopback "memberlist-agent --serf, as process 1" ${here}/serf/handl
 interop_test(loopback "memberlist-agent, a preStop hook" ${here}/serf/handlers.py ${bin} pre_stop)
 interop_test(loopback "memberlist-agent --serf, what handlers inherit" ${here}/serf/handlers.py ${bin} inheritance)
 interop_test(loopback "memberlist-agent, readiness and tables" ${here}/agent_readiness.py ${bin})
+interop_test(loopback "memberlist-agent, the options of tables" ${here}/programs/table_options.py ${bin})
 interop_test(loopback "hosts of a service as seeds" ${here}/service_seed.sh ${bin})
 interop_test(loopback "the address on the default route is advertised" ${here}/default_route.sh ${bin})
 interop_test(loopback "0.0.0.0 includes IPv6 if the node advertises it" ${here}/ipv6_wildcard.sh ${bin})

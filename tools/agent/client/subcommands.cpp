@@ -1,5 +1,6 @@
 #include "agent/client/subcommands.hpp"
 
+#include <algorithm>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -31,12 +32,18 @@ struct Typed {
 // takes more. A further one, which never gets a value, keeps it there.
 void continue_list_after_dashes(CLI::App& command) { command.add_option("more")->group(""); }
 
+// The field `value_base64` of JSON is the option --value-base64.
+std::string option_for_field(std::string field) {
+    std::replace(field.begin(), field.end(), '_', '-');
+    return "--" + field;
+}
+
 // `needs`: what the help says. `is_for_json`: whether the value has to be UTF-8.
 void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool is_for_json, Json& given) {
     const std::string name(argument.name);
     const std::string help = help_with(needs, argument.help);
     if (argument.form == Arg::flag) {
-        command.add_flag("--" + name, help)->each([&given, name](const std::string& text) {
+        command.add_flag(option_for_field(name), help)->each([&given, name](const std::string& text) {
             bool is_set = false;
             if (!CLI::detail::lexical_cast(text, is_set)) throw CLI::ValidationError("must be true or false");
             given[name] = is_set;
@@ -44,7 +51,7 @@ void add_argument(CLI::App& command, const Argument& argument, Needs needs, bool
         return;
     }
     const bool is_option = argument.form == Arg::option || argument.form == Arg::options;
-    CLI::Option* const option = command.add_option(is_option ? "--" + name : name, help);
+    CLI::Option* const option = command.add_option(is_option ? option_for_field(name) : name, help);
     option->type_name(is_option ? std::string(argument.value) : "")->required(argument.is_required());
     if (argument.form == Arg::several) {
         option->expected(1, -1)->allow_extra_args();

@@ -1,9 +1,10 @@
 // The commands that write, read and follow tables.
-#include <atomic>
-
 #include "agent/commands/command_table.hpp"
+#include "agent/commands/table_follower.hpp"
+#include "agent/commands/table_overview.hpp"
 #include "agent/node/agent_tables.hpp"
 #include "memberlist/encoding.hpp"
+#include "text/text_codec.hpp"
 
 namespace memberlist::agent {
 
@@ -16,41 +17,6 @@ Result<AgentTables::Lease> open_table(Controlled& node, const Json& arguments) {
     return node.tables->open(node.list, text_in(arguments, "table"));
 }
 
-// JSON cannot hold bytes that are not UTF-8.
-void add_bytes(Json& object, const std::string& field, const std::string& bytes) {
-    object[field] = bytes;
-    if (render_text(bytes, bytes.size(), TextForm::utf8) != bytes)
-        object[field + "_base64"] = to_base64(as_bytes(bytes));
-}
-
-Json json_of(const TableChange& change) {
-    Json object{{"member", change.member}, {"key", nullptr}, {"value", nullptr}};
-    add_bytes(object, "key", change.key);
-    if (change.value) add_bytes(object, "value", *change.value);
-    return object;
-}
-
-Result<Json> describe_tables(Controlled& node, const Json& /*arguments*/) {
-    constexpr std::size_t entries_shown = 50;
-    constexpr std::size_t bytes_shown = 200;
-    Json tables = Json::array();
-    for (const auto& [name, table] : node.tables != nullptr ? node.tables->all() : AgentTables::Tables()) {
-        const TableSnapshot snapshot = table.snapshot();
-        Json first = Json::array();
-        for (const TableEntry& entry : snapshot.entries_with_prefix({}, entries_shown))
-            first.push_back({{"member", entry.member},
-                             {"key", render_text(entry.key, bytes_shown, TextForm::utf8)},
-                             {"value", render_text(entry.value, bytes_shown, TextForm::utf8)}});
-        tables.push_back({{"name", name},
-                          {"entries", snapshot.size()},
-                          {"bytes", snapshot.stored_bytes()},
-                          {"omitted_members", snapshot.omitted_members().size()},
-                          {"caught_up", table.is_caught_up()},
-                          {"first_entries", std::move(first)}});
-    }
-    return Json{{"tables", std::move(tables)}};
-}
-
 std::vector<std::string> print_tables(const Json& answer) {
     Json brief = answer;
     for (Json& table : brief.at("tables")) {
@@ -60,17 +26,54 @@ std::vector<std::string> print_tables(const Json& answer) {
     return answer_lines(brief);
 }
 
-Result<Json> write_entry(Controlled& node, const Json& arguments) {
-    auto table = open_table(node, arguments);
+Result<std::string> entry_value_in(const Json& arguments) {
+    if (!arguments.contains("value_base64")) {
+        if (!arguments.contains("value")) return Error{Errc::invalid_argument, "argument 'value' is missing"};
+        return text_in(arguments, "value");
+    }
+    if (arguments.contains("value"))
+        return Error{Errc::invalid_argument, "argument 'value_base64' cannot be used together with 'value'"};
+    const auto bytes = parse_base64(text_in(arguments, "value_base64"));
+    if (!bytes)
+        return Error{Errc::invalid_argument,
+                     "argument 'value_base64' must be standard base64, with padding and without white space"};
+    return std::string(as_text(*bytes));
+}
+
+// An empty text is refused: a script's unset variable must not make an entry stay forever.
+Result<std::optional<Duration>> entry_ttl_in(const Json& arguments) {
+    constexpr std::chrono::hours ttl_max{8'760};  // the year that Table::set_with_ttl() allows
+    if (!arguments.contains("ttl")) return std::optional<Duration>();
+    const std::string text = text_in(arguments, "ttl");
+    const auto ttl = tools::parse_duration(text);
+    if (ttl && *ttl <= ttl_max) return std::optional(*ttl);
+    return Error{
+        Errc::invalid_argument,
+        "argument 'ttl' must be a duration from 1ms to 8760h, such as 15s or 1m30s" + tools::but_not(text)};
+}
+
+Result<Json> set_entry(Controlled& node, const Json& arguments) {
+    // These come first, so that a mistake in them opens no table.
+    const auto value = entry_value_in(arguments);
+    if (!value) return value.error();
+    const auto parsed_ttl = entry_ttl_in(arguments);
+    if (!parsed_ttl) return parsed_ttl.error();
+
+    const auto table = open_table(node, arguments);
     if (!table) return table.error();
     const std::string key = text_in(arguments, "key");
-    if (!arguments.contains("value")) return when_done((*table)->erase(key), "erased");
-    const std::string value = text_in(arguments, "value");
-    const Result<void> set = (*table)->set(key, value);
+    const std::optional<Duration> ttl = *parsed_ttl;
+    const Result<void> set = ttl ? (*table)->set_with_ttl(key, *value, *ttl) : (*table)->set(key, *value);
     // Clients retry after `limit_exceeded`, which helps only if other entries can make room.
-    if (!set && set.error().code == Errc::limit_exceeded && !node.tables->can_ever_hold(key, value))
+    if (!set && set.error().code == Errc::limit_exceeded && !node.tables->can_ever_hold(key, *value))
         return Error{Errc::message_too_large, set.error().message()};
     return when_done(set, "set");
+}
+
+Result<Json> erase_entry(Controlled& node, const Json& arguments) {
+    const auto table = open_table(node, arguments);
+    if (!table) return table.error();
+    return when_done((*table)->erase(text_in(arguments, "key")), "erased");
 }
 
 Result<void> prepare_read(Controlled& node, Table& table, const Json& arguments) {
@@ -89,7 +92,7 @@ Result<Json> read_entries(Controlled& node, const Json& arguments) {
     for (TableEntry& entry : arguments.contains("key")
                                  ? snapshot.entries(text_in(arguments, "key"))
                                  : snapshot.entries_with_prefix(text_in(arguments, "prefix")))
-        answer["entries"].push_back(json_of({entry.member, entry.key, std::move(entry.value)}));
+        answer["entries"].push_back(entry_json({entry.member, entry.key, std::move(entry.value)}));
     if (const auto omitted = snapshot.omitted_members(); !omitted.empty())
         answer["warning"] = "the entries of " +
                             render_text(omitted.front(), name_bytes_shown, TextForm::quoted) +
@@ -104,43 +107,14 @@ std::vector<std::string> note_cut_values(const Json& answer) {
     return {};
 }
 
-// It compares snapshots when its client is ready for more, so a slow client loses nothing.
-class TableFollower {
-public:
-    TableFollower(AgentTables::Lease table, std::string key, EventFeed& feed)
-        : table_(std::move(table)), key_(std::move(key)) {
-        watch_ = table_->watch_prefix(key_, [this, &feed](const TableChange&) {
-            if (!has_news_.exchange(true)) feed.wake_followers();
-        });
-    }
-
-    std::string next() {
-        constexpr std::size_t usual_bytes = std::size_t{16} * 1024;
-        if (unsent_.empty() && has_news_.exchange(false)) {
-            const TableSnapshot earlier = std::exchange(seen_, table_->snapshot());
-            for (TableChange& change : seen_.changes_since(earlier)) {
-                if (key_.empty() || change.key == key_) unsent_.push_back(std::move(change));
-            }
-        }
-        std::string text;
-        for (; !unsent_.empty() && text.size() < usual_bytes; unsent_.pop_front())
-            text += "data: " + json_text(json_of(unsent_.front())) + "\n\n";
-        return text;
-    }
-
-private:
-    const AgentTables::Lease table_;
-    const std::string key_;
-    TableSnapshot seen_;
-    std::deque<TableChange> unsent_;
-    std::atomic<bool> has_news_{true};
-    TableWatch watch_;  // last, because its handler uses the others
-};
-
 Result<NextMessages> follow_table(Controlled& node, const Json& arguments) {
+    // Nothing has checked the arguments of a stream.
+    const Json mark = arguments.value("mark", Json(false));
+    if (!mark.is_boolean()) return Error{Errc::invalid_argument, "argument 'mark' must be true or false"};
     const auto table = open_table(node, arguments);
     if (!table) return table.error();
-    const auto follower = std::make_shared<TableFollower>(*table, text_in(arguments, "key"), *node.events);
+    const TableFollower::Options options{.key = text_in(arguments, "key"), .wants_mark = mark.get<bool>()};
+    const auto follower = std::make_shared<TableFollower>(*table, options, *node.events);
     return NextMessages([follower] { return follower->next(); });
 }
 
@@ -149,23 +123,42 @@ constexpr Argument entry_key{"key", Arg::required, "Key, 1 to 1024 bytes"};
 constexpr Argument sync_first{
     "sync", Arg::flag,
     "First fetch all that the other members have (default: only until the table has caught up)"};
+constexpr Argument entry_value{"value", Arg::optional,
+                               "The value, which is required unless it is given in base64"};
+constexpr Argument entry_value_base64{
+    "value_base64", Arg::option, "The value in base64, for bytes that are not text", Needs::agent, "BASE64"};
+constexpr Argument entry_ttl{
+    "ttl", Arg::option,
+    "Erase the entry unless it is set again within this time, such as 15s; 1ms to 8760h (default: keep it)",
+    Needs::agent, "DURATION"};
+constexpr Argument entry_filter{"filter", Arg::option,
+                                "Count the entries that have each of these words in the first 200 bytes of "
+                                "their member, key or value. The JSON answer lists the first 50",
+                                Needs::agent, "WORDS"};
+constexpr Argument mark_existing{"mark", Arg::flag,
+                                 "Once the table has caught up, mark the end of the existing entries with an "
+                                 "object that has the field caught_up"};
 
 }  // namespace
 
 // Reading may open a table, so it needs the same permission as writing.
 std::vector<Command> table_commands() {
     return {
-        {.name = "table", .help = "List the open tables", .run = describe_tables, .print = print_tables},
+        {.name = "table",
+         .help = "List the open tables",
+         .arguments = {entry_filter},
+         .run = describe_tables,
+         .print = print_tables},
         {.name = "table set",
          .help = "Set an entry of this member",
-         .arguments = {table_name, entry_key, {"value", Arg::required, "The value"}},
+         .arguments = {table_name, entry_key, entry_value, entry_value_base64, entry_ttl},
          .changes = true,
-         .run = write_entry},
+         .run = set_entry},
         {.name = "table erase",
          .help = "Erase an entry of this member",
          .arguments = {table_name, entry_key},
          .changes = true,
-         .run = write_entry},
+         .run = erase_entry},
         {.name = "table get",
          .help = "Print each member's entry for a key",
          .arguments = {table_name, entry_key, sync_first},
@@ -181,7 +174,7 @@ std::vector<Command> table_commands() {
         {.name = "table watch",
          .help = "Print the entries, then each change, as JSON lines. The value of an entry that has gone is "
                  "null",
-         .arguments = {table_name, {"key", Arg::optional, "Only this key"}},
+         .arguments = {table_name, {"key", Arg::optional, "Only this key"}, mark_existing},
          .is_private = true,
          .follow = follow_table},
     };

@@ -50,6 +50,15 @@ Result<void> AgentTables::await_catch_up(Table& table, Duration timeout) {
     return table.is_caught_up() ? Result<void>() : synced;
 }
 
+Result<AgentTables::Permit> AgentTables::admit_search() {
+    const bool is_full = searches_.fetch_add(1) >= searches_max;
+    Permit permit(nullptr, [this](void*) { --searches_; });
+    if (is_full)
+        return Error{Errc::limit_exceeded,
+                     std::to_string(searches_max) + " clients already search the tables; try again later"};
+    return permit;
+}
+
 bool AgentTables::can_ever_hold(std::string_view key, std::string_view value) const {
     return value.size() <= limits_.value_bytes &&
            key.size() + value.size() + TableLimits::entry_overhead_bytes <=

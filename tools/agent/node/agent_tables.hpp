@@ -15,10 +15,14 @@ public:
     using Tables = std::map<std::string, Table>;
     // Keeps a table from being closed to make room for another.
     using Lease = std::shared_ptr<Table>;
+    // Counts as a running search for as long as it is held.
+    using Permit = std::shared_ptr<void>;
     // Each costs a request per probe interval.
     static constexpr std::size_t tables_max = 256;
     // More would take the places of the clients of /healthz and /readyz.
     static constexpr int waiting_readers_max = 32;
+    // A search needs no permission, and holds a copy of one table's entries at a time.
+    static constexpr int searches_max = 2;
 
     explicit AgentTables(const TableLimits& limits) : limits_(limits) {}
 
@@ -28,6 +32,8 @@ public:
     // Returns at once if the table is caught up. Errors: `timed_out`, `shutting_down`, and
     // `limit_exceeded` if too many wait.
     Result<void> await_catch_up(Table& table, Duration timeout);
+    // Error: `limit_exceeded`, if too many searches are running.
+    Result<Permit> admit_search();
     // Whether the entry would fit if the table were empty.
     bool can_ever_hold(std::string_view key, std::string_view value) const;
 
@@ -41,6 +47,7 @@ private:
 
     const TableLimits limits_;
     std::atomic<int> waiting_readers_ = 0;
+    std::atomic<int> searches_ = 0;
     std::mutex mutex_;  // guards the members below
     std::map<std::string, Open> tables_;
     std::uint64_t uses_ = 0;

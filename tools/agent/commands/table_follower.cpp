@@ -1,0 +1,69 @@
+#include "agent/commands/table_follower.hpp"
+
+#include <utility>
+
+#include "agent/commands/answer_text.hpp"
+#include "agent/events/event_feed.hpp"
+#include "memberlist/encoding.hpp"
+#include "memberlist/text.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+// JSON cannot hold bytes that are not UTF-8.
+void add_bytes(Json& object, const std::string& field, const std::string& bytes) {
+    object[field] = bytes;
+    if (render_text(bytes, bytes.size(), TextForm::utf8) != bytes)
+        object[field + "_base64"] = to_base64(as_bytes(bytes));
+}
+
+std::string table_event(const Json& data) { return "data: " + json_text(data) + "\n\n"; }
+
+}  // namespace
+
+Json entry_json(const TableChange& change) {
+    Json object{{"member", change.member}, {"key", nullptr}, {"value", nullptr}};
+    add_bytes(object, "key", change.key);
+    if (change.value) add_bytes(object, "value", *change.value);
+    return object;
+}
+
+TableFollower::TableFollower(AgentTables::Lease table, Options options, EventFeed& feed)
+    : table_(std::move(table)),
+      key_(std::move(options.key)),
+      mark_(options.wants_mark ? Mark::awaits_catch_up : Mark::not_owed) {
+    watch_ = table_->watch_prefix(key_, [this, &feed](const TableChange&) {
+        if (!has_news_.exchange(true)) feed.wake_followers();
+    });
+}
+
+std::string TableFollower::next() {
+    constexpr std::size_t usual_bytes = std::size_t{16} * 1024;
+    if (unsent_.empty()) collect_changes();
+    std::string text;
+    for (; !unsent_.empty() && text.size() < usual_bytes; unsent_.pop_front())
+        text += table_event(entry_json(unsent_.front()));
+    if (mark_ == Mark::follows_unsent && unsent_.empty()) {
+        text += table_event({{"caught_up", true}, {"omitted_members", seen_.omitted_members().size()}});
+        mark_ = Mark::not_owed;
+    }
+    return text;
+}
+
+void TableFollower::collect_changes() {
+    // A table catches up without calling its watchers. We notice it all the same, because the
+    // server asks a quiet stream again whenever it checks its clients.
+    if (mark_ == Mark::awaits_catch_up && table_->is_caught_up()) {
+        mark_ = Mark::follows_unsent;
+        // Only a snapshot taken from now on is complete, and our watch may lag behind the table.
+        has_news_ = true;
+    }
+    if (!has_news_.exchange(false)) return;
+    const TableSnapshot earlier = std::exchange(seen_, table_->snapshot());
+    for (TableChange& change : seen_.changes_since(earlier)) {
+        if (key_.empty() || change.key == key_) unsent_.push_back(std::move(change));
+    }
+}
+
+}  // namespace memberlist::agent

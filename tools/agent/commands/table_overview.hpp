@@ -1,0 +1,13 @@
+// The answer of the command `table`, which the status page shows: each open table with its state
+// and its first entries. It needs no permission, so it opens no table, and cuts keys and values.
+#pragma once
+
+#include "agent/commands/commands.hpp"
+
+namespace memberlist::agent {
+
+// With the argument `filter`, the entries are the first that match it.
+// Errors: `invalid_argument`, if it is too long; `limit_exceeded`, if too many clients search.
+Result<Json> describe_tables(Controlled& node, const Json& arguments);
+
+}  // namespace memberlist::agent
