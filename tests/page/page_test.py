@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""page_test.py [--bin BIN] [--images FOLDER] TEST
+"""page_test.py [--bin BIN] [--images FOLDER] [--entries N] TEST
 
 Opens the status page in headless Chromium. BIN holds memberlist-agent and, for a mixed cluster, go-peer. --images
 writes screenshots.
@@ -7,6 +7,7 @@ writes screenshots.
 Tests:
   cluster   a real cluster of C++ and Go nodes; its images are those of the README
   serf      a real cluster of agents with --serf
+  tables    real agents with 12 entries and with many; setting 50,000 takes two minutes
   sizes     3, 300 and 5,000 members of a fake agent; images in both themes, and as on a phone
 """
 import argparse
@@ -21,6 +22,7 @@ import time
 import urllib.parse
 
 import fake_agent
+import tables
 from browser import Browser, find_chromium
 from cluster import LIMIT, Cluster
 
@@ -123,7 +125,6 @@ def text_is_never_markup(browser, cluster):
 
 
 def tables_are_shown_as_text(browser, cluster):
-    assert browser.evaluate("document.querySelector('.tables').hidden")
     subprocess.run([cluster.programs / "memberlist-agent", "table", "set", *[HOSTILE_NAME] * 3,
                     "--http", urllib.parse.urlsplit(cluster.url).netloc], check=True)
     shows(browser, "a table's name, key and value are shown as text",
@@ -190,12 +191,14 @@ def the_page_says_what_it_gets(browser, cluster):
     leads_with(browser, "The agent does not answer", "left")
 
 
-def take_images(browser, folder):
+def take_images(browser, cluster, folder):
     """For the README and docs/agent.md."""
+    tables.register_services([cluster.nodes[f"cpp-{number}"].url() for number in (1, 2, 3)])
+    tables.says(browser, "caught up 12 entries")
     browser.wait_for("the charts have some points",
                      "document.querySelector('.plot path').getAttribute('d')?.split('L').length > 45")
     for theme in ("light", "dark"):
-        browser.show(1280, 860, theme)
+        browser.show(1280, 880, theme)
         browser.screenshot(folder / f"page-{theme}.png")
     browser.show(1440, 900)
 
@@ -206,7 +209,7 @@ def test_cluster(options, browser):
             print("*** NO go-peer: ALL NODES ARE C++ ***")
         for number in (1, 2, 3):
             cluster.start(f"go-{number}", "--meta", "role=db", is_go=True)
-            cluster.start(f"cpp-{number + 1}", "--meta", "role=web")
+            cluster.start(f"cpp-{number + 1}", "--meta", "role=web", "--http", "127.0.0.1:0")
         members_appear(browser, cluster)
         leads_with(browser, "All 7 members are alive", "alive")
         describes_the_agent(browser, options.bin / "memberlist-agent", "no label", "not encrypted")
@@ -215,8 +218,9 @@ def test_cluster(options, browser):
         a_failure_shows_everywhere(browser, cluster)
         leads_with(browser, "1 of 6 members failed", "failed")
         a_phone_shows_what_matters(browser)
+        assert browser.evaluate("document.querySelector('.tables').hidden")
         if options.images:
-            take_images(browser, options.images)
+            take_images(browser, cluster, options.images)
         text_is_never_markup(browser, cluster)
         the_keyboard_suffices(browser)
         tables_are_shown_as_text(browser, cluster)
@@ -313,13 +317,20 @@ def test_sizes(options, browser):
         server.shutdown()
 
 
-TESTS = {"cluster": test_cluster, "serf": test_serf, "sizes": test_sizes}
+def test_tables(options, browser):
+    # No member fails, however long it is paused.
+    with Cluster(options.bin, random_network(), "--suspicion-mult", "100") as cluster:
+        tables.check(browser, cluster, options.entries, options.images)
+
+
+TESTS = {"cluster": test_cluster, "serf": test_serf, "sizes": test_sizes, "tables": test_tables}
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, default="build/dev/bin")
     parser.add_argument("--images", type=pathlib.Path)
+    parser.add_argument("--entries", type=int, default=1000, help="of the large table; at least 1000")
     parser.add_argument("test", choices=TESTS)
     options = parser.parse_args()
     program = find_chromium()

@@ -11,7 +11,7 @@ import {MembersTable} from "./members_table.js";
 import {Roster} from "./roster.js";
 import {StateFilter} from "./state_filter.js";
 import {agentFacts, clusterState} from "./summary.js";
-import {showTables} from "./tables.js";
+import {TablesPanel} from "./tables.js";
 import {offerThemes} from "./theme.js";
 import {Timeline} from "./timeline.js";
 
@@ -29,6 +29,7 @@ const timeline = new Timeline(place("timeline"), openMember, showLatestChanges);
 const feed = new Feed(place("feed"));
 const charts = new Charts(place("charts"));
 const heatMap = new HeatMap(place("heat-map"));
+const tables = new TablesPanel(place("tables"), place("tables-state"), place("filter"));
 let coordinatesDue = 0;
 let isAgentLost = false;
 
@@ -52,6 +53,7 @@ function openMember(name) {
 function showLatestChanges() {
     place("filter").value = "";
     roster.filter("");
+    refreshTables();
     states.choose();
     table.showLatestChanges();
 }
@@ -134,7 +136,7 @@ repeat(async () => {
     }
 }, statsMilliseconds);
 
-repeat(async () => showTables(place("tables"), (await ask("table")).tables), tablesMilliseconds);
+const refreshTables = repeat(() => tables.refresh(), tablesMilliseconds);
 
 follow(event => {
     const entry = explain(event);
@@ -152,6 +154,7 @@ offerThemes(place("theme"), () => heatMap.draw());
 place("filter").addEventListener("input", event => {
     roster.filter(event.target.value);
     table.update();
+    refreshTables();
 });
 document.addEventListener("keydown", event => {
     if (event.key !== "/" || event.target.matches("input")) return;
