@@ -13,6 +13,7 @@ foreach(page ${pages})
         set_tests_properties("interop: transcripts, ${name}" PROPERTIES PROCESSORS 2)
     endif()
 endforeach()
+interop_test(slow "the service in Python" ${here}/guide/python_service.py ${bin})
 interop_test(slow "pods of the manifest for Kubernetes" ${here}/guide/kubernetes.py --bin ${bin})
 interop_test(slow "IPv6 pods of the manifest for Kubernetes" ${here}/guide/kubernetes.py --bin ${bin} --ipv6)
 
