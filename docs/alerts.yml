@@ -93,3 +93,24 @@ groups:
       summary: "{{ $labels.instance }} cannot confirm that Consul lists its services"
       description: >-
         Consul cannot be reached, or refuses the token. The log gives the reason.
+
+# docs/security.md explains these rules, and the label `key`.
+- name: memberlist-keys
+  interval: 1m  # the factor 60 below depends on it
+  rules:
+  # Each evaluation adds a minute's encryptions to the previous total. Unlike a sum of the counters,
+  # the total outlasts restarts and departures of members. Unlike increase() over a long range, it
+  # outlasts Prometheus's retention.
+  - record: job_key:memberlist_encryptions:total
+    expr: |
+      60 * sum by (job, key) (rate(memberlist_encryptions[5m]))
+      + (last_over_time(job_key:memberlist_encryptions:total[7d]) or 0 * sum by (job, key) (memberlist_encryptions))
+
+  # Half of the limit leaves time to act, and room for what Prometheus has not seen.
+  - alert: MemberlistKeyNeedsRotation
+    expr: job_key:memberlist_encryptions:total > 2^31
+    annotations:
+      summary: "{{ $labels.job }} has used up half of the 2^32 encryptions that its key is good for"
+      description: >-
+        Rotate the key. Then give memberlist_encryptions a new value of the label `key` in Prometheus's configuration, which starts a new
+        count. memberlist's documentation shows how, in docs/security.md#when-to-rotate-the-key.

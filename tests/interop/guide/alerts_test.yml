@@ -173,3 +173,36 @@ tests:
   - expr: ALERTS{alertstate="firing"}
     eval_time: 12m
     exp_samples: [{labels: 'ALERTS{alertname="MemberlistServicesNotRegistered", alertstate="firing", instance="a", job="cache"}', value: 1}]
+
+# Each member encrypts ten million times a minute, so 2^31 takes one member 215 minutes.
+- name: a key wears out although members restart and leave, and the next key has a new count
+  interval: 1m
+  input_series:
+  - {series: 'memberlist_encryptions{job="cache", instance="a"}', values: 0+10000000x100 10000000+10000000x79 stale}
+  - {series: 'memberlist_encryptions{job="cache", instance="b"}', values: 0+10000000x50 stale}
+  - {series: 'memberlist_encryptions{job="cache", instance="a", key="2"}', values: _x181 810000000+10000000x240}
+  - {series: 'memberlist_encryptions{job="other", instance="c"}', values: 0+10000000x180 stale}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 160m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 170m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistKeyNeedsRotation", alertstate="firing", job="cache"}', value: 1}]
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 186m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 390m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 400m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistKeyNeedsRotation", alertstate="firing", job="cache", key="2"}', value: 1}]
+
+- name: the count of encryptions outlasts an hour in which all members are down
+  interval: 1m
+  input_series:
+  - {series: 'memberlist_encryptions{job="cache", instance="a"}', values: 0+10000000x200 stale _x60 0+10000000x30}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 270m
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 285m
+    exp_samples: [{labels: 'ALERTS{alertname="MemberlistKeyNeedsRotation", alertstate="firing", job="cache"}', value: 1}]

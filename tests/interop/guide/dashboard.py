@@ -87,7 +87,7 @@ def check_with_promtool(metrics):
 
 def check_with_prometheus(folder, victim):
     # promtool tests how long each alert waits.
-    (folder / "alerts.yml").write_text(re.sub(r"\bfor: \d+m", "for: 1s", (DOCS / "alerts.yml").read_text()))
+    (folder / "alerts.yml").write_text(re.sub(r"\b(for|interval): \d+m", r"\1: 1s", (DOCS / "alerts.yml").read_text()))
     (folder / "dashboard.yml").write_text(json.dumps(dashboard_rules()))
     (folder / "prometheus.yml").write_text(CONFIGURATION)
     prometheus = processes.start(["prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data"],
