@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,6 +25,8 @@ type network struct {
 	mu    sync.Mutex
 	ports map[string]*port // by address
 	drops func(from, to string, packet []byte) bool
+	// shape may replace the dialer's end of a stream.
+	shape func(to string, conn net.Conn) net.Conn
 }
 
 func simulate(t *testing.T, test func(*network)) {
@@ -104,6 +107,43 @@ func (w *network) drop(drops func(from, to string, packet []byte) bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.drops = drops
+}
+
+func (w *network) shapeStreamsTo(name string, shape func(net.Conn) net.Conn) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.shape = func(to string, conn net.Conn) net.Conn {
+		if to == name {
+			return shape(conn)
+		}
+		return conn
+	}
+}
+
+// throttle has all streams to a member share one link.
+func (w *network) throttle(name string, timePerByte time.Duration) *link {
+	l := &link{timePerByte: timePerByte, turn: make(semaphore, 1)}
+	w.shapeStreamsTo(name, func(conn net.Conn) net.Conn { return slowConn{conn, l} })
+	return l
+}
+
+type link struct {
+	timePerByte time.Duration
+	turn        semaphore
+	bytes       atomic.Int64
+}
+
+type slowConn struct {
+	net.Conn
+	*link
+}
+
+func (c slowConn) Write(data []byte) (int, error) {
+	c.turn <- struct{}{}
+	time.Sleep(time.Duration(len(data)) * c.timePerByte)
+	c.turn.release()
+	c.bytes.Add(int64(len(data)))
+	return c.Conn.Write(data)
 }
 
 func (w *network) isolate(name string) {
@@ -187,6 +227,11 @@ func (p *port) DialTimeout(address string, timeout time.Duration) (net.Conn, err
 	}
 	near, far := net.Pipe()
 	to.streams <- far
+	p.network.mu.Lock()
+	defer p.network.mu.Unlock()
+	if p.network.shape != nil {
+		return p.network.shape(to.name, near), nil
+	}
 	return near, near.SetDeadline(time.Now().Add(timeout))
 }
 

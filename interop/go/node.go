@@ -8,7 +8,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -22,21 +21,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Errors may be wrapped, so test for them with [errors.Is].
-var (
-	ErrInvalid   = errors.New("invalid argument")
-	ErrLimit     = errors.New("limit exceeded")
-	ErrBusy      = errors.New("too much is waiting to be sent")
-	ErrNoMember  = errors.New("no such member")
-	ErrNoHandler = errors.New("no handler")
-	ErrFailed    = errors.New("the member reports a failure")
-	ErrShutdown  = errors.New("the node has shut down")
-)
-
 const (
 	maxHeldBytes        = 128 << 20 // in open streams and running request handlers
-	maxStreams          = 256
-	maxStreamsPerMember = 16
 	maxHandlers         = 256
 	maxFormerMembers    = 4096
 	formerMemberGrace   = 30 * time.Second
@@ -65,6 +51,7 @@ type Node struct {
 	*memberlist.Memberlist
 
 	config      memberlist.Config // with the application's delegates
+	completion  *completion
 	options     Options
 	logger      *log.Logger
 	packetBytes int // the largest envelope that fits a packet
@@ -78,6 +65,9 @@ type Node struct {
 	introductions                    semaphore
 	heldBytes                        atomic.Int64
 	received, malformed              atomic.Uint64
+
+	isLeaving atomic.Bool  // set under mu, so that no work begins afterwards
+	openWork  atomic.Int64 // the handlers, requests and sends that Leave waits for
 
 	// mu guards the fields below. The order of locks is memberlist's, this one, a table's.
 	mu       sync.Mutex
@@ -94,7 +84,7 @@ type Node struct {
 // member lasts from one join of a node until the next.
 type member struct {
 	node             memberlist.Node // a copy, because memberlist changes its own under a private lock
-	streams          semaphore
+	lane             *lane
 	seen             window
 	joinedAt, goneAt time.Time
 
@@ -102,8 +92,10 @@ type member struct {
 	knowsTables bool // it has sent something on the topic of any table, if only a failure
 }
 
-// Create starts a node, as [memberlist.Create] does, from a copy of config. Its Delegate and Events
-// may be nil. They get all their usual calls, except for user messages that have an envelope.
+// Create starts a node, as [memberlist.Create] does, and writes the same into config: BindPort and
+// AdvertisePort if it picks the port, and the Keyring that it makes of SecretKey. The node keeps
+// a copy, so later changes of config do not affect it. The Delegate and Events may be nil. They get
+// all their usual calls, except for user messages that have an envelope.
 // Topics, requests and tables need a name of 1 to 512 bytes.
 func Create(config *memberlist.Config, options Options) (*Node, error) {
 	for topic := range options.OnRequest {
@@ -116,7 +108,7 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	}
 	options.OnRequest = maps.Clone(options.OnRequest)
 	n := &Node{
-		config: *config, options: options, logger: config.Logger,
+		config: asGiven(config), options: options, logger: config.Logger,
 		packetBytes: config.UDPBufferSize - packetOverheadBytes - len(config.Label),
 		created:     make(chan struct{}), joined: make(signal, 1),
 		streams: make(semaphore, maxStreams), introductions: make(semaphore, maxIntroductions),
@@ -131,7 +123,7 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	defer close(n.created)
 
-	wrapped, d := *config, &delegate{Delegate: config.Delegate, node: n}
+	wrapped, d := n.config, &delegate{Delegate: config.Delegate, node: n}
 	if d.Delegate == nil {
 		d.Delegate = noDelegate{}
 	}
@@ -145,6 +137,9 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 		n.cancel()
 		return nil, err
 	}
+	n.completion = &completion{config: config, before: n.config, after: wrapped}
+	n.completion.publish()
+	n.config.Keyring = wrapped.Keyring
 	go n.deliverEarlyMessages()
 	return n, nil
 }
@@ -172,6 +167,7 @@ func (n *Node) countJoins(change int) {
 // It does not wait for handlers.
 func (n *Node) Shutdown() error {
 	n.cancel()
+	completions.Delete(n.completion)
 	return n.Memberlist.Shutdown()
 }
 
@@ -185,7 +181,7 @@ func (n *Node) onAlive(node *memberlist.Node) {
 	defer n.mu.Unlock()
 	m := n.members[node.Name]
 	if m == nil {
-		m = &member{streams: make(semaphore, maxStreamsPerMember), joinedAt: time.Now()}
+		m = &member{lane: newLane(), joinedAt: time.Now()}
 		n.members[node.Name] = m
 		delete(n.former, node.Name)
 		for _, t := range n.tables {
@@ -211,12 +207,7 @@ func (n *Node) onLeave(name string) {
 	if len(n.former) < maxFormerMembers {
 		n.former[name] = m
 	}
-	for id, answer := range n.calls {
-		if id.member == name {
-			delete(n.calls, id)
-			close(answer)
-		}
-	}
+	n.abandonCalls(name)
 	for _, t := range n.tables {
 		t.onLeave(name)
 	}

@@ -8,8 +8,6 @@ import (
 )
 
 const (
-	verdictNoHandler     = 1
-	verdictFailed        = 4
 	maxFailureTextBytes  = 512
 	maxRefusalsPerSecond = 1024
 )
@@ -25,10 +23,14 @@ type callID struct {
 
 // Request sends a request to one member and waits for the reply. A lost packet is not repeated, so
 // give the context a deadline. It fails as [Node.Send] does, and with [ErrNoHandler], [ErrFailed],
-// or [ErrNoMember] if the member fails or leaves meanwhile.
+// or [ErrNoMember] if the member fails or leaves meanwhile. [ErrLeaving], [ErrOverloaded] and
+// [ErrNoResponse] tell some cases of ErrFailed apart.
 func (n *Node) Request(ctx context.Context, member, topic string, payload []byte) ([]byte, error) {
 	if err := checkTopic(topic); err != nil {
 		return nil, err
+	}
+	if n.beginWork() {
+		defer n.endWork()
 	}
 	return n.request(ctx, member, topic, payload, false)
 }
@@ -37,6 +39,9 @@ func (n *Node) Request(ctx context.Context, member, topic string, payload []byte
 func (n *Node) RequestReliable(ctx context.Context, member, topic string, payload []byte) ([]byte, error) {
 	if err := checkTopic(topic); err != nil {
 		return nil, err
+	}
+	if n.beginWork() {
+		defer n.endWork()
 	}
 	return n.request(ctx, member, topic, payload, true)
 }
@@ -69,11 +74,28 @@ func (n *Node) request(ctx context.Context, member, topic string, payload []byte
 			return nil, fmt.Errorf("%w: %q has failed or left", ErrNoMember, member)
 		case e.kind == kindReply:
 			return e.payload, nil
-		case len(e.payload) == 0 || e.payload[0] == verdictNoHandler:
-			return nil, ErrNoHandler
 		}
-		return nil, fmt.Errorf("%w: verdict %d, %q", ErrFailed, e.payload[0], cutFailure(e.payload)[1:])
+		return nil, errorOfFailure(e.payload)
 	}
+}
+
+// abandonCalls ends the open requests to a member that has failed or left. It needs n.mu. They get
+// one more ProbeTimeout, because memberlist handles the newest packet first, so the news of a leave
+// may overtake the member's last replies.
+func (n *Node) abandonCalls(member string) {
+	var open []callID
+	for id := range n.calls {
+		if id.member == member {
+			open = append(open, id)
+		}
+	}
+	startAfter(n.config.ProbeTimeout, func() {
+		for _, id := range open {
+			if answer := n.takeCall(id); answer != nil {
+				close(answer)
+			}
+		}
+	})
 }
 
 func (n *Node) takeCall(id callID) chan envelope {
@@ -91,30 +113,50 @@ func (n *Node) onAnswer(e envelope) {
 }
 
 func (n *Node) onRequest(e envelope) {
-	handler, places := n.options.OnRequest[e.topic], n.handlers
-	if t := n.tableOf(e.topic); t != nil {
-		// Slow handlers of the application must not stop replication.
-		handler, places = t.onRequest, n.tableHandlers
-	}
-	switch {
+	switch t, handler := n.tableOf(e.topic), n.options.OnRequest[e.topic]; {
+	case t != nil:
+		// Neither slow handlers of the application nor a leave that waits for them stop replication.
+		n.startHandler(t.onRequest, e, n.tableHandlers, func() {})
 	case handler == nil:
 		n.refuse(e, verdictNoHandler, "")
+	case n.beginWork():
+		n.startHandler(handler, e, n.handlers, n.endWork)
+	case e.knowsAllVerdicts():
+		n.refuse(e, verdictLeaving, "")
+	}
+}
+
+// knowsAllVerdicts is false for a request of release 0.2, which takes any failure for verdict 1.
+func (e envelope) knowsAllVerdicts() bool { return e.number%2 == 0 }
+
+// startHandler calls done once the request is answered or refused.
+func (n *Node) startHandler(handler Handler, e envelope, places semaphore, done func()) {
+	overloaded := byte(verdictFailed)
+	if e.knowsAllVerdicts() {
+		overloaded = verdictOverloaded
+	}
+	switch {
 	case !places.tryAcquire():
-		n.refuse(e, verdictFailed, "too many open requests")
+		n.refuse(e, overloaded, "too many open requests")
+		done()
 	case !n.hold(e.payload):
 		places.release()
-		n.refuse(e, verdictFailed, "too many bytes in open requests")
+		n.refuse(e, overloaded, "too many bytes in open requests")
+		done()
 	default:
 		go func() {
+			defer done()
 			defer places.release()
-			defer n.release(e.payload)
-			n.serve(handler, e)
+			reply, err := handler(n.ctx, n.messageOf(e))
+			// The answer may wait for a frozen caller, so it must not keep room that others need.
+			n.release(e.payload)
+			e.payload = nil
+			n.answer(e, reply, err)
 		}()
 	}
 }
 
-func (n *Node) serve(handler Handler, e envelope) {
-	reply, err := handler(n.ctx, n.messageOf(e))
+func (n *Node) answer(e envelope, reply []byte, err error) {
 	ctx, cancel := context.WithTimeout(n.ctx, n.config.TCPTimeout)
 	defer cancel()
 	onStream := e.kind == kindStreamRequest

@@ -51,6 +51,9 @@ func (n *Node) Send(ctx context.Context, member, topic string, payload []byte) e
 	if err := checkTopic(topic); err != nil {
 		return err
 	}
+	if n.beginWork() {
+		defer n.endWork()
+	}
 	ctx, cancel := n.untilShutdown(ctx)
 	defer cancel()
 	return n.send(ctx, member, envelope{kind: kindMessage, topic: topic, payload: payload}, false)
@@ -83,42 +86,10 @@ func (n *Node) send(ctx context.Context, name string, e envelope, onStream bool)
 	n.mu.Unlock()
 
 	e.sender = n.config.Name
-	message := e.encode()
-	if !onStream && len(message) <= n.packetBytes {
-		return n.SendBestEffort(&to, message)
+	if !onStream && len(e.payload) <= n.packetRoom(e.topic) {
+		return n.SendBestEffort(&to, e.encode())
 	}
-	if !n.hold(message) {
-		return ErrBusy
-	}
-	if !n.acquireStream(ctx, m) {
-		n.release(message)
-		return context.Cause(ctx)
-	}
-	// SendReliable cannot be canceled, so it keeps its place even after the caller has given up.
-	done := make(chan error, 1)
-	go func() {
-		done <- n.SendReliable(&to, message)
-		n.release(message)
-		n.streams.release()
-		m.streams.release()
-	}()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-func (n *Node) acquireStream(ctx context.Context, m *member) bool {
-	if !m.streams.acquire(ctx) {
-		return false
-	}
-	if !n.streams.acquire(ctx) {
-		m.streams.release()
-		return false
-	}
-	return true
+	return n.sendOnStream(ctx, m.lane, to.FullAddress(), e)
 }
 
 func (n *Node) receive(e envelope) {

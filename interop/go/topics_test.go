@@ -139,6 +139,7 @@ func TestARequestEndsWithItsReplyOrAReason(t *testing.T) {
 			w.fails(ask("hang", 20*time.Millisecond), context.DeadlineExceeded)
 		}
 		w.fails(ask("echo", time.Second), ErrFailed)
+		w.fails(ask("echo", time.Second), ErrOverloaded)
 		w.isolate("b")
 		w.fails(ask("echo", time.Hour), ErrNoMember)
 		w.ok(a.Shutdown())

@@ -1,0 +1,63 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Errors may be wrapped, so test for them with [errors.Is].
+var (
+	ErrInvalid   = errors.New("invalid argument")
+	ErrLimit     = errors.New("limit exceeded")
+	ErrBusy      = errors.New("too much is waiting to be sent")
+	ErrNoMember  = errors.New("no such member")
+	ErrNoHandler = errors.New("no handler")
+	ErrFailed    = errors.New("the member reports a failure")
+	ErrShutdown  = errors.New("the node has shut down")
+)
+
+// These say why a member has failed a request. Such an error also matches [ErrFailed].
+var (
+	// ErrLeaving means that the request was not handled, so it is safe to ask another member. The
+	// error also matches [ErrNoMember], which the caller would get a moment later.
+	ErrLeaving = errors.New("the member is leaving")
+	// ErrOverloaded means that the request was not handled, so it is safe to ask again.
+	ErrOverloaded = errors.New("the member is overloaded")
+	// ErrNoResponse means that no reply will come, although the request may have been handled.
+	ErrNoResponse = errors.New("the member has dropped the request")
+)
+
+// The first byte of a failure. See "Requests" in docs/topics.md.
+const (
+	verdictNoHandler = 1 + iota
+	verdictLeaving
+	verdictUncertain
+	verdictFailed
+	verdictDropped
+	verdictOverloaded
+)
+
+// refusal has the text of its first error, and matches all of them.
+type refusal struct{ matches []error }
+
+func (r *refusal) Error() string   { return r.matches[0].Error() }
+func (r *refusal) Unwrap() []error { return r.matches }
+
+// errorOfFailure returns what the payload of a failure means to the caller.
+func errorOfFailure(payload []byte) error {
+	if len(payload) == 0 {
+		return ErrNoHandler
+	}
+	switch payload[0] {
+	case verdictNoHandler:
+		return ErrNoHandler
+	case verdictLeaving:
+		return &refusal{[]error{ErrLeaving, ErrNoMember, ErrFailed}}
+	case verdictOverloaded:
+		return &refusal{[]error{ErrOverloaded, ErrFailed}}
+	case verdictUncertain, verdictDropped:
+		return &refusal{[]error{ErrNoResponse, ErrFailed}}
+	default:
+		return fmt.Errorf("%w: verdict %d, %q", ErrFailed, payload[0], cutFailure(payload)[1:])
+	}
+}

@@ -1,0 +1,137 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"testing"
+	"time"
+)
+
+func answersAfter(delay time.Duration) Options {
+	return Options{OnRequest: map[string]Handler{"work": func(_ context.Context, m Message) ([]byte, error) {
+		time.Sleep(delay)
+		return m.Payload, nil
+	}}}
+}
+
+func inBackground(call func() error) chan error {
+	result := make(chan error, 1)
+	go func() { result <- call() }()
+	time.Sleep(100 * time.Millisecond) // on virtual time, until its packets have arrived
+	return result
+}
+
+func (w *network) askForWork(n *Node, member, payload string) chan error {
+	return inBackground(func() error {
+		_, err := n.Request(w.within(time.Minute), member, "work", []byte(payload))
+		return err
+	})
+}
+
+func leaveAndStop(n *Node, timeout time.Duration) chan error {
+	return inBackground(func() error {
+		defer n.Shutdown()
+		return n.Leave(timeout)
+	})
+}
+
+func TestLeaveWaitsForOpenRequestsAndRefusesNewOnes(t *testing.T) {
+	for _, callerLeaves := range []bool{false, true} {
+		simulate(t, func(w *network) {
+			stays, leaves := w.start("a", answersAfter(5*time.Second)), w.start("b", answersAfter(5*time.Second))
+			call := w.askForWork(stays, "b", large)
+			if callerLeaves {
+				w.ok(<-call)
+				call = w.askForWork(leaves, "a", "")
+			}
+			began, left := time.Now(), leaveAndStop(leaves, 0)
+			w.fails(<-w.askForWork(stays, "b", ""), ErrLeaving)
+			w.ok(<-call)
+			w.ok(<-left)
+			expect(w, []bool{time.Since(began) < 8*time.Second}, true)
+			w.fails(leaves.Leave(0), ErrShutdown)
+		})
+	}
+}
+
+func TestLeaveGivesUpAfterHalfOfItsTimeout(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, b := w.start("a", Options{}), w.start("b", answersAfter(15*time.Second))
+		call := w.askForWork(a, "b", "")
+		w.ok(<-leaveAndStop(b, 20*time.Second))
+		w.fails(<-call, ErrNoMember)
+	})
+}
+
+func TestLeaveWaitsForBroadcastsIfAnyoneCanHearThem(t *testing.T) {
+	simulate(t, func(w *network) {
+		got, options := inbox()
+		a, b := w.start("a", options), w.start("b", Options{})
+		for range 30 {
+			w.ok(b.Broadcast("t", "", make([]byte, 1000)))
+		}
+		w.ok(<-leaveAndStop(b, time.Minute))
+		expect(w, []int{len(drain(got))}, 30)
+		time.Sleep(time.Minute)
+		began := time.Now()
+		w.ok(a.Broadcast("t", "", nil))
+		w.ok(a.Leave(time.Minute))
+		expect(w, []time.Duration{time.Since(began)}, 0)
+	})
+}
+
+func TestLaterBroadcastsDoNotHoldALeaveBack(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, b := w.start("a", Options{}), w.start("b", Options{})
+		w.ok(b.Broadcast("t", "k", nil))
+		left := leaveAndStop(b, time.Minute)
+		for range 100 {
+			for _, key := range "klmn" {
+				_ = b.Broadcast("t", string(key), make([]byte, 1000)) // fails after the shutdown
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		expect(w, drain(left), nil)
+	})
+}
+
+func TestLeaveWaitsForASendUnderWay(t *testing.T) {
+	simulate(t, func(w *network) {
+		_, b := w.start("a", Options{}), w.start("b", Options{})
+		w.throttle("a", time.Millisecond)
+		sent := inBackground(func() error { return b.Send(w.Context(), "a", "t", []byte(large)) })
+		w.ok(<-leaveAndStop(b, time.Minute))
+		w.ok(<-sent)
+	})
+}
+
+// distantConn takes bytes at once, as a kernel does, and delivers them late.
+type distantConn struct{ net.Conn }
+
+func (c distantConn) Write(data []byte) (int, error) {
+	data = bytes.Clone(data)
+	time.AfterFunc(4*time.Second, func() { _, _ = c.Conn.Write(data) })
+	return len(data), nil
+}
+
+func (distantConn) Close() error { return nil }
+
+func TestALeaveDoesNotOvertakeAReplyOnAStream(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, b := w.start("a", Options{}), w.start("b", answersAfter(time.Second))
+		w.shapeStreamsTo("a", func(conn net.Conn) net.Conn { return distantConn{conn} })
+		call := w.askForWork(a, "b", large)
+		w.ok(<-leaveAndStop(b, time.Minute))
+		w.ok(<-call)
+	})
+}
+
+func TestAReplyJustBehindTheNewsOfALeaveCounts(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, _ := w.start("a", Options{}), w.start("b", answersAfter(200*time.Millisecond))
+		call := w.askForWork(a, "b", "")
+		a.onLeave("b")
+		w.ok(<-call)
+	})
+}

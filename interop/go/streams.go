@@ -1,0 +1,132 @@
+// Sending a message on a stream of its own. memberlist's SendReliable does not serve: it waits
+// forever for a member that does not read, and its compression can push a message over the limit.
+
+package cluster
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	metrics "github.com/hashicorp/go-metrics"
+	"github.com/hashicorp/memberlist"
+)
+
+const (
+	maxStreams          = 256
+	maxStreamsPerMember = 16
+	// A member gets one larger payload at a time, so it can take only a quarter of maxHeldBytes.
+	largePayloadBytes = 800 << 10
+	// A stream fails if this much takes longer than TCPTimeout.
+	progressBytes = 64 << 10
+)
+
+// lane bounds the streams to one member. A message waits here before it takes anything that all
+// members share, so a frozen member delays only its own messages.
+type lane struct {
+	streams, largeStreams semaphore
+	bytes                 atomic.Int64 // of the payloads whose callers wait
+}
+
+func newLane() *lane {
+	return &lane{streams: make(semaphore, maxStreamsPerMember), largeStreams: make(semaphore, 1)}
+}
+
+func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address, e envelope) error {
+	size := len(e.payload)
+	defer l.bytes.Add(-int64(size))
+	if l.bytes.Add(int64(size)) > maxHeldBytes {
+		return ErrBusy
+	}
+	places := []semaphore{l.streams, n.streams}
+	if size > largePayloadBytes {
+		places = slices.Insert(places, 0, l.largeStreams)
+	}
+	if !acquireAll(ctx, places) {
+		return context.Cause(ctx)
+	}
+	message := e.encode()
+	if !n.hold(message) {
+		releaseAll(places)
+		return ErrBusy
+	}
+	// A transport's dial cannot be canceled, so a stream keeps its places when its caller gives up.
+	done := make(chan error, 1)
+	go func() {
+		err := n.writeStream(to, message)
+		n.release(message)
+		releaseAll(places)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if err != nil && n.ctx.Err() != nil {
+			return ErrShutdown
+		}
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func acquireAll(ctx context.Context, places []semaphore) bool {
+	for i, place := range places {
+		if !place.acquire(ctx) {
+			releaseAll(places[:i])
+			return false
+		}
+	}
+	return true
+}
+
+func releaseAll(places []semaphore) {
+	for _, place := range places {
+		place.release()
+	}
+}
+
+func (n *Node) writeStream(to memberlist.Address, message []byte) error {
+	// This comes before the dial, because the receiver's timeout begins with the connection.
+	data, err := encodeStream(&n.config, message)
+	if err != nil {
+		return err
+	}
+	conn, err := n.dial(to)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(n.ctx, func() { conn.Close() })()
+	// A transport without deadlines can still send.
+	extendDeadline := func() { _ = conn.SetDeadline(time.Now().Add(n.config.TCPTimeout)) }
+	extendDeadline()
+	if err := memberlist.AddLabelHeaderToStream(conn, n.config.Label); err != nil {
+		return err
+	}
+	metrics.IncrCounterWithLabels([]string{"memberlist", "tcp", "sent"}, float32(len(data)), n.config.MetricLabels)
+	for piece := range slices.Chunk(data, progressBytes) {
+		if _, err := conn.Write(piece); err != nil {
+			return err
+		}
+		extendDeadline()
+	}
+	if n.isLeaving.Load() {
+		// The news of our leave must not overtake a reply. The receiver closes once it has read it.
+		_, _ = conn.Read(make([]byte, 1))
+	}
+	return nil
+}
+
+func (n *Node) dial(to memberlist.Address) (net.Conn, error) {
+	switch transport := n.config.Transport.(type) {
+	case nil:
+		dialer := net.Dialer{Timeout: n.config.TCPTimeout}
+		return dialer.DialContext(n.ctx, "tcp", to.Addr)
+	case memberlist.NodeAwareTransport:
+		return transport.DialAddressTimeout(to, n.config.TCPTimeout)
+	default:
+		return transport.DialTimeout(to.Addr, n.config.TCPTimeout)
+	}
+}
