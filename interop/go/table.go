@@ -17,7 +17,7 @@ type Limits struct {
 	ValueBytes int           // of an own value; 64 KiB
 	OwnEntries int           // 10,000
 	OwnBytes   int           // of all own entries; 8 MiB, and at most 16 MiB
-	TableBytes int           // of all members' entries, including hidden ones; 256 MiB
+	TableBytes int           // of all members' entries, where hidden ones give way; 256 MiB
 	Retention  time.Duration // of a failed member's hidden entries; 10 minutes
 }
 
@@ -62,6 +62,8 @@ type Table struct {
 	departed []*peer          // oldest first
 	size     int
 	watchers map[*watcher]struct{}
+	expiries expiries
+	pacing   pacing
 
 	syncs        map[*tableSync]struct{} // including ownSync
 	ownSync      *tableSync              // begun by the table itself; nil once it is caught up
@@ -113,6 +115,7 @@ func newTable(n *Node, name string) *Table {
 		self: self, members: map[string]*peer{self.name: self},
 		watchers: map[*watcher]struct{}{}, news: map[*peer]uint64{},
 		syncs: map[*tableSync]struct{}{}, isJoining: n.joins > 0,
+		expiries: newExpiries(), pacing: pacing{open: map[*pull]struct{}{}, timePerByte: usualTimePerByte},
 	}
 	t.beginCatchingUp()
 	return t
@@ -124,26 +127,33 @@ func (n *Node) tableOf(topic string) *Table {
 	return n.tables[topic]
 }
 
-// Set sets this node's value for a key of 1 to 1,024 bytes, without waiting for the network. It
-// fails with [ErrInvalid], [ErrLimit] or [ErrShutdown], and then changes nothing.
+// Set sets this node's value for a key of 1 to 1,024 bytes, without waiting for the network. The
+// entry has no time to live, even if it had one. Set fails with [ErrInvalid], [ErrLimit] or
+// [ErrShutdown], and then changes nothing.
 func (t *Table) Set(key, value string) error { return t.onWrite(record{key: key, value: value}) }
 
 // Erase removes this node's entry for a key, if any. It fails with [ErrInvalid] or [ErrShutdown].
 func (t *Table) Erase(key string) error { return t.onWrite(record{key: key, erased: true}) }
 
 func (t *Table) onWrite(r record) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.write(r)
+}
+
+// write changes our own map, and removes the key's expiry. If it fails, it does neither.
+func (t *Table) write(r record) error {
 	if err := checkLength("a key", r.key, maxKeyBytes); err != nil {
 		return err
 	}
 	if t.node.ctx.Err() != nil {
 		return ErrShutdown
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	own := t.self.contents
 	r.version = t.self.version + 1
 	switch old, size := own.records[r.key], own.sizeWith(r); {
 	case looksSame(old, r):
+		t.expiries.remove(r.key)
 		return nil
 	case len(r.value) > t.limits.ValueBytes:
 		return fmt.Errorf("%w: ValueBytes is %d", ErrLimit, t.limits.ValueBytes)
@@ -151,9 +161,10 @@ func (t *Table) onWrite(r record) error {
 		return fmt.Errorf("%w: OwnEntries is %d", ErrLimit, t.limits.OwnEntries)
 	case size > t.limits.OwnBytes:
 		return fmt.Errorf("%w: OwnBytes is %d", ErrLimit, t.limits.OwnBytes)
-	case !t.canHold(t.self, size):
+	case !t.makeRoom(t.self, size):
 		return fmt.Errorf("%w: TableBytes is %d", ErrLimit, t.limits.TableBytes)
 	}
+	t.expiries.remove(r.key)
 	t.announce(t.self, t.self.version)
 	t.apply(t.self, r.version, r)
 	return nil
@@ -283,7 +294,21 @@ func (t *Table) notify(p *peer, key string, from, to record) {
 	}
 }
 
-func (t *Table) canHold(p *peer, size int) bool { return size-p.size() <= t.limits.TableBytes-t.size }
+// makeRoom reports whether a member's map may have that size. The hidden maps of departed members
+// give way, the oldest first, but only if that is enough.
+func (t *Table) makeRoom(p *peer, size int) bool {
+	lacking, count := size-p.size()-(t.limits.TableBytes-t.size), 0
+	for ; lacking > 0 && count < len(t.departed); count++ {
+		lacking -= t.departed[count].size()
+	}
+	if lacking > 0 {
+		return false
+	}
+	for _, departed := range t.departed[:count] {
+		t.replace(departed, nil)
+	}
+	return true
+}
 
 // apply adds records to a map that is shown.
 func (t *Table) apply(p *peer, version uint64, records ...record) {

@@ -62,6 +62,8 @@ func (t *Table) isSettledFor(asker *peer) bool {
 // takeWarning returns a line for the log if the table cannot catch up, once until it has recovered.
 func (t *Table) takeWarning() string {
 	stuck := t.peers(func(p *peer) bool { return p.failedPulls >= warnAfterFailedPulls })
+	patience := warnAfterAnswerTimeouts * t.answerTimeout()
+	isFetching := time.Since(t.pacing.lastProgress) < patience // a slow link is no obstacle
 	var reason string
 	switch {
 	case t.hasWarned:
@@ -69,7 +71,7 @@ func (t *Table) takeWarning() string {
 		return ""
 	case len(stuck) > 0:
 		reason = "it fails to pull the entries of " + someNames(stuck)
-	case !t.isCaughtUp() && time.Since(t.ownSync.beganAt) > warnAfterAnswerTimeouts*t.answerTimeout():
+	case !t.isCaughtUp() && time.Since(t.ownSync.beganAt) > patience && !isFetching:
 		reason = t.describeWait(t.ownSync)
 	default:
 		return ""

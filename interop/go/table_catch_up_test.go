@@ -61,11 +61,14 @@ func TestATableWithoutInboundTCPWarnsOncePerOutage(t *testing.T) {
 func TestAFailedMembersEntriesAreDroppedAfterTheRetention(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, _ := w.publisher("v")
-		b := w.holder("b", Limits{Retention: time.Minute, TableBytes: 20})
+		b := w.holder("b", Limits{Retention: time.Minute})
 		w.sync(b)
 		stopped := time.Now()
 		w.ok(a.node.Shutdown())
-		w.eventually("the room is free", func() bool { return b.Set("k", "v") == nil })
+		w.eventually("the room is free", func() (isFree bool) {
+			b.onEvent(func() { isFree = b.size == 0 })
+			return isFree
+		})
 		expect(w, []bool{time.Since(stopped) >= time.Minute}, true)
 	})
 }

@@ -64,7 +64,7 @@ func (t *Table) startCompares(candidates []*peer, count int, routes []route) {
 	for _, p := range candidates[:count] {
 		p.compares.isOpen = true
 		t.compares++
-		sent := sentCompare{at: t.now(), run: p.run, standing: p.standing}
+		sent := sentCompare{at: t.now(), time: time.Now(), run: p.run, standing: p.standing}
 		go func() {
 			silence := time.AfterFunc(t.node.config.ProbeTimeout, func() { t.onEvent(p.noteSilence) })
 			answer, _, err := t.ask(p.name, request, routes, t.answerTimeout())
@@ -80,6 +80,7 @@ func (t *Table) startCompares(candidates []*peer, count int, routes []route) {
 // sentCompare says when a compare left, and what we then knew about its receiver.
 type sentCompare struct {
 	at, run  uint64
+	time     time.Time
 	standing standing
 }
 
@@ -100,7 +101,7 @@ func (t *Table) finishCompare(p *peer, sent sentCompare, answer tablePayload, er
 		history.answeredAt, history.isSilent, history.pause = sent.at, false, 0
 		t.receive(origin{sender: p}, answer.sections)
 		if answer.typ == typeSettledAnswer {
-			t.noteSettledAnswer(sent.at)
+			t.noteSettledAnswer(sent)
 			// A holder that we knew already cannot speak for another cluster.
 			t.search.isActive = t.search.isActive && sent.standing == holder
 		}

@@ -3,22 +3,37 @@ package cluster
 import (
 	"cmp"
 	"slices"
+
+	"github.com/google/btree"
 )
 
 const (
 	minTombstoneBytes = 4 << 10
 	maxFormerRuns     = 8
+	treeDegree        = 16
 )
 
 // contents is one writer's map, or a replica of it.
 type contents struct {
 	records                       map[string]record
+	byVersion                     *btree.BTreeG[versionedKey] // so that a delta needs no scan
 	floor                         uint64
 	entries, size, tombstoneBytes int
 }
 
+type versionedKey struct {
+	version uint64
+	key     string
+}
+
+// isOlder also compares the keys, because a faulty writer may use a version twice.
+func (a versionedKey) isOlder(b versionedKey) bool {
+	return a.version < b.version || (a.version == b.version && a.key < b.key)
+}
+
 func newContents(floor uint64, records []record) *contents {
 	c := &contents{records: make(map[string]record, len(records)), floor: floor}
+	c.byVersion = btree.NewG(treeDegree, versionedKey.isOlder)
 	for _, r := range records {
 		c.put(r)
 	}
@@ -31,6 +46,10 @@ func (c *contents) put(r record) (old record) {
 	c.count(old, -1)
 	c.count(r, +1)
 	c.records[r.key] = r
+	if old.version != 0 {
+		c.byVersion.Delete(versionedKey{old.version, old.key})
+	}
+	c.byVersion.ReplaceOrInsert(versionedKey{r.version, r.key})
 	return old
 }
 
@@ -66,8 +85,18 @@ func (c *contents) collect() {
 		}
 		c.count(r, -1)
 		delete(c.records, r.key)
+		c.byVersion.Delete(versionedKey{r.version, r.key})
 		c.floor = max(c.floor, r.version)
 	}
+}
+
+// after returns the records above that version.
+func (c *contents) after(version uint64) (records []record) {
+	c.byVersion.AscendGreaterOrEqual(versionedKey{version: version + 1}, func(v versionedKey) bool {
+		records = append(records, c.records[v.key])
+		return true
+	})
+	return records
 }
 
 func (c *contents) filter(keep func(record) bool) (records []record) {
@@ -135,7 +164,7 @@ func (w *writer) since(version uint64) section {
 	default:
 		return s
 	}
-	s.records = w.contents.filter(func(r record) bool { return r.version > version })
+	s.records = w.contents.after(version)
 	slices.SortFunc(s.records, func(a, b record) int { return cmp.Compare(a.key, b.key) })
 	return s
 }

@@ -1,14 +1,18 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 )
 
 const (
 	maxPulls     = 32
 	maxPullHeads = 1024
+	// A pull whose answer is likely to be larger is sent only once.
+	maxRepeatedBytes = 128 << 10
 )
 
 // want is the wish to pull one writer's map.
@@ -17,7 +21,8 @@ type want struct {
 	run, version uint64 // what a section has shown; run is 0 if only a confirmation is wanted
 	since        uint64
 	isNews       bool
-	isLarge      bool   // the answer cannot fit a packet
+	size         int    // of the whole map
+	queuedAt     uint64 // its place among those that wait for the link, on Table.clock
 	namedRun     uint64 // by the pull
 }
 
@@ -32,8 +37,9 @@ func (w *want) isMet(p *peer) bool {
 func (p *peer) addWant(w want) {
 	if old := p.want; old != nil {
 		w.since, w.isNews = min(w.since, old.since), w.isNews || old.isNews
-		if old.run == w.run {
-			w.version = max(w.version, old.version)
+		w.queuedAt = min(w.queuedAt, old.queuedAt)
+		if old.run == w.run && old.version > w.version {
+			w.version, w.size = old.version, old.size
 		}
 	}
 	p.want = &w
@@ -41,11 +47,7 @@ func (p *peer) addWant(w want) {
 
 func (t *Table) wantSection(from origin, p *peer, s section) {
 	w := want{source: from.sender, run: s.run, version: s.version, since: t.now(), isNews: from.isNews}
-	growth := s.size
-	if s.run == p.run {
-		growth -= p.size()
-	}
-	w.isLarge = growth > t.node.packetBytes
+	w.size, w.queuedAt = s.size, w.since
 	if pulled := from.pulled[p]; pulled != nil {
 		w.since, w.isNews = pulled.since, pulled.isNews
 	}
@@ -73,43 +75,68 @@ func (t *Table) noteFailedPull(p *peer, w *want) {
 	}
 }
 
-func (t *Table) startPulls() {
-	batches := map[*peer]map[*peer]*want{} // by source and writer
+// pull is one request for maps.
+type pull struct {
+	wants      map[*peer]*want // by writer
+	bulkBytes  int             // see pacing
+	hasStalled bool            // its maps are asked elsewhere, but its answer still counts
+}
+
+// duePulls returns the writers whose maps wait for a pull. The one that has waited longest is
+// first, so that no busy writer starves another.
+func (t *Table) duePulls() (due []*peer) {
 	for _, p := range t.members {
 		if p.want != nil && p.want.isMet(p) {
 			p.want = nil
 		}
-		if p.fetching != nil || (p.want == nil && !p.mustConfirm) {
-			continue
+		if p.fetching == nil && (p.want != nil || p.mustConfirm) {
+			due = append(due, p)
 		}
+	}
+	place := func(p *peer) uint64 { return cmp.Or(p.want, &want{}).queuedAt }
+	slices.SortFunc(due, func(a, b *peer) int { return cmp.Compare(place(a), place(b)) })
+	return due
+}
+
+func (t *Table) startPulls() {
+	batches := map[*peer]*pull{} // by source
+	awaitedBytes, _ := t.pacing.bulkBytes()
+	for _, p := range t.duePulls() {
 		w := p.want
 		if w == nil {
 			w = &want{source: p, since: t.now()}
+		}
+		bulkBytes := t.bulkBytesOf(p, w)
+		if bulkBytes > 0 && awaitedBytes >= cutBytes {
+			continue
 		}
 		if (p.mustConfirm && !p.isPulling) || !t.isMember(w.source) {
 			w.source = p
 		}
 		if batches[w.source] == nil && !w.source.isPulling && t.pulls+len(batches) < maxPulls {
-			batches[w.source] = map[*peer]*want{}
+			batches[w.source] = &pull{wants: map[*peer]*want{}}
+			t.pacing.open[batches[w.source]] = struct{}{}
 		}
-		if batch := batches[w.source]; batch != nil && len(batch) < maxPullHeads {
-			batch[p], p.fetching, p.want = w, w, nil
+		if batch := batches[w.source]; batch != nil && len(batch.wants) < maxPullHeads {
+			batch.wants[p], p.fetching, p.want = w, w, nil
 			p.mustConfirm = p.mustConfirm && w.source != p
+			batch.bulkBytes += bulkBytes
+			awaitedBytes += bulkBytes
 		}
 	}
-	for source, wants := range batches {
-		t.startPull(source, wants)
+	for source, batch := range batches {
+		t.startPull(source, batch)
 	}
 }
 
-func (t *Table) startPull(source *peer, wants map[*peer]*want) {
-	request, routes := tablePayload{typ: typePull}, persistently
+func (t *Table) startPull(source *peer, batch *pull) {
+	request, routes, wants := tablePayload{typ: typePull}, persistently, batch.wants
 	for p, w := range wants {
 		head := section{kind: sectionHead, run: p.run, writer: p.name}
 		if p.contents != nil {
 			head.version = p.version
 		}
-		if w.isLarge {
+		if w.growth(p) > t.node.packetBytes || batch.bulkBytes > maxRepeatedBytes {
 			routes = []route{byStream} // a repeat would be costly, and the answer needs TCP anyway
 		}
 		w.namedRun = p.run
@@ -118,13 +145,21 @@ func (t *Table) startPull(source *peer, wants map[*peer]*want) {
 	source.isPulling = true
 	t.pulls++
 	run, sentAt := source.run, t.now()
+	began, stallsAfter := time.Now(), t.answerTimeout()+min(t.pacing.transferTime(batch), t.node.config.TCPTimeout)
 	go func() {
 		// A large answer may only be slow, so the pull stays open when its maps are asked elsewhere.
-		stall := time.AfterFunc(t.answerTimeout(), func() { t.onEvent(func() { t.redirect(source, wants) }) })
-		answer, isCut, err := t.ask(source.name, request, routes, t.answerTimeout()+t.node.config.TCPTimeout)
+		stall := time.AfterFunc(stallsAfter, func() {
+			t.onEvent(func() {
+				t.pacing.noteStall(batch)
+				t.redirect(source, wants)
+			})
+		})
+		answer, isCut, err := t.ask(source.name, request, routes, stallsAfter+t.node.config.TCPTimeout)
 		stall.Stop()
 		t.onEvent(func() {
+			delete(t.pacing.open, batch)
 			if err == nil && t.isMember(source) {
+				t.pacing.noteAnswer(batch, time.Since(began))
 				t.finishPull(origin{sender: source, pulled: wants, isCut: isCut}, answer.sections)
 				return
 			}
@@ -185,6 +220,7 @@ func (t *Table) redirect(source *peer, wants map[*peer]*want) {
 		} else {
 			p.addWant(w.from(p))
 		}
+		p.want.queuedAt = t.now() // last, because the answer may yet come
 	}
 }
 

@@ -16,7 +16,8 @@ type peer struct {
 	failedPulls    int   // of its map, in a row
 
 	standing         standing
-	heldAt           uint64 // the latest evidence that it is a holder
+	heldAt           uint64    // the latest evidence that it is a holder
+	awaitedUntil     time.Time // by syncs, if it is unnamed
 	compares         compareHistory
 	inquiry          inquiryStage
 	isPulling        bool // a pull from it is open
@@ -223,7 +224,7 @@ func (t *Table) receiveSection(from origin, p *peer, s section) {
 	case s.version < p.version || (s.version == p.version && p.contents != nil): // 4
 		t.setHidden(p, false)
 		return
-	case !t.canHold(p, s.size): // 5
+	case !t.makeRoom(p, s.size): // 5
 		t.replace(p, nil)
 		p.run, p.version, p.isTooLarge = s.run, s.version, true
 		return

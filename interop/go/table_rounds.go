@@ -92,6 +92,7 @@ func (t *Table) peers(match func(*peer) bool) (peers []*peer) {
 
 func (t *Table) step() {
 	t.alarm = time.Time{}
+	t.eraseExpired()
 	t.expireReturns()
 	t.startPulls()
 	for s := range t.syncs {

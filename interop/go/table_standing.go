@@ -1,5 +1,7 @@
 package cluster
 
+import "time"
+
 // standing says whether a member holds the table. See "Finding the holders" in docs/tables.md.
 type standing int
 
@@ -38,14 +40,16 @@ func (t *Table) noteRefusal(p *peer, run, sentAt uint64) {
 }
 
 // noteSettledAnswer is for compares only, because the answer to a pull names no further holders.
-func (t *Table) noteSettledAnswer(sentAt uint64) {
-	t.settledAt = max(t.settledAt, sentAt)
+func (t *Table) noteSettledAnswer(sent sentCompare) {
+	t.settledAt = max(t.settledAt, sent.at)
 	if t.isCaughtUp() {
 		return
 	}
+	// A member may have opened the table a moment ago, and its own answer may be just behind this one.
+	until := time.Now().Add(min(time.Since(sent.time), t.node.config.GossipInterval/4))
 	for _, p := range t.withStanding(unknown) {
 		if !p.isReturning { // or else we may have ignored the section that named it
-			p.standing = unnamed
+			p.standing, p.awaitedUntil = unnamed, until
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (t *Table) waitsFor(s *tableSync, p *peer) bool {
 	case !t.hasSettledAnswer(s): // 3
 		return true
 	case p.standing == unnamed: // 4
-		return false
+		return !t.hasPassed(p.awaitedUntil)
 	case p.compares.gaveUpAt > s.since && t.hasPassed(oldAt): // 5
 		return false
 	default: // 6

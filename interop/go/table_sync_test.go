@@ -290,3 +290,20 @@ func TestSyncWaitsBrieflyForAWriterThatItDoesNotListYet(t *testing.T) {
 		w.syncsTo(b, Entry{"c", "k", "v"})
 	})
 }
+
+func TestSyncWaitsBrieflyForUnnamedMembers(t *testing.T) {
+	simulate(t, func(w *network) {
+		const roundTrip = 150 * time.Millisecond
+		w.scripted(func(byte) tablePayload {
+			time.Sleep(roundTrip)
+			return tablePayload{typ: typeSettledAnswer}
+		})
+		w.plain("p", quiet)
+		node := w.start("b", Options{}, quiet)
+		b := w.open(node)
+		time.Sleep(roundTrip + node.config.GossipInterval/4 - 1)
+		expect(w, []bool{b.CaughtUp()}, false)
+		time.Sleep(11 * time.Millisecond) // the delay of two packets
+		expect(w, []bool{b.CaughtUp()}, true)
+	})
+}

@@ -222,3 +222,19 @@ func TestReplicasAndWatchersConvergeThroughLossAndRestarts(t *testing.T) {
 		expect(w, slices.SortedFunc(maps.Values(watched), compareEntries), entries...)
 	})
 }
+
+func TestHiddenEntriesGiveWayOldestFirstButNotInVain(t *testing.T) {
+	simulate(t, func(w *network) {
+		a := w.holder("a", Limits{TableBytes: 40}) // room for two maps
+		for _, name := range []string{"b", "c", "d"} {
+			other := w.holder(name, Limits{})
+			w.ok(other.Set("k", "v"))
+			w.await(a, Entry{name, "k", "v"})
+			w.ok(<-leaveAndStop(other.node, time.Minute))
+			w.await(a)
+		}
+		w.fails(a.Set("k", large), ErrLimit)
+		w.ok(a.Set("k", "v"))
+		a.onEvent(func() { expect(w, []int{a.departed[1].size(), a.departed[2].size(), a.size}, 0, 16, 32) })
+	})
+}
