@@ -19,7 +19,7 @@ function(bounded_test label name)
     interop_test(slow "${name}, within its bounds" ${ARGN})
 endfunction()
 
-foreach(folder clusters guide hostile old_peers programs serf)
+foreach(folder clusters guarantees guide hostile old_peers programs serf)
     add_subdirectory(${folder})
 endforeach()
 
