@@ -18,7 +18,8 @@ report "the examples with GIT_TAG name the last release" \
 
 copy_scripts
 cd "$dir/project"
-mkdir -p include/memberlist docs packaging
+mkdir -p include/memberlist docs packaging interop/go
+touch interop/go/go.mod
 sed 's/\(VERSION_M[A-Z]*\) [0-9]*/\1 3/; s/\(VERSION_PATCH\) [0-9]*/\1 7/' "$source/include/memberlist/version.hpp" \
     >include/memberlist/version.hpp
 printf '# Changelog\n\n## [3.3.7] - 2026-01-31\n\n### Library\n- Something new.\n\n## [3.3.6] - 2026-01-01\n' >CHANGELOG.md
@@ -53,7 +54,7 @@ git tag --delete v3.10.0 >/dev/null
 report "none of these made a tag" "$problem"
 
 expect "a commit that is ready is reported" 0 "can be released" scripts/release
-expect "and tagged" 0 "push it with: git push origin v3.3.7" scripts/release --tag
+expect "and tagged" 0 "push it with: git push origin v3.3.7 interop/go/v3.3.7" scripts/release --tag
 [[ "$(git rev-parse 'v3.3.7^{commit}')" == "$(git rev-parse HEAD)" ]] && problem="" || problem="tags: $(git tag)"
 report "the tag names the commit" "$problem"
 expect "a version is released only once" 1 "v3.3.7 is already tagged" scripts/release --tag
@@ -64,7 +65,8 @@ released=$(git rev-parse HEAD)
 expect "the commit is recorded" 0 "^3.3.7 $released$" cat packaging/releases.txt
 expect "the examples name it" 0 "^GIT_TAG $released\)  # version 3.3.7$" cat docs/install.md
 commit "record the release"
-git tag --delete v3.3.7 >/dev/null
+expect "the Go module is tagged, too" 0 "^$released$" git rev-parse 'interop/go/v3.3.7^{commit}'
+git tag --delete v3.3.7 interop/go/v3.3.7 >/dev/null
 expect "a version is released only once, even if its tag is lost" 1 "v3.3.7 is already tagged" scripts/release --tag
 
 # upgrades WHAT CODE PATTERN: checks which release the scenario `upgrade` starts from.
@@ -83,6 +85,7 @@ upgrades "an upgrade is skipped before the first release" 77 "^SKIPPED: there is
 
 expect "a lost tag is restored" 0 "all releases are tagged" scripts/release --restore-tags
 expect "it names the same commit" 0 "^$released$" git rev-parse 'v3.3.7^{commit}'
+expect "so does that of the Go module" 0 "^$released$" git rev-parse 'interop/go/v3.3.7^{commit}'
 git tag --force v3.3.7 HEAD >/dev/null
 expect "a tag on another commit is reported" 1 "v3.3.7 does not name $released" scripts/release --restore-tags
 conclude
