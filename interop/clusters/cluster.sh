@@ -32,7 +32,8 @@
 #   --large-bytes N      `user-messages`: the size of the large message (default 5000000);
 #                        `tables`: that of the large values (default 3000)
 #   --departing KIND     `full`: whose second node leaves and third is killed, cpp (default) or go
-#   --release REF        `upgrade`: the commit or tag to upgrade from (default: the last release)
+#   --release REF        `upgrade`: the commit or tag to upgrade from (default: the last release);
+#                        `tables`: that of one more writer, or `none`
 #
 # An option that the scenario has no use for, or that it sets itself, is an error. Exit code 0 after
 # PASS, 1 after FAIL or a wrong option, 77 after SKIPPED: there is no Go, or no network namespace

@@ -1,9 +1,10 @@
 # Go and C++ nodes write to one table and agree on it, through crashes, restarts and a partition.
 #
-# All join through two seeds that never open the table. --loss applies only if it is given.
+# All join through two seeds that never open the table. --loss applies only if it is given. One
+# more writer, cpp-old, runs the last release, unless --release is `none`.
 
 scenario_go=2 scenario_cpp=2 scenario_profile=local scenario_hosts=1 scenario_timeout=240
-scenario_takes="loss large-bytes"
+scenario_takes="loss large-bytes release"
 [[ " ${given[*]} " == *" loss "* ]] || loss=0
 [[ " ${given[*]} " == *" large-bytes "* ]] || large_bytes=3000   # more than a packet
 without_table=" go-seed cpp-seed "
@@ -11,6 +12,21 @@ without_table=" go-seed cpp-seed "
 check_counts() {
     ((go_count >= 2 && cpp_count >= 2)) || fail "this scenario takes at least two nodes of each kind"
     ((large_bytes <= 65536)) || fail "--large-bytes takes at most 65536 here, the limit of a value"
+}
+
+old_writers=()
+prepare_scenario() {
+    [[ "$release" != none ]] || return 0
+    build_release "$release" "${preset/demo/dev}"   # not every release has the preset demo
+    old_writers=(cpp-old)
+}
+
+program_of() {
+    case $1 in
+        go-*) echo "$bin/go-peer" ;;
+        cpp-old) echo "$release_bin/memberlist-agent" ;;
+        *) echo "$bin/memberlist-agent" ;;
+    esac
 }
 
 # $dir/NAME.json holds the entries that a node has written since its start.
@@ -29,7 +45,7 @@ write() {
     if [[ $(kind_of "$1") == go ]]; then
         kill -HUP "${pid[$1]}"
     else
-        "$bin/memberlist-agent" --control "$dir/$1.sock" table "$2" services "${@:3}" >/dev/null
+        "$(program_of "$1")" --control "$dir/$1.sock" table "$2" services "${@:3}" >/dev/null
     fi || give_up "$1 could not $2 $3"
 }
 
@@ -50,7 +66,7 @@ entries_of() {
     if [[ $(kind_of "$1") == go ]]; then
         jq -cR 'fromjson? | select(.event == "entry") | {member: .node, key, value}' "$dir/$1.events"
     else
-        "$bin/memberlist-agent" --control "$dir/$1.sock" --json table list services | jq -c '.entries[]'
+        "$(program_of "$1")" --control "$dir/$1.sock" --json table list services | jq -c '.entries[]'
     fi | jq -nS 'reduce inputs as $e ({}; .["\($e.member) \($e.key)"] = $e.value) | with_entries(select(.value))'
 }
 
@@ -111,14 +127,14 @@ run_scenario() {
     local name
     start_member go-seed
     start_member cpp-seed go-seed
-    for name in $(seq -f go-%g "$go_count") $(seq -f cpp-%g "$cpp_count"); do
+    for name in "${old_writers[@]}" $(seq -f go-%g "$go_count") $(seq -f cpp-%g "$cpp_count"); do
         start_member "$name" "$(other_kind "$name")-seed"
         write_round 1 "$name"
     done
     wait_for_agreement "all writers have all entries" $(running)
     write_round 2 $(writers)
     wait_for_agreement "all have the changes, and no erased key" $(running)
-    crash_and_restart $(last_of_each_kind)
+    crash_and_restart $(last_of_each_kind) "${old_writers[@]}"
     partition_and_heal
     for name in $(last_of_each_kind); do
         without_table+="$name "

@@ -13,9 +13,10 @@ endfunction()
 
 # The quick scenarios. `scripts/interop` runs more of them, and for longer.
 foreach(scenario encrypted go-joins cpp-joins labels labels-encrypted ipv6 large-meta rolling-restart
-        mass-restart leave crash name-conflict protocol-versions ghost udp-only partition-heal tables)
+        mass-restart leave crash name-conflict protocol-versions ghost udp-only partition-heal)
     cluster_test("${scenario}" ${scenario})
 endforeach()
+cluster_test("tables" tables --release none)  # building a release takes minutes
 # Under ThreadSanitizer, compressing 5 MB takes so long that nodes on a busy machine answer too
 # late.
 set(large_bytes 5000000)
