@@ -30,11 +30,15 @@ type peer struct {
 func (t *Table) expireReturns() {
 	for _, p := range t.members {
 		if p.isReturning && t.hasPassed(p.joinedAt.Add(t.answerTimeout())) {
-			p.isReturning = false
-			for s := range t.syncs {
-				s.mustRepeat = true // we have ignored what its answers said about this map
-			}
+			t.endReturn(p)
 		}
+	}
+}
+
+func (t *Table) endReturn(p *peer) {
+	p.isReturning = false
+	for s := range t.syncs {
+		s.mustRepeat = true // we have ignored what its answers said about this map
 	}
 }
 
@@ -190,7 +194,9 @@ func (t *Table) receive(from origin, sections []section) {
 		if p == nil || p == t.self || (p.isReturning && (from.sender != p || from.pulled[p] == nil)) {
 			continue
 		}
-		p.isReturning = false
+		if p.isReturning {
+			t.endReturn(p)
+		}
 		t.receiveSection(from, p, s)
 	}
 	t.wake.raise()

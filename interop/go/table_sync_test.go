@@ -307,3 +307,26 @@ func TestSyncWaitsBrieflyForUnnamedMembers(t *testing.T) {
 		expect(w, []bool{b.CaughtUp()}, true)
 	})
 }
+
+func TestSyncHasWhatAReturnedMemberWroteDuringItsConfirmation(t *testing.T) {
+	simulate(t, func(w *network) {
+		var version atomic.Uint64
+		version.Store(1)
+		w.scripted(func(requestType byte) tablePayload {
+			s := section{kind: sectionHead, writer: "a", run: 7, version: version.Load()}
+			if requestType == typePull {
+				s.kind = sectionSnapshot
+				time.Sleep(100 * time.Millisecond)
+			}
+			return tablePayload{typ: typeSettledAnswer, sections: []section{s}}
+		})
+		b := w.open(w.start("b", Options{}, quiet))
+		w.sync(b)
+		b.onLeave("a")
+		b.onJoin("a")
+		time.Sleep(20 * time.Millisecond)
+		version.Store(2)
+		w.sync(b)
+		b.onEvent(func() { expect(w, []uint64{b.members["a"].version}, 2) })
+	})
+}
