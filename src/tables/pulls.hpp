@@ -1,8 +1,8 @@
 // Pulls: the maps in which we are behind, and the requests that fetch them.
 //
 // A member has one pull open, and a map is in one pull, unless that has stalled. Answers that are
-// too large for a packet share our link, so we await about a megabyte of them at a time: if all came
-// at once, all would be late, and be fetched again. Not thread-safe.
+// too large for a packet share our link, so we await about a megabyte of them at a time: if all
+// came at once, all would be late, and be fetched again. Not thread-safe.
 #pragma once
 
 #include "base/function_ref.hpp"

@@ -44,6 +44,8 @@ TEST_CASE("large maps are pulled a megabyte at a time, the oldest wish first") {
         reader.wish("small", 1'000);
         REQUIRE(reader.asked() == "small");
         CHECK(reader.sends.front().timeout < 2s);
+        reader.pulls.finish(reader.now, "small", {});
+        CHECK_FALSE(reader.pulls.last_progress());
     }
     SECTION("an answer makes room, and is progress") {
         reader.pulls.finish(reader.now, "d", {});

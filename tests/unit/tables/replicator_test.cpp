@@ -67,6 +67,7 @@ struct Bench {
         for (const TimePoint end = now + duration;;) {
             const Outputs out = node.advance(now);
             for (const Send& send : out.sends) perform(send);
+            if (out.why_stuck) ++warnings;
             if (!out.ended_syncs.empty()) return !out.ended_syncs.front().result.code;
             if (now == end) return false;
             const TimePoint next = node.next_deadline(now);
@@ -85,6 +86,7 @@ struct Bench {
     }
 
     TimePoint now{1h};
+    int warnings = 0;
     Replicator node;
     std::map<std::string, Member> members;
     std::multimap<TimePoint, std::function<void()>> due;
@@ -346,6 +348,39 @@ TEST_CASE("a sync has what a returned member wrote while its confirmation was un
     };
     REQUIRE(bench.sync(1s));
     CHECK(bench.node.view()->maps.at(0)->head().version == 2);
+}
+
+Bytes head_of_large_map(std::string_view writer) {
+    Bytes news = begin_message(Message::news);
+    append_section({.writer = writer, .run = 7, .version = 1, .map_bytes = 2'000'000}, news);
+    return news;
+}
+
+TEST_CASE("a large map is pulled at the moment when the pull before it stalls") {
+    Bench bench;
+    const TimePoint began = bench.now;
+    std::vector<Duration> pulls;
+    for (const char* const name : {"a", "b"}) {
+        bench.add(name).reply = [&](const Send& send) -> Result<Bytes> {
+            if (send.payload.front() == Message::compare) return message_of(Message::settled_answer);
+            pulls.push_back(bench.now - began);
+            return Errc::timed_out;
+        };
+        bench.node.on_news(bench.now, name, head_of_large_map(name));
+    }
+    bench.run_for(10s);
+    CHECK(pulls == std::vector<Duration>{0ms, 3'500ms});
+}
+
+TEST_CASE("answers to large pulls do not put off the warning about a silent member") {
+    Bench bench;
+    bench.add("silent");
+    bench.add("a").answers(message_of(Message::answer));
+    for (int second = 0; second < 20; ++second) {
+        bench.node.on_news(bench.now, "a", head_of_large_map("a"));
+        bench.run_for(1s);
+    }
+    CHECK(bench.warnings == 1);
 }
 
 }  // namespace

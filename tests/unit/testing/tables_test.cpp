@@ -157,6 +157,7 @@ TEST_CASE("an entry ends with its latest time to live, and a refused call change
 
 TEST_CASE("set() takes the time to live from an entry", "[tables]") {
     Holders all(1);
+    REQUIRE(all.table(0).set_with_ttl("web", "a", 8'760h));
     REQUIRE(all.table(0).set_with_ttl("web", "a", 1ms));
     REQUIRE(all.table(0).set("web", "a"));
     all.network.run_for(1min);
