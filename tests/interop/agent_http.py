@@ -33,6 +33,7 @@ ARGUMENTS = {
     "/v1/table/set": {"table": "t", "key": "web", "value": "here"},
     "/v1/table/erase": {"table": "t", "key": "db"},
     "/v1/table/get": {"table": "t", "key": "web"},
+    "/v1/table/search": {"filter": "k"},
     "/v1/table/list": {"table": "t"},
     "/v1/table/watch": {"table": "t"},
     "/v1/keys/install": {"key": "AAAAAAAAAAAAAAAAAAAAAA=="},

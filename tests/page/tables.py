@@ -81,16 +81,27 @@ def readiness_is_shown(browser, cluster, holder, images):
     fits_all_screens(browser, images, "incomplete")
 
 
+def a_token_guards_the_search(browser, url):
+    fill(url, "guarded", ((f"user/{number:02}", "v") for number in range(60)))
+    browser.open(url)
+    says(browser, "60 entries")
+    search(browser, "USER/4")
+    says(browser, "finds 10 of 60 entries; only the first 50 are searched")
+    search(browser, "user/59")
+    says(browser, "finds 0 of 60 entries; only the first 50 are searched")
+
+
 def check(browser, cluster, size, images):
+    holder = cluster.start("cpp-2", "--http", "127.0.0.1:0", "--table-own-entries", str(size))
+    url = holder.url()
     with tempfile.NamedTemporaryFile(buffering=0) as token:
         token.write(TOKEN.encode())
-        holder = cluster.start("cpp-2", "--http", "127.0.0.1:0", "--http-token-file", token.name,
-                               "--table-own-entries", str(size))
-        url = holder.url()
-    register_services([cluster.url, url, cluster.start("cpp-3", "--http", "127.0.0.1:0").url()])
+        guarded_url = cluster.start("cpp-3", "--http", "127.0.0.1:0", "--http-token-file", token.name).url()
+    register_services([cluster.url, url, guarded_url])
     browser.open(url)
     says(browser, "services caught up 12 entries")
     fits_all_screens(browser, images, "12")
     browser.wait_for("12 entries are in view without scrolling", f"{VALUES_IN_VIEW} === 12")
     any_entry_can_be_found(browser, url, size, images)
     readiness_is_shown(browser, cluster, holder, images)
+    a_token_guards_the_search(browser, guarded_url)

@@ -28,7 +28,7 @@ def entries():
 def mistakes_get_one_line_and_open_no_table():
     for arguments in (["v", "--ttl", ""], ["v", "--ttl", "-5s"], ["v", "--ttl", "15"], []):
         done = table("set", "t", "k", *arguments)
-        assert done.returncode == 1 and done.stderr.count("\n") == 1, done
+        assert done.returncode == (1 if arguments else 2) and done.stderr.count("\n") == 1, done
     assert json.loads(table("--json").stdout) == {"tables": []}
 
 

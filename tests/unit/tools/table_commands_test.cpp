@@ -35,7 +35,7 @@ struct TableAgent {
         return find_command("table watch")->follow(node, arguments);
     }
     Json search(const std::string& filter) {
-        return call("table", {{"filter", filter}}).value().at("tables").at(0);
+        return call("table search", {{"filter", filter}}).value().at("tables").at(0);
     }
     Table table() { return *open_tables.open(node.list, "t").value(); }
     void catch_up() {
@@ -178,18 +178,20 @@ TEST_CASE("table: the filter finds any entry, but only by the bytes that are sho
     CHECK(agent.search("shownh").at("matches") == 0);
     CHECK(agent.search("agent").at("matches") == 61);
     CHECK(agent.search("agent").at("first_entries").size() == 50);
-    CHECK_FALSE(agent.call("table", {{"filter", std::string(257, 'x')}}));
+    CHECK_FALSE(agent.call("table search", {{"filter", std::string(257, 'x')}}));
     CHECK_FALSE(agent.search("").contains("matches"));
+    CHECK(is_private_path("/v1/table/search"));
+    CHECK_FALSE(agent.call("table", {{"filter", "last"}}));
 }
 
 TEST_CASE("table: only two clients search at a time, and others can still list the tables", "[tools]") {
     TableAgent agent;
     const auto first = agent.open_tables.admit_search().value();
     auto second = agent.open_tables.admit_search().value();
-    CHECK_FALSE(agent.call("table", {{"filter", "x"}}));
+    CHECK_FALSE(agent.call("table search", {{"filter", "x"}}));
     CHECK(agent.call("table", Json::object()));
     second.reset();
-    CHECK(agent.call("table", {{"filter", "x"}}));
+    CHECK(agent.call("table search", {{"filter", "x"}}));
 }
 
 }  // namespace memberlist::agent

@@ -92,6 +92,17 @@ ExitCode run_typed(const std::vector<Argument>& arguments, Json& given, Function
     return done ? ExitCode::success : ExitCode::failure;
 }
 
+// The parser cannot require an argument NAME that may be given as --NAME-base64 instead.
+std::optional<std::string> missing_in_both_forms(const Command& command, const Json& given) {
+    constexpr std::string_view suffix = "_base64";
+    for (const Argument& argument : command.arguments) {
+        if (!argument.name.ends_with(suffix) || given.contains(std::string(argument.name))) continue;
+        std::string plain(argument.name.substr(0, argument.name.size() - suffix.size()));
+        if (!given.contains(plain)) return plain;
+    }
+    return std::nullopt;
+}
+
 void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
     for (const Argument& argument : command.arguments)
         add_argument(app, argument, argument.needs, true, typed.arguments);
@@ -104,6 +115,10 @@ void add_own_command(CLI::App& app, const Command& command, Typed& typed) {
     }
     app.add_flag("--json", typed.as_json, "Print the answer as JSON")->group(group);
     typed.runs[&app] = [&command, &typed] {
+        if (const auto missing = missing_in_both_forms(command, typed.arguments)) {
+            complain(*missing + " is required");
+            return ExitCode::bad_input;
+        }
         return run_typed(command.arguments, typed.arguments, [&] {
             return run_from_client(command, typed.arguments, typed.agent, typed.as_json);
         });

@@ -10,11 +10,18 @@ namespace memberlist::agent {
 
 namespace {
 
+Error serf_has_no_tables() { return {Errc::invalid_argument, "an agent with --serf has no tables"}; }
+
 Result<AgentTables::Lease> open_table(Controlled& node, const Json& arguments) {
-    if (node.tables == nullptr) return Error{Errc::invalid_argument, "an agent with --serf has no tables"};
+    if (node.tables == nullptr) return serf_has_no_tables();
     if (!arguments.contains("table")) return Error{Errc::invalid_argument, "argument 'table' is missing"};
     if (auto may = check_topics(node); !may) return may.error();
     return node.tables->open(node.list, text_in(arguments, "table"));
+}
+
+Result<Json> search_tables(Controlled& node, const Json& arguments) {
+    if (node.tables == nullptr) return serf_has_no_tables();
+    return describe_tables(node, arguments);
 }
 
 std::vector<std::string> print_tables(const Json& answer) {
@@ -131,10 +138,9 @@ constexpr Argument entry_ttl{
     "ttl", Arg::option,
     "Erase the entry unless it is set again within this time, such as 15s; 1ms to 8760h (default: keep it)",
     Needs::agent, "DURATION"};
-constexpr Argument entry_filter{"filter", Arg::option,
+constexpr Argument entry_filter{"filter", Arg::required,
                                 "Count the entries that have each of these words in the first 200 bytes of "
-                                "their member, key or value. The JSON answer lists the first 50",
-                                Needs::agent, "WORDS"};
+                                "their member, key or value. The JSON answer lists the first 50"};
 constexpr Argument mark_existing{"mark", Arg::flag,
                                  "Once the table has caught up, mark the end of the existing entries with an "
                                  "object that has the field caught_up"};
@@ -144,11 +150,7 @@ constexpr Argument mark_existing{"mark", Arg::flag,
 // Reading may open a table, so it needs the same permission as writing.
 std::vector<Command> table_commands() {
     return {
-        {.name = "table",
-         .help = "List the open tables",
-         .arguments = {entry_filter},
-         .run = describe_tables,
-         .print = print_tables},
+        {.name = "table", .help = "List the open tables", .run = describe_tables, .print = print_tables},
         {.name = "table set",
          .help = "Set an entry of this member",
          .arguments = {table_name, entry_key, entry_value, entry_value_base64, entry_ttl},
@@ -171,6 +173,12 @@ std::vector<Command> table_commands() {
          .is_private = true,
          .run = read_entries,
          .notes = note_cut_values},
+        {.name = "table search",
+         .help = "Search the entries of the open tables",
+         .arguments = {entry_filter},
+         .is_private = true,
+         .run = search_tables,
+         .print = print_tables},
         {.name = "table watch",
          .help = "Print the entries, then each change, as JSON lines. The value of an entry that has gone is "
                  "null",

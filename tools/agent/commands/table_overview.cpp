@@ -15,8 +15,7 @@ constexpr std::size_t overview_entries = 50;
 constexpr std::size_t overview_text_bytes = 200;
 constexpr std::size_t search_bytes_max = 256;  // each word costs a pass over all entries
 
-// Looks only at the bytes that the overview shows. Otherwise, a client without permission could
-// guess the rest of a value byte by byte.
+// Looks only at the bytes that the overview shows, so that a reader can see why an entry matches.
 std::string searched_text(const TableEntry& entry) {
     std::string text;
     for (const std::string* field : {&entry.member, &entry.key, &entry.value})

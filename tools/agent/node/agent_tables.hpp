@@ -21,7 +21,7 @@ public:
     static constexpr std::size_t tables_max = 256;
     // More would take the places of the clients of /healthz and /readyz.
     static constexpr int waiting_readers_max = 32;
-    // A search needs no permission, and holds a copy of one table's entries at a time.
+    // A search holds a copy of one table's entries at a time.
     static constexpr int searches_max = 2;
 
     explicit AgentTables(const TableLimits& limits) : limits_(limits) {}

@@ -5,14 +5,17 @@ const answerMilliseconds = 30_000;
 
 // The agent cannot be reached, or refuses. The message says why.
 export class Unanswered extends Error {}
+// The question needs a permission, which the page has only on a loopback address without a token.
+export class Forbidden extends Unanswered {}
 
 // Returns the answer to a GET, or throws Unanswered.
 export async function ask(path, parameters = {}) {
     const query = new URLSearchParams(parameters).toString();
     const request = fetch(`v1/${path}${query && "?" + query}`, {signal: AbortSignal.timeout(answerMilliseconds)});
-    const [isAnswer, answer] = await request.then(async response => [response.ok, await response.json()])
-        .catch(error => [false, {error: error.message}]);
-    if (!isAnswer) throw new Unanswered(answer.error);
+    const [status, answer] = await request.then(async response => [response.status, await response.json()])
+        .catch(error => [0, {error: error.message}]);
+    if (status === 401 || status === 403) throw new Forbidden(answer.error);
+    if (status !== 200) throw new Unanswered(answer.error);
     return answer;
 }
 
