@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"os"
 )
 
 // Errors may be wrapped, so test for them with [errors.Is].
@@ -14,6 +15,8 @@ var (
 	ErrNoHandler = errors.New("no handler")
 	ErrFailed    = errors.New("the member reports a failure")
 	ErrShutdown  = errors.New("the node has shut down")
+	// ErrStream wraps the network's error if a stream could not be opened or written.
+	ErrStream = errors.New("the stream has failed")
 )
 
 // These say why a member has failed a request. Such an error also matches [ErrFailed].
@@ -61,3 +64,11 @@ func errorOfFailure(payload []byte) error {
 		return fmt.Errorf("%w: verdict %d, %q", ErrFailed, payload[0], cutFailure(payload)[1:])
 	}
 }
+
+// streamError matches ErrStream. It remains a net.Error, with the text of the network's error.
+type streamError struct{ error }
+
+func (e streamError) Unwrap() error        { return e.error }
+func (e streamError) Is(target error) bool { return target == ErrStream }
+func (e streamError) Timeout() bool        { return os.IsTimeout(e.error) }
+func (e streamError) Temporary() bool      { return e.Timeout() }

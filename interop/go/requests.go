@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -146,11 +147,14 @@ func (n *Node) startHandler(handler Handler, e envelope, places semaphore, done 
 	default:
 		go func() {
 			defer done()
-			defer places.release()
+			releasePlace := sync.OnceFunc(places.release)
+			defer releasePlace()
 			reply, err := handler(n.ctx, n.messageOf(e))
 			// The answer may wait for a frozen caller, so it must not keep room that others need.
 			n.release(e.payload)
 			e.payload = nil
+			// It keeps its place for a moment, so that replies do not pile up behind a slow link.
+			defer time.AfterFunc(n.config.ProbeTimeout, releasePlace).Stop()
 			n.answer(e, reply, err)
 		}()
 	}

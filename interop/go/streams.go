@@ -62,10 +62,13 @@ func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address,
 	}()
 	select {
 	case err := <-done:
-		if err != nil && n.ctx.Err() != nil {
+		if err == nil {
+			return nil
+		}
+		if n.ctx.Err() != nil {
 			return ErrShutdown
 		}
-		return err
+		return streamError{err}
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

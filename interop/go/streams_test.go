@@ -60,3 +60,19 @@ func TestASendThatGivesUpWaitingKeepsNoPlace(t *testing.T) {
 		expect(w, []bool{acquireAll(w.within(time.Second), []semaphore{free, full}), free.tryAcquire()}, false, true)
 	})
 }
+
+func TestRepliesToAnUnreachableCallerDoNotBlockOtherCallers(t *testing.T) {
+	simulate(t, func(w *network) {
+		a := w.start("a", answersAfter(0), quiet)
+		b, c := w.start("b", Options{}, quiet), w.start("c", Options{}, quiet)
+		w.drop(func(_, to string, _ []byte) bool { return to == "b" })
+		ctx := w.within(time.Minute)
+		for range cap(a.handlers) {
+			go func() { _, _ = b.RequestReliable(ctx, "a", "work", nil) }()
+		}
+		time.Sleep(2 * a.config.ProbeTimeout)
+		w.ok(<-w.askForWork(c, "a", ""))
+		_, err := c.RequestReliable(ctx, "b", "work", nil)
+		w.fails(err, ErrStream)
+	})
+}
