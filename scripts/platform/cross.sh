@@ -81,8 +81,9 @@ complete_re2() {
 }
 
 # build_dependencies PREFIX OPENSSL-TARGET: the static libraries that the library and the agent
-# link.
+# link. Sets `built_with` to PREFIX.
 build_dependencies() {
+    built_with=$1
     discard_outdated_sources
     build_library "$1" lz4/build/cmake -DLZ4_BUILD_CLI=OFF -DLZ4_BUILD_LEGACY_LZ4C=OFF
     build_library "$1" c-ares -DCARES_STATIC=ON -DCARES_SHARED=OFF -DCARES_BUILD_TOOLS=OFF \
@@ -96,4 +97,13 @@ build_dependencies() {
     build_library "$1" prometheus-cpp -DENABLE_{PULL,PUSH,COMPRESSION,TESTING}=OFF -DUSE_THIRDPARTY_LIBRARIES=OFF \
         -DCMAKE_CXX_FLAGS="-include algorithm"
     build_openssl "$1" "$2"
+}
+
+# describe_sources PREFIX: prints the version of each source package that was built there.
+describe_sources() {
+    local tree
+    for tree in "$1"/trees/*; do
+        printf '%s %s, ' "${tree##*/}" "$(dpkg-parsechangelog -S Version -l "$folder/sources/${tree##*/}/debian/changelog")"
+    done
+    if $with_security_updates; then echo "including security updates"; else echo "WITHOUT security updates"; fi
 }

@@ -1,7 +1,7 @@
 # Sourced by scripts/platforms: files of other suites and architectures of Debian. They come from
 # the system's own mirror, with package lists apart from the system's, and nothing is installed.
 # shellcheck shell=bash
-# shellcheck disable=SC2154  # `folder` comes from scripts/platforms
+# shellcheck disable=SC2154  # `folder` and `with_security_updates` come from scripts/platforms
 
 debian_mirror() {
     apt-get indextargets --format '$(ORIGIN) $(LABEL) $(REPO_URI)' | sed -n 's/^Debian Debian //p' | head -n 1
@@ -16,7 +16,7 @@ security_mirror() {
 
 # use_suite TYPE SUITE ARCHITECTURE: sets `apt` to the options with which apt's programs see only
 # these packages. TYPE is deb or deb-src. Sources become part of the static agent, so they include
-# the security updates.
+# the security updates unless the user declines them.
 use_suite() {
     local state=$folder/apt/$1-$2-$3 signed='[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]'
     apt=(-qq -o "Dir::Etc::SourceList=$state/sources.list" -o Dir::Etc::SourceParts=/dev/null
@@ -26,7 +26,9 @@ use_suite() {
     mkdir -p "$state"/{lists/partial,archives/partial}
     touch "$state/status"
     echo "$1 $signed $(debian_mirror) $2 main" >"$state/sources.list"
-    [[ $1 != deb-src ]] || echo "$1 $signed $(security_mirror) $2-security main" >>"$state/sources.list"
+    if [[ $1 == deb-src ]] && $with_security_updates; then
+        echo "$1 $signed $(security_mirror) $2-security main" >>"$state/sources.list"
+    fi
     apt-get "${apt[@]}" --error-on=any update
 }
 
@@ -51,8 +53,9 @@ unpack_sources() {
         [[ ! -d "$folder/sources/$package" ]] || continue
         [[ -v apt ]] || use_suite deb-src bookworm amd64
         mkdir -p "$folder/sources/download"
-        (cd "$folder/sources/download" && apt-get "${apt[@]}" source --download-only "$package" &&
-            dpkg-source --no-copy -x ./*.dsc unpacked >/dev/null 2>&1 && mv unpacked "../$package")
+        env -C "$folder/sources/download" apt-get "${apt[@]}" source --download-only "$package" ||
+            fail "the mirror did not deliver the sources of $package; see --help if they are those of the security suite"
+        (cd "$folder/sources/download" && dpkg-source --no-copy -x ./*.dsc unpacked >/dev/null 2>&1 && mv unpacked "../$package")
         rm -r "$folder/sources/download"
         source_files "$package" >"$folder/sources/$package.files"
     done
