@@ -12,7 +12,7 @@ import checks
 import experiments
 import published
 
-DOCS = pathlib.Path(__file__).parents[2] / "docs" / "papers"
+REPORT = pathlib.Path(__file__).parents[2] / "build" / "papers"
 LOSSES = (0, 0.05, 0.25)
 
 
@@ -65,7 +65,7 @@ def step(name):
 
 
 def commit():
-    return subprocess.run(["git", "describe", "--always", "--dirty"], check=True, capture_output=True, text=True, cwd=DOCS).stdout.strip()
+    return subprocess.run(["git", "describe", "--always", "--dirty"], check=True, capture_output=True, text=True, cwd=REPORT).stdout.strip()
 
 
 def origin(commit, options, begun):
@@ -87,7 +87,10 @@ def main():
     if options.quick:
         return 0 if checks.report(quick(runner)) else 1
     import report  # needs matplotlib
-    file, holds = DOCS / "results.json", True
+    file, holds = REPORT / "results.json", True
+    if (options.report or options.ours) and not file.exists():
+        sys.exit(f"papers: {file} is missing; first run scripts/papers without this option")
+    REPORT.mkdir(parents=True, exist_ok=True)
     if not options.report:
         measured = commit()  # there may be another one when this ends
         if options.ours:
@@ -96,12 +99,10 @@ def main():
         else:
             results = everything(runner, options.full, options.large)
             holds = checks.report(results)
-            if not options.large and (large := json.loads(file.read_text())["spread"].get("10000")):
-                results["spread"][10_000] = large  # keeps the last measurement
             results["origin"] = origin(measured, options, begun)
         results["origin_of_ours"] = origin(measured, options, begun)
         file.write_text(json.dumps(results, indent=1) + "\n")
-    report.write(json.loads(file.read_text()), DOCS)
+    report.write(json.loads(file.read_text()), REPORT)
     return 0 if holds else 1
 
 

@@ -1,4 +1,4 @@
-"""Writes docs/papers/README.md from results.json. After a new run, check the remarks below against the tables."""
+"""Writes build/papers/README.md from results.json. After a new run, check the remarks below against the tables."""
 import plots
 import published
 from experiments import OURS

@@ -47,11 +47,11 @@ class Job:
 
 
 def plan(largest):
-    """The quiet runs, whose speed counts, and all others. Runs for larger clusters shrink to `largest` nodes."""
+    """All runs, the largest first. Runs for larger clusters shrink to `largest` nodes."""
     sizes = sorted({min(size, largest) for size in SIZES})
-    others = [Job(size, *FROM_CONVERGED) for size in sizes]
-    others += [Job(min(nodes, largest), name) for name, nodes in OTHERS.items()]
-    return [Job(size, "quiet") for size in sizes], sorted(others, key=Job.gigabytes, reverse=True)
+    jobs = [Job(size, *FROM_CONVERGED) for size in sizes]
+    jobs += [Job(min(nodes, largest), name) for name, nodes in OTHERS.items()]
+    return sorted(jobs, key=Job.gigabytes, reverse=True)
 
 
 class Queue:
@@ -212,12 +212,12 @@ def main():
     runner = Runner(options.program, options.minutes, results)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, runner.stop)
-    quiet, others = ([Job(options.nodes, *options.run, is_lean=options.lean)], []) if options.run else plan(options.largest)
-    are_met = [runner.run(quiet, 1), runner.run(others, CORES)]
+    jobs = [Job(options.nodes, *options.run, is_lean=options.lean)] if options.run else plan(options.largest)
+    are_met = runner.run(jobs, CORES)
     with changing_figures() as figures:
         figures["sizing"] = sizing(options.program)
     scale_page.plot(figures)
-    return 0 if all(are_met) else 1
+    return 0 if are_met else 1
 
 
 if __name__ == "__main__":

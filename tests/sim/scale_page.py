@@ -24,30 +24,20 @@ Each row is a single run, at the commit that `docs/scale.json` records for it. "
 every node lists exactly the running nodes, and "Bound" is the most that the run allows for that. "False deaths" counts how often a node
 declared a running member dead, as it must in a partition. A figure in bold is a failure.
 
-{outdated}{events}
+{events}
 
 ## Limits
 
 - **No simulated cluster has more than 10,000 nodes.** The simulator holds the member list of every node, so its memory grows with the square
-  of their number.
+  of their number. The largest run starts only if 17 GB are free; `--run NAME --nodes N` makes a single run of any size.
 - **Recovery is slowest when every node has news about all others,** as after a partition or when all start at once. With several thousand
-  nodes, allow a minute or two. A partition of 10,000 nodes also caused about 1 % more false deaths than the partition itself explains.
-- **A partition or a start of 10,000 nodes has been simulated only with lean settings,** because the defaults need more than 24 GiB. With
-  `--lean`, compression is off, and each node keeps at most 512 queued broadcasts and 128 lost members. In earlier versions, both runs agreed
-  within a minute. At 1,000 nodes, lean runs agreed about as soon as normal ones, but sent six times as many bytes. The table omits these runs,
-  because `scripts/sim scale --run split --nodes 10000 --lean` alone takes most of an hour.
+  nodes, allow a minute or two.
+- **A partition or a start of 10,000 nodes is not measured,** because it needs more than 24 GiB. It fits with `--lean`, which turns
+  compression off, and lets each node keep at most 512 queued broadcasts and 128 lost members.
 - **A member that keeps accusing all others can cause a few false deaths,** so the run `accuser` allows some. With 300 nodes, a refutation
   misses a node with a chance of e^-12, so 3.3 of the 540,000 suspicions are expected to go unrefuted. Go nodes repeat such accusations, which
   makes false deaths more likely.
-
-## What simulating them costs
-
-All rows together took {total} of CPU time, and the largest run starts only if 17 GB of memory are free. `--run NAME --nodes N` makes a single
-run of any size. This is the cost of one quiet minute, on {origins}:
-
-{cost}
 """
-OUTDATED = "**Rows marked with † were measured with an earlier version of the protocol's code.** The present one may give other figures.\n\n"
 
 
 def load():
@@ -69,11 +59,6 @@ def key(row):
 
 def title(row):
     return row["run"] + (" (lean)" if row.get("is_lean") else "")
-
-
-def mark(row):
-    """Set "is_outdated" in docs/scale.json when the code changes. The next run replaces the row, and so removes the mark."""
-    return " †" if row.get("is_outdated") else ""
 
 
 # --- numbers in words -----------------------------------------------------------------------------
@@ -119,11 +104,6 @@ def marked(text, is_bad):
 
 # --- the parts of the page ------------------------------------------------------------------------
 
-def origins(runs):
-    """Where the rows were measured."""
-    return "; ".join(sorted({"{machine} ({build} build)".format(**row) for row in runs}))
-
-
 def sizing_table(rows):
     head = ("<Preset", "Nodes", "Traffic per second", "Declared dead after", "All know after another")
     return table(head, [(PROFILES[row["profile"]], f"{row['nodes']:,}", size(row["probe_bytes"] + row["exchange_bytes"]),
@@ -135,38 +115,22 @@ def events_table(runs):
         if "stopped" in row:
             return title(row), f"{row['nodes']:,}", "", f"stopped: {row['stopped']}", "", ""
         settled = row["settled"]
-        return (title(row) + mark(row), f"{row['nodes']:,}", seconds(row["bound"]),
+        return (title(row), f"{row['nodes']:,}", seconds(row["bound"]),
                 marked("never", True) if settled is None else marked(seconds(settled), settled > row["bound"]),
                 marked(f"{row['false_deaths']:,}", exceeds(row["false_deaths"], row["false_deaths_max"])),
                 size(row["bytes"] / row["nodes"]))
     head = ("<Run", "Nodes", "Bound", "Agreed after", "False deaths", "Sent per node")
-    return table(head, [cells(row) for row in runs if row["run"] != "quiet"])
+    return table(head, [cells(row) for row in runs])
 
 
 def details(runs):
-    what = {row["run"]: row["what"] for row in runs if "what" in row and row["run"] != "quiet"}
+    what = {row["run"]: row["what"] for row in runs if "what" in row}
     return "\n".join(f"- **{name}:** {text}" for name, text in what.items())
-
-
-def quiet(runs):
-    return [row for row in runs if row["run"] == "quiet" and "stopped" not in row]
-
-
-def per_minute(row):
-    """Processor time for a minute of virtual time."""
-    return row["processor_seconds"] / row["virtual_seconds"] * 60
-
-
-def cost_table(runs):
-    return table(("Nodes", "CPU time", "Memory"),
-                 [(f"{row['nodes']:,}{mark(row)}", seconds(per_minute(row)), size(row["memory_bytes"])) for row in quiet(runs)])
 
 
 def pages(figures: dict) -> dict[pathlib.Path, str]:
     runs = figures["runs"]
-    return {PAGE: TEXT.format(origins=origins(quiet(runs)), events=events_table(runs), details=details(runs), cost=cost_table(runs),
-                              outdated=OUTDATED if any(map(mark, runs)) else "",
-                              total=seconds(sum(row.get("processor_seconds", 0) for row in runs))),
+    return {PAGE: TEXT.format(events=events_table(runs), details=details(runs)),
             files.PERFORMANCE: files.performance_with({"sizing": sizing_table(figures["sizing"])})}
 
 

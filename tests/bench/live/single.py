@@ -79,18 +79,16 @@ def measure_start(bench):
         for i in range(bench.plan.starts):
             for kind, host in zip(PROGRAMS, (cluster.address(2 * i + 1), cluster.address(2 * i + 2))):
                 times[kind].append(milliseconds_to_join(command(bench, kind, host, host, seed)))
-    return {kind: {"start": figure("ms", [elapsed for elapsed, _ in values]), "start, cpu": figure("ms", [cpu for _, cpu in values])}
-            for kind, values in times.items()}
+    return {kind: {"start": figure("ms", values)} for kind, values in times.items()}
 
 
 def milliseconds_to_join(program):
-    """Returns the elapsed time and the processor time."""
     start = time.perf_counter()
     with subprocess.Popen(program, env=ENVIRONMENT, stdout=subprocess.PIPE) as process:
         try:
             for line in process.stdout:
                 if b'"event":"joined"' in line:
-                    return (time.perf_counter() - start) * 1000, kernel.cpu_seconds(process.pid) * 1000
+                    return (time.perf_counter() - start) * 1000
             raise Failed("a node ended before it had joined")
         finally:
             process.kill()

@@ -1,4 +1,4 @@
-"""The row about the processor time of joins, of reliable messages and of a program's start."""
+"""The row about the processor time of joins and of reliable messages."""
 import asyncio
 import collections
 import contextlib
@@ -11,7 +11,7 @@ from calls import running, sample
 from nodes import NETWORKS, PORT, PROGRAMS, Cluster, Failed, Node, wait_until
 from peers import printed_packet
 from plan import Bench, figure
-from single import KEY, NODE_CORE, SENDER_CORE, measure_start
+from single import KEY, NODE_CORE, SENDER_CORE
 
 JOIN_TRIES = 20
 CHANGE_PAUSE_SECONDS = 0.002
@@ -106,7 +106,7 @@ def measure_streams(bench: Bench) -> dict[str, dict]:
             values[kind, name, "ms"].append(milliseconds)
             values[kind, f"{name}, first try", ""].append(served)
         values[kind, "reliable", "ms"].append(reliable_round(bench, kind))
-    figures = {kind: {"streams": start} for kind, start in measure_start(bench).items()}
+    figures = {kind: {"streams": {}} for kind in PROGRAMS}
     for (kind, name, unit), measured in values.items():
         figures[kind]["streams"][name] = figure(unit, measured)
     return figures

@@ -18,8 +18,7 @@ MAIN_LINES = (
     ("flooded with messages of 200 bytes: share received", "plain/received"),
     ("100 nodes: until all know of a join", "join"),
     ("100 nodes: until all know of a leave", "leave"),
-    ("100 nodes: until all know of a crash", "failed"),
-    ("100 nodes: bytes sent per node and second meanwhile", "bytes"),
+    ("100 nodes: bytes sent per node and second while members change", "bytes"),
 )
 OTHER_LINES = (
     ("flood: CPU time per message", "plain/cpu"),
@@ -27,7 +26,7 @@ OTHER_LINES = (
     ("flood with AES-256: CPU time per message", "AES-256/cpu"),
     ("flood with 1,000 members: share received", "1,000 members/received"),
     ("flood with 1,000 members: CPU time per message", "1,000 members/cpu"),
-    ("from the program's start until it has joined", "start"),
+    ("from the program's start until it has joined, median of 31 starts", "start"),
     ("2,000 nodes that start together: time observed, less than 180 s if memory runs short", "many/seconds"),
     ("2,000 nodes: memory of all by then", "many/memory"),
     ("2,000 nodes: members that each lists, on average", "many/listed"),
@@ -48,9 +47,9 @@ A mixed cluster is half Go:
 
 {table}
 
-The times for 100 nodes are medians of four changes; those for a crash vary by seconds. C++ nodes send up to four bytes more per ping and
-ack, because their numbers are unguessable. Go's count from 1, and become as long after 18 hours. That makes about 8 B per second. The bytes
-in the table are from one run.
+The times for 100 nodes are medians of four changes, and the bytes are from one run. [Crashes](benchmarks.md#detection-time) have their own
+table. C++ nodes send up to four bytes more per ping and ack, because their numbers are unguessable. Go's count from 1, and become as long
+after 18 hours.
 """
 SIZES = """\
 
@@ -87,7 +86,8 @@ DETECTION = """\
 ## Detection time
 
 `scripts/bench --live --only detection` kills processes with SIGKILL, and measures the time until the last surviving member reports the
-failure. All nodes have LAN settings, and the C++ agents have `--detect-closed-ports true`. A mixed cluster is half Go. Each figure comes from
+failure. All nodes have LAN settings, and the C++ agents have `--detect-closed-ports true`; without it, they wait for the same timeouts as Go.
+A mixed cluster is half Go. Each figure comes from
 11 kills: one in each of 11 clusters of 5 nodes, or about one per second in a cluster that begins with 100. The large clusters with agents
 are about a minute old by then, and the others at least 6 s. Measured on: {machine}.
 
@@ -112,11 +112,11 @@ member reports the failure. "Go" has LAN settings, and "fast" is the timing of `
 LOST_LINES = (("8 nodes", "lost/small"), ("100 nodes", "lost/large"))
 STREAMS = """\
 
-## Streams and start
+## Streams
 
 `scripts/bench --live --only streams` sends 200 joins at once, each from its own address, to a new seed on one core. The seed lists 5,000
 members with 64 bytes of metadata. A refused join is repeated after a second. While members change, one leaves or changes its metadata about
-every 2 ms, 200 times. Joins and messages use LZW and AES-256. These are medians of three rounds, or of 31 starts, on: {machine}.
+every 2 ms, 200 times. Joins and messages use LZW and AES-256. These are medians of three rounds, on: {machine}.
 
 {table}
 """
@@ -126,7 +126,6 @@ STREAMS_LINES = (
     ("seed while members change: CPU time per join", "streams/changing"),
     ("seed while members change: joins served at the first try", "streams/changing, first try"),
     ("`send_reliable` of 64 KiB of random bytes: CPU time of both ends", "streams/reliable"),
-    ("from the agent's start until it has joined: CPU time", "streams/start, cpu"),
 )
 TABLES = """\
 
