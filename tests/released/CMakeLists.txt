@@ -1,6 +1,7 @@
-# Checks two promises: a program written against commit ebb2364, de70a766, 16715577 or 509b388a
-# works with every later release, and so do the files that they stored. Add to these tests, lists
-# and files when a release adds something. If one of them fails, change the product, not the test.
+# Checks two promises: a program written against commit ebb2364, de70a766, 16715577 or 509b388a, or
+# against release 0.4.0, works with every later release, and so do the files that they stored. Add
+# to these tests, lists and files when a release adds something. If one of them fails, change the
+# product, not the test.
 # interop/go/released_test.go does the same for the Go package.
 #
 # The *_api.cpp files use every released name. They only have to compile and link.

@@ -31,6 +31,8 @@ void use_async_functions(const Memberlist& node, const Node& peer, const EventSt
 
 void use_async_sync(const Table& table) { async_sync(table, 1s, Handler<>()); }
 
+void use_async_readiness(const Memberlist& node) { async_wait_until_ready(node, 1s, Handler<>()); }
+
 void use_async_functions_of_ebb2364(const Memberlist& node, const Node& peer) {
     async_join(node, Strings(), Handler<JoinSummary>());
     async_ping(node, peer, Handler<Duration>());

@@ -8,6 +8,7 @@
 #include "released/types.hpp"
 #include "serf/consul.hpp"
 #include "serf/consul_services.hpp"
+#include "serf/consul_watch.hpp"
 #include "serf/rpc_client.hpp"
 #include "serf/serf.hpp"
 #include "support/catch.hpp"
@@ -496,6 +497,70 @@ TEST_CASE("Consul's environment variables keep their meaning", "[defaults]") {
                            api.tls.certificate_file, api.tls.key_file, api.tls.server_name});
     CHECK(api.address == "https://host:1");
     CHECK_FALSE(api.verifies_server);
+}
+
+TEST_CASE("the settings and counters of 0.4.0 keep their defaults", "[defaults]") {
+    for (const Config& config : {Config::lan(), Config::wan(), Config::local(), Config::production()})
+        pin_empty<bool>(config.has_own_key, config.require_label, config.doubt_early_verdicts);
+    pin_empty<bool>(serf::Config().shares_key_or_label);
+    pin<std::size_t>(TableLimits::entry_overhead_bytes, 14);
+
+    const Stats stats{};
+    pin_empty<std::uint64_t>(stats.requests_open, stats.requests_unanswered, stats.requests_refused,
+                             stats.requests_expired, stats.encryptions);
+    pin_empty<std::vector<TableStats>>(stats.tables);
+    const TableStats table{};
+    pin_empty<std::string>(table.name);
+    pin_empty<std::uint64_t>(table.entries, table.bytes, table.omitted_members, table.failed_pulls);
+    pin_empty<bool>(table.is_caught_up);
+}
+
+TEST_CASE("the presets of 0.4.0 keep their settings", "[defaults]") {
+    Config fast = Config::fast();
+    pin<Duration>(fast.probe_interval, 200ms);
+    pin<Duration>(fast.probe_timeout, 100ms);
+    pin<Duration>(fast.gossip_interval, 50ms);
+    pin<std::uint32_t>(fast.suspicion_mult, 4);
+    pin<bool>(fast.doubt_early_verdicts, true);
+
+    const Bytes key(16, 1);
+    const Config own = Config::own_cluster("label", key);
+    CHECK((own.label == "label" && own.secret_key == key && own.name == Config::production().name));
+    CHECK((own.has_own_key && own.require_label && own.doubt_early_verdicts));
+    pin<Duration>(own.probe_interval, 1s);
+    pin<Duration>(own.dead_node_reclaim_time, 1s);
+
+    fast.dead_node_reclaim_time = 5s;
+    const Config both = Config::own_cluster("label", key, fast);
+    pin<Duration>(both.probe_interval, 200ms);
+    pin<Duration>(both.dead_node_reclaim_time, 5s);
+}
+
+TEST_CASE("health, failover and watches in Consul keep their defaults", "[defaults]") {
+    const serf::ConsulApi api;
+    pin<serf::ConsulFailover>(api.failover, serf::ConsulFailover::verified);
+    pin<std::size_t>(api.answer_bytes_max, 16 << 20);
+    const serf::ConsulService service{};
+    pin_empty<std::optional<serf::ConsulHealth>>(service.health);
+    pin_empty<std::string>(service.address);
+    have_type<serf::ConsulWeights>(service.weights);
+    pin<std::uint16_t>(service.weights.passing, 1);
+    pin<std::uint16_t>(service.weights.warning, 1);
+
+    const serf::ConsulQuery query{};
+    pin_empty<std::string>(query.name, query.tag);
+    pin_empty<bool>(query.only_passing);
+    pin_empty<std::function<void(const serf::ConsulInstances&)>>(query.on_change);
+    const serf::ConsulInstance instance{};
+    pin_empty<std::string>(instance.node, instance.id, instance.address);
+    pin_empty<std::uint16_t>(instance.port);
+    pin_empty<Strings>(instance.tags);
+    pin_empty<std::map<std::string, std::string>>(instance.meta);
+    pin<serf::ConsulHealth>(instance.health, serf::ConsulHealth::passing);
+    pin<std::uint16_t>(instance.weight, 1);
+    const serf::ConsulInstances found{};
+    pin_empty<Duration>(found.age);
+    CHECK((found.list && found.empty() && found.status));
 }
 
 }  // namespace memberlist::released

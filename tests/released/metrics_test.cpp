@@ -60,6 +60,15 @@ TEST_CASE("a cluster in trouble reports the released metrics", "[metrics]") {
     network.heal();
     network.run_for(2min);
 
+    Table table = nodes.front().table("t");
+    REQUIRE(table.set("key", "value"));
+    nodes.back().on_request("echo", [](const TopicRequest& request) { CHECK(request.reply("text")); });
+    CHECK(nodes.front().request("e", "echo", "text", 1s, SendMode::stream));
+    std::vector<TopicRequest> unanswered;
+    nodes.back().on_request("kept", [&](const TopicRequest& request) { unanswered.push_back(request); });
+    CHECK_FALSE(nodes.front().request("e", "kept", "text", 1s, SendMode::stream));
+    network.run_for(1min);
+
     std::ifstream list(RELEASED_FOLDER "/lists/sink-metrics.txt");
     REQUIRE(list.peek() != EOF);
     for (std::string line; std::getline(list, line);) {

@@ -202,4 +202,15 @@ void use_node_of_509b388a(Memberlist& node, const Members& members, const TopicR
     have_type<Result<void>>(request.fail("why"), request.failer("why"));
 }
 
+void use_node_of_0_4_0(Memberlist& node, const Memberlist& constant, const TopicRequest& request) {
+    have_type<Config>(Config::fast(), Config::own_cluster("label", Bytes()),
+                      Config::own_cluster("label", Bytes(), Config::fast()));
+    have_type<bool>(constant.is_ready());
+    have_type<Result<void>>(node.wait_until_ready(), node.wait_until_ready(1s));
+    have_type<OpId>(node.start_wait_until_ready(1s, Completion<>()),
+                    node.start_wait_until_ready(1s, Completion<>(), OpId()));
+    have_type<std::optional<Duration>>(request.time_left());
+    have_type<std::function<std::optional<Duration>()>>(request.timer);
+}
+
 }  // namespace memberlist::released

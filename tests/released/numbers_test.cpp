@@ -4,6 +4,7 @@
 #include "memberlist/testing.hpp"
 #include "memberlist/transports.hpp"
 #include "released/types.hpp"
+#include "serf/consul_services.hpp"
 #include "serf/serf.hpp"
 #include "support/catch.hpp"
 
@@ -128,6 +129,11 @@ TEST_CASE("the enumerators of the transports keep their numbers", "[numbers]") {
     check_numbers({expired_certificate, unknown_ca, wrong_name, bad_certificate, missing_certificate,
                    refused_by_peer, plaintext_peer, failed},
                   1);
+}
+
+TEST_CASE("the enumerators of Consul's services keep their numbers", "[numbers]") {
+    check_numbers({serf::ConsulHealth::passing, serf::ConsulHealth::warning, serf::ConsulHealth::critical});
+    check_numbers({serf::ConsulFailover::verified, serf::ConsulFailover::any, serf::ConsulFailover::off});
 }
 
 // The owners were computed with the formula in docs/guide/hash-ring.md.

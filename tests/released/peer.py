@@ -17,6 +17,8 @@ TOPIC = b"$table/t"
 OPENING = b"\x08\x82\xa4Keep\xc3\xaaUserMsgLen\0"
 FRAME = b"\x08\x81\xaaUserMsgLen"
 NOT_REPEATED = b"\x80" + bytes(7)
+NO_DEADLINE = bytes(8)
+HANDLED, WAITING, PIECE_ARRIVED = 0, 7, 8
 PEER_RUN = 11
 
 
@@ -226,6 +228,28 @@ def check_connection_bytes(peer):
     expect("one channel with rising numbers", (len(set(channels)), numbers[0] < numbers[1]), (1, True))
 
 
+def check_extensions_of_0_4_0(peer):
+    for addressee in (b"another", b"a"):
+        data = envelope(MESSAGE, 0, b"to " + addressee, b"extended")
+        parts = [b"\x08" + envelope(REPLY, len(data), NO_DEADLINE + addressee, b"$to"), b"\x08" + data]
+        peer.packets.sendto(b"\7\2" + b"".join(be(len(part), 2) for part in parts) + b"".join(parts), peer.agent_address)
+    peer.agent.wait_for("topic", topic="extended", payload="to a")
+
+    data = envelope(MESSAGE, 0, b"in pieces", b"extended")
+    with socket.create_connection(peer.agent_address, PATIENCE_SECONDS) as link, link.makefile("rb") as incoming:
+        link.sendall(OPENING)
+        run, token, _ = struct.unpack("8s8s1s", next_frame(incoming))
+        expect("a run that offers the extensions", run[-3:], b"ML2")
+        for begin, end, verdicts in [(0, 30, {PIECE_ARRIVED}), (30, len(data), {HANDLED, WAITING})]:
+            record = be(1) + NOT_REPEATED + be(end - begin, 4) + NO_DEADLINE + be(begin, 4) + be(len(data) - end, 4)
+            link.sendall(frame(bytes(byte ^ 0xFF for byte in token) + be(60) + be(10) + record + data[begin:end]))
+            _, token, verdict = struct.unpack(">Q8sB", next_frame(incoming))
+            expect("the verdict on a piece", verdict in verdicts, True)
+    peer.agent.wait_for("topic", topic="extended", payload="in pieces")
+    expect("only what is meant for the agent",
+           [line["payload"] for line in peer.agent.events() if line.get("topic") == "extended"], ["to a", "in pieces"])
+
+
 def check_wire(cluster):
     agent = cluster.start("a", *Peer.AGENT_OPTIONS)
     for change in ["set t key one", "set t gone soon", "erase t gone"]:
@@ -233,3 +257,4 @@ def check_wire(cluster):
     peer = Peer(cluster, agent)
     check_table_bytes(peer)
     check_connection_bytes(peer)
+    check_extensions_of_0_4_0(peer)

@@ -121,6 +121,11 @@ def check_route(released: Released, agent: Agent, route: str, **arguments: Any) 
     released.wait_for(route, observe)
 
 
+def check_metrics(released: Released, agent: Agent, prefix: str) -> None:
+    released.wait_for(f"{prefix}*", lambda: {
+        fact for fact in metrics_in(agent.request("GET", "/metrics")[2]) if fact.startswith(prefix)})
+
+
 def check_events(released: Released, *agents: Agent) -> None:
     released.wait_for("event", lambda: {
         f"{line['event']} {field}" for agent in agents for line in agent.events() for field in fields_of(line)})
@@ -300,6 +305,9 @@ def check_stored(cluster: Cluster) -> None:
         expect("the token", connection.getresponse().status, status)
         connection.close()
     check_stored_by_16715577(cluster)
+    own = cluster.start("own", "--config", "own-cluster.toml")
+    cluster.start("typed", "--label", "stored", "--encrypt", KEYS[0], "--join", own.address)
+    own.wait_for("join", node="typed")
 
 
 def check_stored_by_16715577(cluster: Cluster) -> None:
@@ -341,15 +349,17 @@ def check_tables(cluster: Cluster) -> None:
     expect("their stored limits", accepted, [False, True, True, False])
     check_route(released, agent, "POST /v1/table/erase", table="t", key="l")
     check_route(released, agent, "POST /v1/table/set", table="t", key="k", value="v")
-    for path in ["", "/get?table=t&key=k", "/get?table=t&key=k&sync=true", "/list?table=t", "/watch?table=t&key=k"]:
+    for path in ["", "/get?table=t&key=k", "/get?table=t&key=k&sync=true", "/list?table=t", "/watch?table=t&key=k",
+                 "/search?filter=k"]:
         check_route(released, agent, f"GET /v1/table{path}")
-    for command in ["table", "table get t k", "table list t", "table set t l v", "table erase t l"]:
+    for command in ["table", "table get t k", "table list t", "table set t l v", "table erase t l", "table search k"]:
         released.see(command, set(fields_of(json.loads(agent.command(*command.split(), "--json").stdout))))
     with agent.response("GET", "/v1/table/watch?table=t") as stream:
         changes = (json.loads(line.removeprefix(b"data:")) for line in stream if line.startswith(b"data:"))
         released.see("a change", set(fields_of(next(changes))))
         agent.command("table", "erase", "t", "k")
         expect("an erased entry", next(changes)["value"], None)
+    check_tables_of_0_4_0(released, agent)
 
     peer = Peer(cluster, agent)
     peer.publish(1, b"b\xfe", b"\xfd")
@@ -359,6 +369,21 @@ def check_tables(cluster: Cluster) -> None:
     wait_until(lambda: {"the omitted member"} if peer.entries_at_agent() else set())
     check_route(released, agent, "GET /v1/table/list?table=t&sync=false")
     released.finish()
+
+
+def check_tables_of_0_4_0(released: Released, agent: Agent) -> None:
+    """The table `t` is empty before and afterward."""
+    with agent.response("GET", "/v1/table/watch?table=t&mark=true") as stream:
+        changes = (json.loads(line.removeprefix(b"data:")) for line in stream if line.startswith(b"data:"))
+        released.see("the mark", set(fields_of(next(changes))))
+        check_route(released, agent, "POST /v1/table/set", table="t", key="k", value_base64="/wCA", ttl="8760h")
+        expect("a binary value", next(changes)["value_base64"], "/wCA")
+        check_route(released, agent, "POST /v1/table/set", table="t", key="k", value_base64="/wCA", ttl="1ms")
+        expect("an expired entry", next(changes)["value"], None)
+    too_large = json.dumps({"table": "t", "key": "k", "value": "v" * 9})
+    expect("an entry that can never fit", agent.request("POST", "/v1/table/set", too_large)[0], 413)
+    released.wait_for("GET /v1/stats", lambda: {field for field in fields_of(agent.get("/v1/stats")) if ".tables" in field})
+    check_metrics(released, agent, "memberlist_table_")
 
 
 def check_guests(cluster: Cluster) -> None:
@@ -393,7 +418,21 @@ def check_guests(cluster: Cluster) -> None:
     check_route(released, client, "POST /v1/maint/enable", service="api", reason="text")
     check_route(released, client, "GET /v1/maint")
     check_route(released, client, "POST /v1/maint/disable", service="api:81")
+    check_metrics(released, client, "serf_consul_")
+    check_services_of_0_4_0(cluster, seed)
     released.finish()
+
+
+def check_services_of_0_4_0(cluster: Cluster, seed: Agent) -> None:
+    address, writes = serve_catalog(cluster, token="stored-consul-token")
+    service = f"web.v2:{address.split(':')[1]}"  # its check dials the catalog
+    agent = cluster.start("checked", "--config", "checked-services.toml", "--service", service, "--join", seed.address,
+                          CONSUL_HTTP_ADDR=address, CONSUL_HTTP_TOKEN_FILE="consul-token")
+    wait_until(lambda: {service, "another:80"} - set(writes))
+    expect("a pruned entry", writes["another:80"], None)
+    expect("the address of a service", writes[service]["Address"], "127.0.0.1")
+    expect("its weights", writes[service]["Weights"], {"Passing": 3, "Warning": 2})
+    wait_until(lambda: {"passing"} - {one["health"] for one in agent.get("/v1/maint")["services"]})
 
 
 def main() -> None:

@@ -2,6 +2,7 @@
 #include "released/types.hpp"
 #include "serf/consul.hpp"
 #include "serf/consul_services.hpp"
+#include "serf/consul_watch.hpp"
 #include "serf/rpc_client.hpp"
 #include "serf/serf.hpp"
 #include "serf/testing.hpp"
@@ -91,6 +92,48 @@ void use_consul_services(const serf::Serf& node, const serf::ConsulRegistration&
         serf::register_services(node, {service}), serf::register_services(node, {service}, api),
         serf::register_services(node, {}, serf::ConsulApi::from_environment(), stderr_sink()));
     have_type<Result<void>>(registration.status());
+}
+
+// A program's test doubles need no further functions.
+struct OwnRegistration final : serf::ConsulRegistration {
+    Result<void> status() const override { return {}; }
+};
+
+struct OwnWatch final : serf::ConsulWatch {
+    Result<serf::ConsulInstances> instances() const override { return serf::ConsulInstances(); }
+    Result<serf::ConsulInstances> wait_until_known(Duration) const override { return instances(); }
+};
+
+static_assert(!std::is_abstract_v<OwnRegistration> && !std::is_abstract_v<OwnWatch>);
+static_assert(std::regular<serf::ConsulInstance> && std::semiregular<serf::ConsulInstances>);
+
+void use_consul_services_of_0_4_0(const serf::Serf& node, serf::ConsulRegistration& registration,
+                                  const serf::ConsulRegistration& constant) {
+    const auto health = serf::ConsulHealth::warning;
+    const serf::ConsulService service{"web", 80, {}, {}, health, "host", {.passing = 2, .warning = 1}};
+    const serf::ConsulApi api{
+        "address", "", "", "", transports::TlsOptions(), true, serf::ConsulFailover::off, 1};
+    have_type<Result<std::unique_ptr<serf::ConsulRegistration>>>(
+        serf::register_and_prune_services(node, {service}),
+        serf::register_and_prune_services(node, {service}, api),
+        serf::register_and_prune_services(node, {}, api, stderr_sink()));
+    have_type<bool>(constant.has_registered());
+    have_type<Result<void>>(registration.set_health("web", health),
+                            registration.set_health("web", health, "note"), constant.wait_until_synced(1s));
+}
+
+void use_consul_watch(const serf::Serf& node, const serf::ConsulWatch& watch,
+                      const serf::ConsulInstances& found) {
+    const serf::ConsulQuery query{"web", "tag", true, [](const serf::ConsulInstances&) {}};
+    have_type<Result<std::unique_ptr<serf::ConsulWatch>>>(
+        serf::watch_service(node, {.name = "web"}), serf::watch_service(node, query, serf::ConsulApi()),
+        serf::watch_service(node, query, serf::ConsulApi(), stderr_sink()));
+    have_type<Result<serf::ConsulInstances>>(watch.instances(), watch.wait_until_known(1s));
+    for (const auto& instance : found) have_type<serf::ConsulInstance>(instance, found[0]);
+    have_type<std::shared_ptr<const std::vector<serf::ConsulInstance>>>(found.list);
+    have_type<Result<void>>(found.status);
+    have_type<std::size_t>(found.size());
+    have_type<bool>(found.empty());
 }
 
 }  // namespace memberlist::released

@@ -32,4 +32,10 @@ void use_table_snapshot(const TableSnapshot& snapshot) {
     have_type<std::optional<std::string>>(change.value, snapshot.find("a", "key"));
 }
 
+void use_table_of_0_4_0(Table& table, const Table& constant) {
+    have_type<Result<void>>(table.set_with_ttl("key", "value", 1s));
+    have_type<bool>(constant.is_caught_up());
+    table.close();
+}
+
 }  // namespace memberlist::released
