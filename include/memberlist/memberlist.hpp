@@ -347,7 +347,9 @@ public:
     // RestartHandler says which restarts the node notices. The handler replaces any previous one,
     // under the rules of on_message().
     void on_restart(RestartHandler handler);
-    // Opens the replicated table `name` (table.hpp), which stays open until the node is shut down.
+    // Opens the replicated table `name` (table.hpp), which stays open until it is closed or the
+    // node is shut down.
+    //
     // If the table is already open, returns another handle to it: the table keeps the limits with
     // which it was opened, and `limits` is ignored. Does not block, so the entries of other members
     // arrive later; Table::sync() waits for them. If the table cannot be opened, Table::status()

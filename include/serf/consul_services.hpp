@@ -77,9 +77,9 @@ struct ConsulApi {
     transports::TlsOptions tls = {};
     /// Whether the server's certificate is checked at all. CONSUL_HTTP_SSL_VERIFY.
     bool verifies_server = true;
-    /// Who else is asked after an error, a timeout or a status of 500 and above.
+    /// Who else is asked after an error, a timeout, or a status of 429 or 5xx.
     ConsulFailover failover = ConsulFailover::verified;
-    /// Larger answers are refused. An instance of a watched service takes about 2 KB.
+    /// Larger answers are refused. A watch gets all instances of its service in one answer.
     std::size_t answer_bytes_max = std::size_t{16} << 20;
 };
 
