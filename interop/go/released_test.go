@@ -1,5 +1,5 @@
-// What this package offered at commit 509b388a; see docs/compatibility.md. If one of these tests
-// fails, change the package, not the test.
+// What this package offered at commit 509b388a and in release 0.4.0; see docs/compatibility.md. If
+// one of these tests fails, change the package, not the test.
 
 package cluster
 
@@ -36,16 +36,19 @@ var (
 	} = &Node{Memberlist: (*memberlist.Memberlist)(nil)}
 
 	_ interface {
+		CaughtUp() bool
 		Entries(key string) []Entry
 		Erase(key string) error
 		Missing() []string
 		Set(key, value string) error
+		SetWithTTL(key, value string, ttl time.Duration) error
 		Snapshot() []Entry
 		Sync(ctx context.Context) error
 		Watch(ctx context.Context, key string) iter.Seq[Change]
 	} = (*Table)(nil)
 
 	_ = []error{ErrBusy, ErrFailed, ErrInvalid, ErrLimit, ErrNoHandler, ErrNoMember, ErrShutdown}
+	_ = []error{ErrLeaving, ErrNoResponse, ErrOverloaded, ErrStream}
 	_ = Change{Entry: Entry{Member: "", Key: "", Value: ""}, Erased: true} == Change{}
 	_ = Limits{ValueBytes: int(1), OwnEntries: int(1), OwnBytes: int(1), TableBytes: int(1), Retention: time.Hour} == Limits{}
 	_ = Stats{Received: uint64(1), Malformed: uint64(1)} == Stats{}
