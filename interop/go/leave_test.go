@@ -6,6 +6,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/memberlist"
 )
 
 func answersAfter(delay time.Duration) Options {
@@ -133,5 +135,44 @@ func TestAReplyJustBehindTheNewsOfALeaveCounts(t *testing.T) {
 		call := w.askForWork(a, "b", "")
 		a.onLeave("b")
 		w.ok(<-call)
+	})
+}
+
+// A busy caller may hear of a leave only when the member's next run has its request already.
+func TestLateNewsOfALeaveSparesTheRequestsToTheNextRun(t *testing.T) {
+	for delay, expected := range map[time.Duration]error{2 * time.Second: nil, 30 * time.Second: ErrNoMember} {
+		simulate(t, func(w *network) {
+			a, b := w.start("a", Options{}), w.start("b", answersAfter(delay))
+			call := w.askForWork(a, "b", "")
+			a.onLeave("b")
+			time.Sleep(a.config.GossipInterval)
+			a.onAlive(b.LocalNode())
+			w.fails(<-call, expected)
+		})
+	}
+}
+
+func TestLateNewsOfALeaveDoesNotRemoveTheNextRun(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, b := w.start("a", Options{}), w.start("b", Options{})
+		time.Sleep(5 * time.Second)
+		late, from := make(chan *memberlist.Packet, 100), b.config.Transport.(*port).address
+		w.drop(func(_, to string, packet []byte) bool {
+			if to != "a" || packet == nil {
+				return false
+			}
+			late <- &memberlist.Packet{Buf: bytes.Clone(packet), From: from, Timestamp: time.Now()}
+			return true
+		})
+		w.ok(<-leaveAndStop(b, time.Minute))
+		w.drop(nil)
+		w.start("b", Options{})
+		time.Sleep(time.Second)
+		w.isolate("b") // or the answer to a ping might tell it of the leave
+		for _, packet := range drain(late) {
+			a.config.Transport.(*port).packets <- packet
+		}
+		time.Sleep(time.Second)
+		expect(w, []int{a.NumMembers()}, 2)
 	})
 }

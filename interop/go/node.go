@@ -66,6 +66,9 @@ type Node struct {
 	heldBytes                        atomic.Int64
 	received, malformed              atomic.Uint64
 
+	wasListed  atomic.Bool // the other side of a join had a live member of our name
+	outbidOnce sync.Once
+
 	isLeaving atomic.Bool  // set under mu, so that no work begins afterwards
 	openWork  atomic.Int64 // the handlers, requests and sends that Leave waits for
 
@@ -146,12 +149,26 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 
 // Join joins a cluster, as [memberlist.Memberlist.Join] does. If the node has no other member yet,
 // [Table.Sync] waits until the call returns. If it fails, the node is still a cluster of its own.
+//
+// The first time that a seed lists this node's name already, as after a quick restart, Join also
+// calls UpdateNode.
 func (n *Node) Join(seeds []string) (int, error) {
 	if n.NumMembers() <= 1 {
 		n.countJoins(+1)
 		defer n.countJoins(-1)
 	}
-	return n.Memberlist.Join(seeds)
+	joined, err := n.Memberlist.Join(seeds)
+	if err == nil && n.wasListed.Load() && !n.isLeaving.Load() {
+		n.outbidOnce.Do(n.outbidEarlierRun)
+	}
+	return joined, err
+}
+
+// outbidEarlierRun raises our incarnation. Every run starts at 1, so a seed that has yet to hear of
+// the last run's leave would apply it to this one. Nobody gossips to a member that has left, so we
+// might not refute that until the next push/pull.
+func (n *Node) outbidEarlierRun() {
+	_ = n.UpdateNode(time.Nanosecond) // times out, but the news stays queued
 }
 
 func (n *Node) countJoins(change int) {

@@ -82,7 +82,8 @@ func (n *Node) request(ctx context.Context, member, topic string, payload []byte
 
 // abandonCalls ends the open requests to a member that has failed or left. It needs n.mu. They get
 // one more ProbeTimeout, because memberlist handles the newest packet first, so the news of a leave
-// may overtake the member's last replies.
+// may overtake the member's last replies. If the member is back by then, the news may have been
+// late, and its next run may have the requests, so they get a TCPTimeout on top.
 func (n *Node) abandonCalls(member string) {
 	var open []callID
 	for id := range n.calls {
@@ -90,11 +91,21 @@ func (n *Node) abandonCalls(member string) {
 			open = append(open, id)
 		}
 	}
-	startAfter(n.config.ProbeTimeout, func() {
+	abandon := func() {
 		for _, id := range open {
 			if answer := n.takeCall(id); answer != nil {
 				close(answer)
 			}
+		}
+	}
+	startAfter(n.config.ProbeTimeout, func() {
+		n.mu.Lock()
+		isBack := n.members[member] != nil
+		n.mu.Unlock()
+		if isBack {
+			startAfter(n.config.TCPTimeout, abandon)
+		} else {
+			abandon()
 		}
 	})
 }
