@@ -58,6 +58,10 @@ public:
     // Go: Join.
     Result<JoinSummary> join(std::vector<std::string> seeds, Duration timeout = no_timeout,
                              bool replay = false);
+    // Waits until a node with seeds has joined or founded its cluster, so that its events and
+    // queries reach the others. Memberlist::wait_until_ready() has the rules and the errors. In a
+    // coroutine, pass memberlist() to async_wait_until_ready(). Go has no counterpart.
+    Result<void> wait_until_ready(Duration timeout = no_timeout);
     // Leaves the cluster, so that the others see that this node left and did not fail. Takes a few
     // seconds, because the others must hear of it while this node is still running. Call shutdown()
     // afterwards. Errors:

@@ -122,6 +122,10 @@ Result<JoinSummary> Serf::join(std::vector<std::string> seeds, Duration timeout,
     return joined;
 }
 
+Result<void> Serf::wait_until_ready(Duration timeout) {
+    return impl_->running->node().wait_until_ready(timeout);
+}
+
 Result<void> Serf::leave() {
     return impl_->running->node().block_on([&](Completion<> done) { start_leave(std::move(done)); });
 }

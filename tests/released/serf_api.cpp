@@ -26,6 +26,7 @@ void use_serf(serf::Serf& node, const serf::Query& query, const Bytes& bytes) {
     const auto done = [](std::error_code, const auto&...) {};
     have_type<Result<JoinSummary>>(node.join(Strings()), node.join(Strings(), 1s),
                                    node.join(Strings(), 1s, true));
+    have_type<Result<void>>(node.wait_until_ready(), node.wait_until_ready(1s));
     have_type<Result<void>>(node.leave(), node.remove_failed_node("a"), node.remove_failed_node("a", true),
                             node.set_tags({{"a", "b"}}), node.respond(query, bytes));
     have_type<Result<void>>(node.user_event("a"), node.user_event("a", bytes),

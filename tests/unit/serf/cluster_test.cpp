@@ -231,6 +231,23 @@ TEST_CASE("a new member hears of earlier events only if it asks for them") {
     }
 }
 
+TEST_CASE("a node is ready once it has joined, and its first event then arrives") {
+    Network network;
+    Config config = named("early");
+    config.node.seeds = {"n0"};
+    TestNode early = create(network, std::move(config));
+    CHECK(early.serf.wait_until_ready(20s).error().code == Errc::timed_out);
+
+    // More events than a member remembers, so one with the newcomer's own clock would be too old.
+    TestNode seed = create(network, named("n0"));
+    for (int i = 0; i < 600; ++i) REQUIRE(seed.serf.user_event("old", as_bytes("")));
+    REQUIRE(early.serf.wait_until_ready());
+    CHECK(status_of(early, "n0") == MemberStatus::alive);
+    REQUIRE(early.serf.user_event("deploy", as_bytes("v1")));
+    network.run_for(5s);
+    CHECK(std::ranges::count(seed.notes->events, "deploy v1") == 1);
+}
+
 TEST_CASE("a query is answered by the members that it asks") {
     Network network;
     auto nodes = cluster(network, 5);
