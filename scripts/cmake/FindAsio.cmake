@@ -24,4 +24,9 @@ if(Asio_FOUND AND NOT TARGET Asio::Asio)
     endif()
     find_package(Threads REQUIRED)
     target_link_libraries(Asio::Asio INTERFACE Threads::Threads)
+    # With MinGW, the order of includes also decides between Windows' threads and pthreads, so that
+    # one file would join what another has started as the other kind.
+    if(MINGW AND CMAKE_USE_PTHREADS_INIT)
+        target_compile_definitions(Asio::Asio INTERFACE ASIO_HAS_PTHREADS)
+    endif()
 endif()

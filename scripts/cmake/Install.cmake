@@ -61,6 +61,10 @@ cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
 list(TRANSFORM memberlist_os_libraries PREPEND -l OUTPUT_VARIABLE os_flags)
 list(JOIN os_flags " " os_flags)
 string(REPLACE Cares::Cares cares os_flags "${os_flags}")
+get_target_property(asio_definitions Asio::Asio INTERFACE_COMPILE_DEFINITIONS)
+if("ASIO_HAS_PTHREADS" IN_LIST asio_definitions)
+    set(asio_thread_flag " -DASIO_HAS_PTHREADS")
+endif()
 foreach(name memberlist memberlist-static memberlist-asio memberlist-testing ${static_modules} ${serf_module})
     configure_file(${CMAKE_CURRENT_LIST_DIR}/package/${name}.pc.in ${PROJECT_BINARY_DIR}/package/${name}.pc @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/package/${name}.pc
