@@ -57,14 +57,17 @@ def wait_until(what, is_true, seconds=20):
 def attempt(check: Callable[[], T]) -> T:
     """For a check that must meet a deadline of the protocol, which a starved process can miss.
 
-    Repeats it until it raises no Failed; where bounds apply, the first attempt counts."""
+    Repeats it until it raises no Failed; where bounds apply, only once. That repeat is for a query whose gossip
+    misses a member by chance, as it does among Go nodes. The scenario `queries` bounds how often that happens."""
     end = time.monotonic() + patience(0)
+    is_repeat = False
     while True:
         try:
             return check()
         except Failed:
-            if time.monotonic() >= end:
+            if is_repeat and time.monotonic() >= end:
                 raise
+        is_repeat = True
         time.sleep(0.5)
 
 
