@@ -1,7 +1,9 @@
 # Sourced by scripts/platforms: files of other suites and architectures of Debian. They come from
 # the system's own mirror, with package lists apart from the system's, and nothing is installed.
 # shellcheck shell=bash
-# shellcheck disable=SC2154  # `folder` and `with_security_updates` come from scripts/platforms
+# shellcheck disable=SC2154  # `folder` comes from scripts/platforms
+
+with_security_updates=true
 
 debian_mirror() {
     apt-get indextargets --format '$(ORIGIN) $(LABEL) $(REPO_URI)' | sed -n 's/^Debian Debian //p' | head -n 1

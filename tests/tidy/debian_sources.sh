@@ -6,6 +6,7 @@
 # shellcheck disable=SC2016  # for the stubs
 source "$(dirname "$0")/../interop/shell_tests.sh"
 source "$(dirname "$0")/../../scripts/platform/debian.sh"
+source "$(dirname "$0")/../../scripts/platform/cross.sh"
 
 mkdir "$dir/bin"
 PATH=$dir/bin:$PATH folder=$dir/platforms
@@ -31,4 +32,12 @@ discard_outdated_sources
 report "an outdated one is built again" "$([[ ! -d "$tree" ]] || echo "its tree is still there")"
 unpack_sources openssl
 expect "from the new source" 0 "^2$" cat "$folder/sources/openssl/version"
+
+mkdir -p "$tree"
+write_stub dpkg-parsechangelog 'cat "${4%/debian/changelog}/version"'
+expect "the result names its version" 0 "^openssl 2, including security updates$" echo "$(describe_sources "$folder/musl-libraries")"
+with_security_updates=false
+unpack_sources re2
+report "the security suite can be declined" "$(grep bookworm-security "$list")"
+expect "and the result says so" 0 "^openssl 2, WITHOUT security updates$" echo "$(describe_sources "$folder/musl-libraries")"
 conclude
