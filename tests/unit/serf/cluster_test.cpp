@@ -248,6 +248,31 @@ TEST_CASE("a node is ready once it has joined, and its first event then arrives"
     CHECK(std::ranges::count(seed.notes->events, "deploy v1") == 1);
 }
 
+TEST_CASE("a node whose seed is down is ready once a member joins it, and its first event then arrives") {
+    Network network;
+    Config config = named("early");
+    config.node.seeds = {"absent"};
+    TestNode early = create(network, std::move(config));
+    TestNode member = create(network, named("n0"));
+    for (int i = 0; i < 600; ++i) REQUIRE(member.serf.user_event("old", as_bytes("")));
+    REQUIRE_FALSE(early.serf.wait_until_ready(20s));
+
+    REQUIRE(member.serf.join({"early"}));
+    REQUIRE(early.serf.wait_until_ready(1s));
+    REQUIRE(early.serf.user_event("deploy", as_bytes("v1")));
+    network.run_for(5s);
+    CHECK(std::ranges::count(member.notes->events, "deploy v1") == 1);
+}
+
+TEST_CASE("a node that is among its own seeds founds the cluster") {
+    Network network;
+    Config config = named("founder");
+    config.node.seeds = {"founder", "absent"};
+    TestNode founder = create(network, std::move(config));
+    CHECK(founder.serf.wait_until_ready(20s));
+    CHECK(founder.serf.members().size() == 1);
+}
+
 TEST_CASE("a query is answered by the members that it asks") {
     Network network;
     auto nodes = cluster(network, 5);
