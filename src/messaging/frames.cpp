@@ -13,7 +13,7 @@ constexpr std::size_t frame_head_bytes = 16;
 constexpr std::size_t batch_head_bytes = frame_head_bytes + 8;
 constexpr std::size_t record_head_bytes = 20;
 constexpr std::size_t extension_bytes = 16;
-constexpr std::uint64_t message_bytes_max = 20 << 20;
+constexpr std::uint64_t framed_bytes_max = 20 << 20;
 // The last 24 bits of an extended run: "ML2". The runs of release 0.3 are odd.
 constexpr std::uint64_t run_mark = 0x4d4c32;
 constexpr std::uint64_t run_mark_mask = 0xffffff;
@@ -45,7 +45,7 @@ bool take_record(BytesView& rest, Dialect dialect, Record& record) {
         if (!read_time_left(rest.subspan(20), record.time_left)) return false;
         record.bytes_before = wire::read_u32(rest.subspan(28));
         record.bytes_after = wire::read_u32(rest.subspan(32));
-        if (std::uint64_t{record.bytes_before} + bytes + record.bytes_after > message_bytes_max) return false;
+        if (std::uint64_t{record.bytes_before} + bytes + record.bytes_after > framed_bytes_max) return false;
     }
     if (bytes > rest.size() - fixed_bytes) return false;
     record.envelope = rest.subspan(fixed_bytes, bytes);
