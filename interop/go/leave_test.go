@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -138,6 +139,17 @@ func TestAReplyJustBehindTheNewsOfALeaveCounts(t *testing.T) {
 	})
 }
 
+func TestARequestEndsOneProbeTimeoutAfterTheLeaveOfAMemberThatStaysAway(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, _ := w.start("a", Options{}), w.start("b", answersAfter(2*time.Second))
+		call := w.askForWork(a, "b", "")
+		left := time.Now()
+		a.onLeave("b")
+		w.fails(<-call, ErrNoMember)
+		expect(w, []time.Duration{time.Since(left)}, a.config.ProbeTimeout)
+	})
+}
+
 // A busy caller may hear of a leave only when the member's next run has its request already.
 func TestLateNewsOfALeaveSparesTheRequestsToTheNextRun(t *testing.T) {
 	for delay, expected := range map[time.Duration]error{2 * time.Second: nil, 30 * time.Second: ErrNoMember} {
@@ -174,5 +186,30 @@ func TestLateNewsOfALeaveDoesNotRemoveTheNextRun(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		expect(w, []int{a.NumMembers()}, 2)
+	})
+}
+
+// announcer counts a node's announcements, each of which asks for the metadata.
+type announcer struct {
+	noDelegate
+	count atomic.Int64
+}
+
+func (d *announcer) NodeMeta(int) []byte {
+	d.count.Add(1)
+	return nil
+}
+
+func TestJoinAnnouncesAgainOnlyOnceAndOnlyIfTheSeedListsUs(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.start("a", Options{})
+		var d announcer
+		b := w.create("b", Options{}, func(config *memberlist.Config) { config.Delegate = &d })
+		var counts []int64
+		for range 3 {
+			w.joinOnly(b, "a")
+			counts = append(counts, d.count.Load())
+		}
+		expect(w, counts, 1, 2, 2)
 	})
 }
