@@ -213,7 +213,7 @@ void Session::on_sent(error_code error, std::size_t bytes) {
     if (error) return;
     unsent_.remove_prefix(bytes);
     if (!unsent_.empty()) {
-        // A follower may pause for as long as it likes.
+        // Only the system limits the pauses of a follower; see HttpPatience::stall.
         deadline_ = phase_ == Phase::stream ? Time::max() : options_.now() + options_.patience.pause;
         socket_.async_write_some(io::buffer(unsent_.data(), unsent_.size()), then(&Session::on_sent));
     } else if (response_.next) {
@@ -319,7 +319,8 @@ private:
         const int client = accept_client(socket_.descriptor());
         if (client < 0) return errno == EAGAIN;
         watch_client(client);
-        static_cast<void>(os::limit_unacknowledged(client, 1min));  // fails for Unix sockets
+        // This fails for Unix sockets.
+        static_cast<void>(os::limit_unacknowledged(client, shared_.options.patience.stall));
         ClientSocket socket(io_.get_executor());
         try {
             socket.assign({AF_UNSPEC, 0}, client);

@@ -22,6 +22,7 @@ struct HttpPatience {
     std::chrono::milliseconds request{10'000};  ///< Until all of it has arrived.
     std::chrono::milliseconds pause{1'000};     ///< In reading; such pauses may add up to a minute.
     std::chrono::milliseconds linger{1'000};    ///< For what still arrives after the answer.
+    std::chrono::milliseconds stall{60'000};    ///< While a client on TCP takes no byte at all.
 };
 
 class WebServer {
