@@ -7,7 +7,17 @@ foreach(part MAJOR MINOR PATCH)
     list(APPEND version ${CMAKE_MATCH_1})
 endforeach()
 list(JOIN version . version)
+set(parent_version "${CMAKE_PROJECT_VERSION}")
 project(memberlist VERSION ${version} DESCRIPTION "SWIM + Lifeguard membership, wire-compatible with HashiCorp memberlist" LANGUAGES CXX)
+if(NOT PROJECT_IS_TOP_LEVEL)
+    # We use none of the parent's modules.
+    set(CMAKE_MODULE_PATH "")
+    if(parent_version STREQUAL "")  # project() has given it ours
+        foreach(part "" _MAJOR _MINOR _PATCH _TWEAK)
+            unset(CMAKE_PROJECT_VERSION${part} CACHE)
+        endforeach()
+    endif()
+endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/memberlist/version.hpp)
 
 set(CMAKE_CXX_STANDARD 20)
@@ -29,7 +39,9 @@ endforeach()
 option(MEMBERLIST_PORTABLE "Do without the calls that only Linux and glibc have" OFF)
 option(MEMBERLIST_WERROR "Treat warnings as errors" ${MEMBERLIST_DEVELOPER_MODE})
 option(MEMBERLIST_INSTALL "Install the library, static and shared" ${PROJECT_IS_TOP_LEVEL})
-option(BUILD_SHARED_LIBS "memberlist::memberlist is the shared library" OFF)
+if(PROJECT_IS_TOP_LEVEL)
+    option(BUILD_SHARED_LIBS "memberlist::memberlist is the shared library" OFF)
+endif()
 
 # A whole build is several times as fast when source files are compiled together, but then a change
 # to one of them compiles them all again: turn this off if you change the same few files all day.
@@ -44,10 +56,9 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYP
     set(CMAKE_BUILD_TYPE Release)
 endif()
 
-list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts/cmake)
+list(PREPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts/cmake)
 include(scripts/cmake/Warnings.cmake)
 include(scripts/cmake/Modules.cmake)
-include(GNUInstallDirs)
 if(WIN32 AND (MEMBERLIST_BUILD_AGENT OR MEMBERLIST_DEVELOPER_MODE))
     message(FATAL_ERROR "memberlist-agent and the developer mode need a POSIX system")
 endif()
@@ -57,6 +68,9 @@ if(MEMBERLIST_DEVELOPER_MODE OR MEMBERLIST_BUILD_TOOLS)
     set(memberlist_builds_agent ${UNIX})
     set(memberlist_builds_debug TRUE)
 endif()
+if(MEMBERLIST_INSTALL OR memberlist_builds_agent OR memberlist_builds_debug)
+    include(GNUInstallDirs)  # which fills the cache
+endif()
 if(WIN32)
     # Windows 10, and none of its macros that take our names, such as min.
     add_compile_definitions(_WIN32_WINNT=0x0A00 WIN32_LEAN_AND_MEAN NOMINMAX NOGDI)
@@ -65,6 +79,7 @@ if(MSVC)
     set(CMAKE_IMPORT_LIBRARY_SUFFIX .dll.lib)  # or it would have the static library's name
 endif()
 include(scripts/cmake/Dependencies.cmake)
+include(scripts/cmake/PrivateNames.cmake)
 
 add_subdirectory(src)
 if(MEMBERLIST_INSTALL)

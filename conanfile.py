@@ -19,8 +19,10 @@ class Memberlist(ConanFile):
     license = "MIT"
     topics = ("membership", "gossip", "swim", "failure-detection")
     settings = "os", "compiler", "build_type", "arch"
-    options = {name: [True, False] for name in (*COMPONENTS, "system_packages")}
-    default_options = {**dict.fromkeys(COMPONENTS, True), "consul": False, "system_packages": False}
+    options = {name: [True, False] for name in (*COMPONENTS, "boost_asio", "system_packages")}
+    default_options = {
+        **dict.fromkeys(COMPONENTS, True), "consul": False, "boost_asio": False, "system_packages": False,
+    }
     package_type = "static-library"  # the shared one is in the package, too
     exports_sources = (
         "CMakeLists.txt", "include/*", "src/*", "scripts/cmake/*",
@@ -47,7 +49,8 @@ class Memberlist(ConanFile):
             (self.options.status, "prometheus-cpp/[>=1.0 <2]"),
             (self.options.transports, "snappy/[>=1.1 <2]"),
             (self.options.transports, "protozero/[>=1.7 <2]"),
-            (self.options.consul, "boost/[>=1.74 <2]"),
+            (self.options.consul and not self.options.boost_asio, "boost/[>=1.74 <2]"),
+            (self.options.boost_asio, "boost/[>=1.81 <2]"),  # only for programs that link memberlist::boost_asio
             (self.options.serf or self.options.status, "nlohmann_json/[>=3.11 <4]"),
             (True, "msgpack-cxx/[>=4 <8]"),
         ):

@@ -38,10 +38,27 @@ if(BUILD_SHARED_LIBS)
 else()
     add_library(memberlist::memberlist ALIAS memberlist)
 endif()
-# For programs that include memberlist/asio.hpp: the library plus Asio.
+
+# The standalone Asio as users have it, under its own name.
+memberlist_find_users_asio(users_asio users_version users_folder Asio)
+add_library(memberlist_public_asio INTERFACE)
+target_link_libraries(memberlist_public_asio INTERFACE ${users_asio})
+memberlist_asio_settings(memberlist_public_asio)
+
+# For programs that include memberlist/asio.hpp.
 add_library(memberlist_asio INTERFACE)
 add_library(memberlist::asio ALIAS memberlist_asio)
-target_link_libraries(memberlist_asio INTERFACE memberlist::memberlist Asio::Asio)
+target_link_libraries(memberlist_asio INTERFACE memberlist::memberlist memberlist_public_asio)
+
+# For programs that include memberlist/boost_asio.hpp. It exists even without a Boost that is recent
+# enough, because a parent project may look for its own after us.
+add_library(memberlist_boost_asio INTERFACE)
+add_library(memberlist::boost_asio ALIAS memberlist_boost_asio)
+target_link_libraries(memberlist_boost_asio INTERFACE memberlist::memberlist "$<$<PLATFORM_ID:Windows>:ws2_32;mswsock>")
+memberlist_find_users_asio(users_boost users_version users_folder Boost)
+if(NOT users_version OR users_version VERSION_GREATER_EQUAL 1.81)
+    target_link_libraries(memberlist_boost_asio INTERFACE ${users_boost})
+endif()
 
 set(coroutine_options
     # GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators.

@@ -1,3 +1,4 @@
+find_package(Catch2 CONFIG REQUIRED)
 list(APPEND CMAKE_MODULE_PATH ${Catch2_DIR})
 include(Catch)
 # With these arguments, a name that matches no case is a failure instead of an empty pass.

@@ -15,7 +15,7 @@ endif()
 add_library(memberlist_tools_base STATIC ${sources})
 target_include_directories(memberlist_tools_base PUBLIC ${PROJECT_SOURCE_DIR}/tools ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_base
-    PUBLIC memberlist memberlist_transports memberlist_headers::CLI11 nlohmann_json::nlohmann_json OpenSSL::Crypto Asio::Asio
+    PUBLIC memberlist memberlist_transports memberlist_headers::CLI11 memberlist_private_json OpenSSL::Crypto memberlist_private_asio
     PRIVATE memberlist_warnings)
 
 set(programs)
@@ -51,7 +51,7 @@ foreach(program IN LISTS programs)
         DEPENDS ${program})  # not VERBATIM, which would quote the redirections
     list(APPEND generated ${folder}/man/${program}.1)
 endforeach()
-add_custom_target(tool_manuals ALL DEPENDS ${generated})
+add_custom_target(memberlist_tool_manuals ALL DEPENDS ${generated})
 
 install(DIRECTORY ${folder}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT tools)
 install(DIRECTORY ${folder}/bash/ DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT tools)

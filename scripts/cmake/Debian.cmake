@@ -63,9 +63,9 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS
     "libmemberlist${soversion} ${same_version}, libmemberlist-serf${soversion} ${same_version}, libssl-dev, liblz4-dev")
 # The suggested ones bring almost a hundred packages, and only programs that include asio.hpp,
-# status.hpp or transports.hpp need them.
+# boost_asio.hpp, status.hpp or transports.hpp need them.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS libre2-dev)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libasio-dev, libsnappy-dev, prometheus-cpp-dev")
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_SUGGESTS "libasio-dev, libboost-dev (>= 1.81) | libboost1.81-dev, libsnappy-dev, prometheus-cpp-dev")
 debian_package(TOOLS memberlist-tools net "agent and debugging tools for memberlist clusters"
     "${about}This package has memberlist-agent, which runs one member, with its systemd\nunit, programs that show what is on the wire, and the operator's guide.")
 
@@ -80,7 +80,7 @@ list(APPEND CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${generated}/conffiles)
 # Everything in the packages; `all` would build the tests, too.
 add_custom_target(package_files)
 add_dependencies(package_files memberlist memberlist_shared memberlist_testing_library
-    memberlist_status memberlist_transports memberlist_consul memberlist_serf memberlist_serf_shared tool_manuals)
+    memberlist_status memberlist_transports memberlist_consul memberlist_serf memberlist_serf_shared memberlist_tool_manuals)
 
 # Reproducible if SOURCE_DATE_EPOCH is set.
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)

@@ -35,37 +35,40 @@ if(TARGET memberlist_serf)
         RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT serf_runtime
         LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT serf_runtime NAMELINK_COMPONENT library)
     install(EXPORT memberlist-serf-targets NAMESPACE memberlist:: DESTINATION ${config_folder} COMPONENT library)
-    install(FILES ${CMAKE_CURRENT_LIST_DIR}/FindRe2.cmake DESTINATION ${config_folder} COMPONENT library)
     set(serf_module memberlist-serf)
 endif()
 
 # A program that asks for an earlier version works with this one.
 install(EXPORT memberlist-targets NAMESPACE memberlist:: DESTINATION ${config_folder} COMPONENT library)
-configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/package/memberlist-config.cmake.in
-    ${PROJECT_BINARY_DIR}/package/memberlist-config.cmake INSTALL_DESTINATION ${config_folder})
+configure_file(${CMAKE_CURRENT_LIST_DIR}/package/memberlist-config.cmake.in
+    ${PROJECT_BINARY_DIR}/package/memberlist-config.cmake @ONLY)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/memberlist-config-version.cmake
     COMPATIBILITY AnyNewerVersion)
 install(FILES
     ${PROJECT_BINARY_DIR}/package/memberlist-config.cmake
     ${PROJECT_BINARY_DIR}/package/memberlist-config-version.cmake
-    ${CMAKE_CURRENT_LIST_DIR}/FindAsio.cmake
-    ${CMAKE_CURRENT_LIST_DIR}/FindCares.cmake
-    ${CMAKE_CURRENT_LIST_DIR}/FindLz4.cmake
+    ${CMAKE_CURRENT_LIST_DIR}/package/memberlist-find.cmake
     DESTINATION ${config_folder} COMPONENT library)
 
 # The shared and the static library have a file each, because a linker prefers the shared one where
-# it finds both. Asio and the in-memory network have another each. Paths are relative to these
-# files, so that the folder can be moved.
+# it finds both. Asio, Boost.Asio and the in-memory network have another each. Paths are relative to
+# these files, so that the folder can be moved.
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
     BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig OUTPUT_VARIABLE include_from_pc)
 list(TRANSFORM memberlist_os_libraries PREPEND -l OUTPUT_VARIABLE os_flags)
 list(JOIN os_flags " " os_flags)
-string(REPLACE Cares::Cares cares os_flags "${os_flags}")
-get_target_property(asio_definitions Asio::Asio INTERFACE_COMPILE_DEFINITIONS)
+string(REPLACE memberlist_libraries::Cares cares os_flags "${os_flags}")
+set(socket_flags "")
+if(WIN32)
+    set(socket_flags " -lws2_32 -lmswsock")
+endif()
+set(asio_thread_flag "")
+get_target_property(asio_definitions memberlist_public_asio INTERFACE_COMPILE_DEFINITIONS)
 if("ASIO_HAS_PTHREADS" IN_LIST asio_definitions)
     set(asio_thread_flag " -DASIO_HAS_PTHREADS")
 endif()
-foreach(name memberlist memberlist-static memberlist-asio memberlist-testing ${static_modules} ${serf_module})
+foreach(name memberlist memberlist-static memberlist-asio memberlist-boost-asio memberlist-testing
+        ${static_modules} ${serf_module})
     configure_file(${CMAKE_CURRENT_LIST_DIR}/package/${name}.pc.in ${PROJECT_BINARY_DIR}/package/${name}.pc @ONLY)
     install(FILES ${PROJECT_BINARY_DIR}/package/${name}.pc
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)

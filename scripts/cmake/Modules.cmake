@@ -23,9 +23,8 @@ function(memberlist_module name)
     endif()
     set_property(GLOBAL APPEND PROPERTY memberlist_modules memberlist_${name})
     foreach(link IN LISTS arg_LINKS)
-        # Header-only libraries are needed only to compile the module. Their type does not tell:
-        # Conan defines all as interface libraries.
-        if(NOT link MATCHES "^(Asio|Msgpack)::")
+        # Header-only libraries are needed only to compile the module.
+        if(NOT link MATCHES "^memberlist_private_")
             set_property(GLOBAL APPEND PROPERTY memberlist_links ${link})
         endif()
     endforeach()

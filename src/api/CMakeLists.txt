@@ -1,3 +1,3 @@
 memberlist_module(api
     USES base wire security frame core messaging tables endpoint net
-    LINKS Asio::Asio)
+    LINKS memberlist_private_asio)

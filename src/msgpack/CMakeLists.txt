@@ -1,3 +1,3 @@
 memberlist_module(msgpack
     USES base
-    LINKS Msgpack::Msgpack)
+    LINKS memberlist_private_msgpack)

@@ -1,3 +1,3 @@
 memberlist_module(net
     USES base wire security frame core endpoint
-    LINKS Asio::Asio)
+    LINKS memberlist_private_asio)

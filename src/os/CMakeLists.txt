@@ -14,7 +14,7 @@ endif()
 
 if(memberlist_uses_cares)
     list(APPEND sources choices/cares_records.cpp)
-    list(PREPEND libraries Cares::Cares)
+    list(PREPEND libraries memberlist_libraries::Cares)
 else()
     list(APPEND sources choices/resolv_records.cpp)
     if(CMAKE_SYSTEM_NAME STREQUAL Linux)

@@ -1,10 +1,10 @@
 # memberlist::serf: a member of Serf clusters, on top of the public API. Optional, because the
 # library itself needs neither RE2 nor JSON.
-memberlist_module(serf_module NOT_SHIPPED USES base msgpack LINKS Re2::Re2 nlohmann_json::nlohmann_json)
+memberlist_module(serf_module NOT_SHIPPED USES base msgpack LINKS memberlist_libraries::Re2 memberlist_private_json)
 
-# serf_library(TARGET NAME MEMBERLIST INSTALLED ...): MEMBERLIST is the library to link, called
-# INSTALLED in the package.
-function(serf_library target name memberlist installed)
+# memberlist_serf_library(TARGET NAME MEMBERLIST INSTALLED ...): MEMBERLIST is the library to link,
+# called INSTALLED in the package.
+function(memberlist_serf_library target name memberlist installed)
     # The shared library of memberlist exports neither its msgpack nor its os.
     add_library(${target} ${ARGN}
         $<TARGET_OBJECTS:memberlist_serf_module> $<TARGET_OBJECTS:memberlist_msgpack> $<TARGET_OBJECTS:memberlist_os>)
@@ -13,11 +13,11 @@ function(serf_library target name memberlist installed)
         OUTPUT_NAME memberlist_serf EXPORT_NAME ${name} LINKER_LANGUAGE CXX
         VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
     target_link_libraries(${target}
-        PUBLIC $<BUILD_INTERFACE:${memberlist}> $<INSTALL_INTERFACE:${installed}> PRIVATE Re2::Re2 ${memberlist_os_libraries})
+        PUBLIC $<BUILD_INTERFACE:${memberlist}> $<INSTALL_INTERFACE:${installed}> PRIVATE memberlist_libraries::Re2 ${memberlist_os_libraries})
 endfunction()
 
-serf_library(memberlist_serf serf memberlist memberlist::memberlist STATIC ${on_demand})
-serf_library(memberlist_serf_shared serf_shared memberlist_shared memberlist::shared SHARED ${on_demand})
+memberlist_serf_library(memberlist_serf serf memberlist memberlist::memberlist STATIC ${on_demand})
+memberlist_serf_library(memberlist_serf_shared serf_shared memberlist_shared memberlist::shared SHARED ${on_demand})
 
 # For programs that include serf/testing.hpp, where there is nothing to compile.
 add_library(memberlist_serf_testing INTERFACE)

@@ -7,4 +7,4 @@ target_include_directories(memberlist_status PRIVATE ${PROJECT_SOURCE_DIR}/src)
 # It links only the public API, so that programs may link it to the shared library, too.
 target_link_libraries(memberlist_status
     PUBLIC $<BUILD_INTERFACE:memberlist> $<INSTALL_INTERFACE:memberlist::memberlist>
-    PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> prometheus-cpp::core $<BUILD_INTERFACE:memberlist_warnings>)
+    PRIVATE $<BUILD_INTERFACE:memberlist_private_json> prometheus-cpp::core $<BUILD_INTERFACE:memberlist_warnings>)

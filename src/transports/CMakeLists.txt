@@ -9,5 +9,5 @@ target_include_directories(memberlist_transports PRIVATE ${PROJECT_SOURCE_DIR}/s
 target_link_libraries(memberlist_transports
     PUBLIC $<BUILD_INTERFACE:memberlist> $<INSTALL_INTERFACE:memberlist::memberlist>
     PRIVATE OpenSSL::SSL OpenSSL::Crypto Snappy::snappy ${memberlist_os_libraries}
-        $<BUILD_INTERFACE:memberlist_headers::Protozero> $<BUILD_INTERFACE:Asio::Asio> $<BUILD_INTERFACE:memberlist_warnings>)
+        $<BUILD_INTERFACE:memberlist_private_protozero> $<BUILD_INTERFACE:memberlist_private_asio> $<BUILD_INTERFACE:memberlist_warnings>)
 target_compile_options(memberlist_transports PRIVATE ${coroutine_options})

@@ -1,3 +1,3 @@
 memberlist_module(wire
     USES base msgpack
-    LINKS Lz4::Lz4)
+    LINKS memberlist_libraries::Lz4)

@@ -8,11 +8,11 @@ foreach(module os base msgpack wire security frame core messaging tables endpoin
     target_sources(fuzz_support PRIVATE $<TARGET_OBJECTS:memberlist_${module}>)
 endforeach()
 target_include_directories(fuzz_support PUBLIC ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(fuzz_support PRIVATE memberlist_warnings PUBLIC OpenSSL::Crypto Lz4::Lz4 ${memberlist_os_libraries})
+target_link_libraries(fuzz_support PRIVATE memberlist_warnings PUBLIC OpenSSL::Crypto memberlist_libraries::Lz4 ${memberlist_os_libraries})
 
 find_package(nlohmann_json 3.11 REQUIRED)
 add_executable(make_corpus corpus_scripts.cpp make_corpus.cpp recorded_seeds.cpp)
-target_link_libraries(make_corpus PRIVATE fuzz_support memberlist_warnings nlohmann_json::nlohmann_json)
+target_link_libraries(make_corpus PRIVATE fuzz_support memberlist_warnings memberlist_private_json)
 target_compile_definitions(make_corpus PRIVATE
     MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden"
     MEMBERLIST_TRANSPORTS_RECORDED="${PROJECT_SOURCE_DIR}/tests/unit/transports/recorded.json"
@@ -26,11 +26,11 @@ foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_f
         consul_answer)
     set(support fuzz_support)
     if(target MATCHES "^serf")
-        set(support memberlist_serf nlohmann_json::nlohmann_json)
+        set(support memberlist_serf memberlist_private_json)
     elseif(target MATCHES "^transport")
-        set(support memberlist_transports)
+        set(support memberlist_transports memberlist_private_asio)
     elseif(target MATCHES "^consul")
-        set(support memberlist_consul)
+        set(support memberlist_consul memberlist_private_asio memberlist_private_json)
     elseif(target STREQUAL "messaging")
         set(support memberlist)
     endif()

@@ -9,8 +9,8 @@
 #                     after moving the installed folder
 #   add_subdirectory  CMake, from the sources, with all targets; takes long without ccache
 #   fetch_content     CMake, from a clone of SOURCE; compiles the last release and the last commit
-#   headers           compiles each header except asio.hpp alone, with Asio and msgpack hidden from
-#                     compiler and CMake
+#   headers           compiles each header except asio.hpp and boost_asio.hpp alone, with Asio and
+#                     msgpack hidden from compiler and CMake
 #   symbols           the shared library exports the API and nothing else of ours
 # shellcheck disable=SC2046  # pkg-config prints several words
 set -euo pipefail
@@ -107,10 +107,10 @@ check_targets() {
     echo "ok      the component asio is refused where Asio is not there"
     mkdir -p other/asio
     touch other/asio.hpp
-    echo "#define ASIO_VERSION 101801" >other/asio/version.hpp
-    ! configure old -DCMAKE_PREFIX_PATH="$prefix" -DAsio_INCLUDE_DIR="$PWD/other" || fail "found with another Asio"
-    grep -q 'has 1\.18\.1' old.log || fail "$(<old.log)"
-    echo "ok      the component asio is refused with another version of Asio"
+    echo "#define ASIO_VERSION 101602" >other/asio/version.hpp
+    ! configure old -DCMAKE_PREFIX_PATH="$prefix" -DAsio_INCLUDE_DIR="$PWD/other" || fail "found with an old Asio"
+    grep -q 'has 1\.16\.2' old.log || fail "$(<old.log)"
+    echo "ok      the component asio is refused with a version of Asio that is too old"
 }
 
 # link_and_run EXAMPLE MODULE...: only the module `memberlist` may bring in the shared library.
@@ -137,7 +137,7 @@ check_documented_modules() {
     local file name example modules
     for file in "$PKG_CONFIG_PATH"/memberlist-*.pc; do
         name=$(basename "${file##*/memberlist-}" .pc)
-        [[ "$name" != static ]] || continue
+        [[ "$name" != static && "$name" != boost-asio ]] || continue   # hosts.sh has a Boost for it
         example=${examples[$name]}
         mapfile -t modules < <(grep "^| .memberlist::$name\b" "$source/docs/install.md" | cut -d '|' -f 4 |
             grep -o 'memberlist[-a-z]*')
@@ -234,7 +234,7 @@ check_fetch_content() {
 check_headers() {
     # Shadows each header of both libraries with a file that contains only an #error.
     local file folder
-    folder=$(sed -n 's/^Asio_INCLUDE_DIR:[A-Z]*=//p' "$build/CMakeCache.txt")
+    folder=$(sed -n 's/^\(memberlist_\)\?Asio_INCLUDE_DIR:[A-Z]*=//p' "$build/CMakeCache.txt" | head -n 1)
     mkdir hidden
     (cd "$folder" && find asio asio.hpp msgpack msgpack.hpp -name '*.hpp') >names
     xargs -n 500 dirname <names | sort -u | (cd hidden && xargs mkdir -p)
@@ -245,7 +245,7 @@ check_headers() {
     ! "${compile[@]}" shows.cpp 2>log || fail "Asio is not hidden"
     local headers=()
     for file in "$prefix"/include/memberlist/*.hpp; do
-        [[ "$(basename "$file")" != asio.hpp ]] || continue
+        [[ "$file" != */asio.hpp && "$file" != */boost_asio.hpp ]] || continue
         headers+=("$(basename "$file" .hpp).cpp")
         echo "#include <memberlist/$(basename "$file")>" >"${headers[-1]}"
     done
@@ -262,12 +262,12 @@ check_headers() {
 }
 
 check_symbols() {
-    # Symbols of the modules look like memberlist::wire::x. Weak symbols of Asio are shown, because
-    # programs that include memberlist/asio.hpp share them with the library.
+    # Symbols of the modules look like memberlist::wire::x. Weak symbols of our private Asio are
+    # shown, because the static transports share them with the library.
     nm -DC --defined-only "$prefix/lib/libmemberlist.so" >all
     sed -n 's/^[0-9a-f]* [TDBR] //p' all >shown
     grep -q '^memberlist::Memberlist::create(' shown || fail "Memberlist::create is not shown"
-    ! grep '^asio::' shown || fail "these should be hidden"
+    ! grep -E '^(memberlist_)?asio' shown || fail "these should be hidden"
     ! sed 's/^[0-9a-f]* . //' all |
         grep -E '^(vtable for |typeinfo (name )?for )?(memberlist::(api|core|endpoint|frame|net|security|wire|base)::|msgpack)' ||
         fail "these should be hidden"

@@ -9,7 +9,7 @@ memberlist_test_program(released_tests
     asio_api.cpp node_api.cpp serf_api.cpp table_api.cpp transports_api.cpp value_api.cpp
     defaults_test.cpp ebb2364_test.cpp metrics_test.cpp numbers_test.cpp snapshot_test.cpp)
 target_link_libraries(released_tests PRIVATE
-    memberlist::consul memberlist::serf_testing memberlist::status memberlist::transports Asio::Asio)
+    memberlist::consul memberlist::serf_testing memberlist::status memberlist::transports memberlist_public_asio)
 target_compile_definitions(released_tests PRIVATE RELEASED_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_options(released_tests PRIVATE -Wno-deprecated-declarations)
 

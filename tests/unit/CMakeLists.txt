@@ -22,14 +22,14 @@ endif()
 if(TARGET memberlist_serf)
     unit_tests(serf unit)
     target_link_libraries(unit_serf PRIVATE
-        memberlist::serf_testing memberlist::status nlohmann_json::nlohmann_json)
+        memberlist::serf_testing memberlist::status memberlist_private_json)
     target_compile_definitions(unit_serf PRIVATE
         MEMBERLIST_SERF_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/serf/recorded.json"
         MEMBERLIST_GO_METRICS="${CMAKE_CURRENT_SOURCE_DIR}/serf/go_metrics.txt")
 endif()
 
 unit_tests(transports loopback)
-target_link_libraries(unit_transports PRIVATE memberlist::transports OpenSSL::SSL Asio::Asio nlohmann_json::nlohmann_json)
+target_link_libraries(unit_transports PRIVATE memberlist::transports OpenSSL::SSL memberlist_private_asio memberlist_private_json)
 target_compile_definitions(unit_transports PRIVATE
     MEMBERLIST_TRANSPORTS_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/transports/recorded.json")
 
@@ -40,15 +40,15 @@ memberlist_test_cases(unit_api_cost api unit)
 
 # memberlist/asio.hpp leaves it to its users to provide Asio.
 target_link_libraries(unit_testing PRIVATE
-    memberlist::testing memberlist::status Asio::Asio nlohmann_json::nlohmann_json)
-target_link_libraries(unit_net PRIVATE Asio::Asio)
+    memberlist::testing memberlist::status memberlist_public_asio memberlist_private_json)
+target_link_libraries(unit_net PRIVATE memberlist_public_asio)
 # GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators, as a
 # mismatch.
 set_source_files_properties(net/asio_test.cpp testing/streams_test.cpp PROPERTIES
     COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
 
 if(tests_one_thread)
-    target_link_libraries(unit_golden PRIVATE nlohmann_json::nlohmann_json)
+    target_link_libraries(unit_golden PRIVATE memberlist_private_json)
     target_compile_definitions(unit_golden PRIVATE MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden")
 endif()
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden")

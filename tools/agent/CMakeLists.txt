@@ -4,9 +4,9 @@ list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
 add_library(memberlist_tools_agent STATIC ${sources})
 target_include_directories(memberlist_tools_agent PUBLIC ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(memberlist_tools_agent
-    PUBLIC memberlist_tools_base memberlist_consul nlohmann_json::nlohmann_json
+    PUBLIC memberlist_tools_base memberlist_consul memberlist_private_json
     PRIVATE memberlist_tools_doctor memberlist_warnings memberlist_status
-        Asio::Asio memberlist_headers::Beast memberlist_headers::Toml Re2::Re2)
+        memberlist_private_asio memberlist_headers::Beast memberlist_headers::Toml memberlist_libraries::Re2)
 
 # The only file with Boost's Asio, which is slow to compile and is kept apart from standalone Asio.
 set_source_files_properties(http/web_server.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -22,9 +22,9 @@ set(page_content ${CMAKE_CURRENT_BINARY_DIR}/page_content.inc)
 add_custom_command(OUTPUT ${page_content}
     COMMAND ${CMAKE_COMMAND} -D OUTPUT=${page_content} -P ${CMAKE_CURRENT_SOURCE_DIR}/page/embed.cmake
     DEPENDS ${page} page/embed.cmake COMMENT "Embedding the status page" VERBATIM)
-add_custom_target(agent_page DEPENDS ${page_content})  # for scripts/lint
+add_custom_target(memberlist_agent_page DEPENDS ${page_content})  # for scripts/lint
 target_sources(memberlist_tools_agent PRIVATE ${page_content})
-add_dependencies(memberlist_tools_agent agent_page)
+add_dependencies(memberlist_tools_agent memberlist_agent_page)
 target_include_directories(memberlist_tools_agent PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 
 # This code waits for people and sockets; its large headers take a third less time to compile. What
@@ -46,7 +46,7 @@ if(NOT memberlist_has_glibc)
     return()
 endif()
 include(CheckLinkerFlag)
-check_linker_flag(CXX -Wl,-z,pack-relative-relocs has_packed_relocations)
-if(has_packed_relocations)
+check_linker_flag(CXX -Wl,-z,pack-relative-relocs memberlist_has_packed_relocations)
+if(memberlist_has_packed_relocations)
     target_link_options(memberlist-agent PRIVATE $<$<CONFIG:Release>:-Wl,-z,pack-relative-relocs>)
 endif()

@@ -2,7 +2,7 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cpp ${PROJECT_SOURCE_DIR}/tools/dissect/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_main\\.cpp$")
 add_library(memberlist_tools_debug STATIC ${sources})
-target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_base Pcap::Pcap ZLIB::ZLIB PRIVATE memberlist_warnings)
+target_link_libraries(memberlist_tools_debug PUBLIC memberlist_tools_base memberlist_libraries::Pcap ZLIB::ZLIB PRIVATE memberlist_warnings)
 
 foreach(tool codec recv ping members)
     add_executable(memberlist-debug-${tool} ${tool}_main.cpp)

@@ -37,9 +37,8 @@ set_source_files_properties(../../unit/testing/packet_budget_test.cpp PROPERTIES
 if(TARGET memberlist::serf AND TARGET memberlist::status)
     add_executable(serf_events EXCLUDE_FROM_ALL ../../examples/serf_events.cpp)
     target_link_libraries(serf_events PRIVATE memberlist::serf_shared)
-    find_package(nlohmann_json REQUIRED)
-    target_link_libraries(unit_testing PRIVATE memberlist::testing memberlist::status nlohmann_json::nlohmann_json)
-    target_link_libraries(unit_serf PRIVATE memberlist::serf_testing memberlist::status nlohmann_json::nlohmann_json)
+    target_link_libraries(unit_testing PRIVATE memberlist::testing memberlist::status memberlist_private_json)
+    target_link_libraries(unit_serf PRIVATE memberlist::serf_testing memberlist::status memberlist_private_json)
     target_compile_definitions(unit_serf PRIVATE
         MEMBERLIST_SERF_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/../../unit/serf/recorded.json"
         MEMBERLIST_GO_METRICS="${CMAKE_CURRENT_SOURCE_DIR}/../../unit/serf/go_metrics.txt")
