@@ -8,6 +8,9 @@ endif()
 
 memberlist_test(unit "install: what is missing is named" ${CMAKE_CURRENT_SOURCE_DIR}/options.sh ${PROJECT_SOURCE_DIR})
 
+memberlist_test(unit "install: as a subproject, we disturb no parent"
+    ${CMAKE_CURRENT_SOURCE_DIR}/parent.sh subproject ${PROJECT_SOURCE_DIR})
+
 # consumer_test(NAME KIND): see consumer.sh. These tests compile programs, and add_subdirectory the
 # whole library if there is no ccache.
 function(consumer_test name kind)
@@ -24,6 +27,16 @@ consumer_test("pkg-config, static and shared" pkg_config)
 consumer_test("add_subdirectory" add_subdirectory)
 consumer_test("headers without Asio" headers)
 consumer_test("the shared library shows the API only" symbols)
+
+# staged_test(NAME COMMAND...): needs the installation in stage/.
+function(staged_test name)
+    memberlist_test(slow "install: ${name}" ${ARGN})
+    set_tests_properties("install: ${name}" PROPERTIES FIXTURES_REQUIRED stage)
+endfunction()
+
+staged_test("find_package disturbs no project" ${CMAKE_CURRENT_SOURCE_DIR}/parent.sh installed ${CMAKE_BINARY_DIR}/stage)
+staged_test("no program can replace a symbol of our dependencies"
+    ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/private_symbols.py ${CMAKE_BINARY_DIR}/stage/lib)
 
 # Skipped for other compilers and build types, whose lists differ in what is inlined.
 set(name "install: the exported symbols are those of the committed list")
