@@ -10,7 +10,7 @@ include(CMakePackageConfigHelpers)
 set(config_folder ${CMAKE_INSTALL_LIBDIR}/cmake/memberlist)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/memberlist ${PROJECT_SOURCE_DIR}/include/serf
-    DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library FILES_MATCHING PATTERN "*.hpp")
+    DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library FILES_MATCHING PATTERN "*.hpp" PATTERN "*.ipp")
 install(TARGETS memberlist memberlist_shared memberlist_testing_library EXPORT memberlist-targets
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
     RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime
