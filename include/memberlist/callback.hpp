@@ -43,7 +43,8 @@ public:
         NodeCallback(Function function) {
         if (is_null(function)) return;
         with_handle_ = std::move(function);
-        plain_ = [](const T&) { throw std::bad_function_call(); };
+        // Throws std::bad_function_call, in a way that compiles without exceptions.
+        plain_ = [](const T&) { std::function<void()>()(); };
     }
 
     // Whether it holds a function.

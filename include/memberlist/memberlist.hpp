@@ -83,7 +83,7 @@ public:
     //   a thread.
     //
     // Go: Create.
-    static Result<Memberlist> create(Config config);
+    MEMBERLIST_LAYOUT static Result<Memberlist> create(Config config);
 
     // Starts a node that runs on a strand of `executor` (asio.hpp), callbacks included. The
     // executor's context must outlive the node, and several threads may run it. Errors as for

@@ -4,7 +4,8 @@
 // the consumer's language mode would change the ABI. Two things differ:
 //
 // - On a failure, value() throws std::system_error with the code and the detail, not
-//   std::bad_expected_access.
+//   std::bad_expected_access. In a file that is compiled without exceptions, it terminates the
+//   program with that message.
 // - Using `*` or `->` on a failure, or error() on a success, is a bug in the caller. It terminates
 //   the program with a message, in release builds too; std::expected has undefined behavior there.
 #pragma once
@@ -31,6 +32,20 @@ namespace detail {
 [[noreturn]] MEMBERLIST_API void stop_without_value(const Error& error) noexcept;
 // Ends the program: the error of a success was read.
 [[noreturn]] MEMBERLIST_API void stop_without_error() noexcept;
+
+// A program may mix files with and without exceptions. The tag gives the two forms of value() names
+// of their own, or the linker would keep only one of them.
+#if defined(__cpp_exceptions) || defined(_CPPUNWIND)
+#define MEMBERLIST_EXCEPTION_TAG
+[[noreturn]] inline void throw_error(const Error& error) {
+    throw std::system_error(error.code, error.detail);
+}
+#else
+#define MEMBERLIST_EXCEPTION_TAG MEMBERLIST_ABI_TAG("no_exceptions")
+[[noreturn]] MEMBERLIST_EXCEPTION_TAG inline void throw_error(const Error& error) {
+    stop_without_value(error);
+}
+#endif
 
 // Calls `change` and returns a success with what it returned, if anything.
 template <class Change, class... Values>
@@ -65,18 +80,18 @@ public:
     explicit operator bool() const { return has_value(); }
 
     // Returns the value. Throws std::system_error for a failure.
-    T& value() & {
-        throw_if_error();
+    MEMBERLIST_EXCEPTION_TAG T& value() & {
+        if (!has_value()) detail::throw_error(error());
         return **this;
     }
     // Returns the value. Throws std::system_error for a failure.
-    const T& value() const& {
-        throw_if_error();
+    MEMBERLIST_EXCEPTION_TAG const T& value() const& {
+        if (!has_value()) detail::throw_error(error());
         return **this;
     }
     // Moves the value out. Throws std::system_error for a failure.
-    T value() && {
-        throw_if_error();
+    MEMBERLIST_EXCEPTION_TAG T value() && {
+        if (!has_value()) detail::throw_error(error());
         return std::move(**this);
     }
     // Returns the value, or `other` for a failure.
@@ -143,10 +158,6 @@ public:
     }
 
 private:
-    void throw_if_error() const {
-        if (!has_value()) throw std::system_error(error().code, error().detail);
-    }
-
     std::variant<T, Error> state_;
 };
 
@@ -169,8 +180,8 @@ public:
     explicit operator bool() const { return has_value(); }
 
     // Does nothing for a success. Throws std::system_error for a failure.
-    void value() const {
-        if (error_) throw std::system_error(error_->code, error_->detail);
+    MEMBERLIST_EXCEPTION_TAG void value() const {
+        if (error_) detail::throw_error(*error_);
     }
 
     // Returns the error. Requires failure.

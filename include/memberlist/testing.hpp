@@ -69,7 +69,7 @@ public:
     // - `bind_failed`: another node has the address.
     // - `invalid_argument`: as for Memberlist::create(), or clock, entropy, resolver or transport
     //   is set.
-    Result<Memberlist> create(Config config);
+    MEMBERLIST_LAYOUT Result<Memberlist> create(Config config);
 
     // Returns the next number of a random sequence that depends only on the network's seed.
     // create() takes one for each node without Config::random_seed.

@@ -22,6 +22,8 @@ void stop_without_value(const Error& error) noexcept {
          render_text(error.message(), message_bytes_shown, TextForm::printable));
 }
 
+bool require_library() noexcept { return true; }
+
 void stop_without_error() noexcept { stop("the error of a successful Result was read"); }
 
 }  // namespace memberlist::detail
