@@ -14,10 +14,9 @@
 // no timeout of a node fires while one of its callbacks runs. Inside callbacks, use the start_
 // functions or those of asio.hpp. docs/threads.md has more.
 //
-// The name of a node's thread consists of "ml-" and the first twelve bytes of the node's name;
-// threads that look up host names are called "ml-resolver". The library's threads block all signals
-// except those raised by crashes and profilers. The application's threads therefore receive SIGTERM
-// and the like, and a closed connection never raises SIGPIPE.
+// In the child of a fork, an inherited node with a thread of its own acts as one that was shut
+// down. docs/process.md says what else concerns the process: threads, signals, descriptors and the
+// exit.
 //
 // Every blocking or asynchronous operation ends with `shutting_down` when its node is shut down. A
 // timeout too large for the clock means no limit.
@@ -54,7 +53,7 @@ namespace testing {
 class Network;
 }
 
-class Executor;  // asio.hpp
+class Executor;  // executor.hpp
 
 // A handle to one node, which runs from create() until shutdown(). Go: Memberlist.
 //
@@ -85,14 +84,15 @@ public:
     // Go: Create.
     MEMBERLIST_LAYOUT static Result<Memberlist> create(Config config);
 
-    // Starts a node that runs on a strand of `executor` (asio.hpp), callbacks included. The
-    // executor's context must outlive the node, and several threads may run it. Errors as for
-    // create(). The node differs from one with a thread of its own:
+    // Starts a node that runs on a strand of `executor`, callbacks included. asio.hpp and
+    // boost_asio.hpp convert the executors of their Asio. The executor's context must outlive the
+    // node, and several threads may run it. Errors as for create(). The node differs from one with
+    // a thread of its own:
     // - It runs, and reports events, only while a thread runs the context, for example with
     //   asio::io_context::run(). Do not call a blocking function on the only such thread; the call
     //   would wait for itself.
     // - shutdown() only asks the node to stop; it stops when the context next runs.
-    static Result<Memberlist> create_on(const Executor& executor, Config config);
+    MEMBERLIST_LAYOUT static Result<Memberlist> create_on(const Executor& executor, Config config);
 
     // Joins a cluster by exchanging state with every address of every seed. Succeeds if at least
     // one address was joined; JoinSummary then also lists the failures. After leave(), it first
@@ -423,7 +423,8 @@ public:
     EventStream events(EventStreamLimits limits = {});
 
     // --- the current view; these functions never wait for the node ---
-    // Returns false while the node is joining; see wait_until_ready().
+    // Returns false while the node is joining (see wait_until_ready()), and in the child of a fork
+    // that has left the node's thread behind.
     bool is_ready() const;
     // Returns copies of all members, alive or suspect, including ourselves, sorted by name.
     //

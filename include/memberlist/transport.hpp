@@ -48,6 +48,12 @@ public:
     // Ends the stream: once everything is sent, signals the end to the other side, then reports
     // closed() without an error. The node ignores anything that the other side still sends.
     virtual void finish() = 0;
+
+#ifndef DOXYGEN
+    // For our own transports, whose streams a busy node can leave unread. A read that is under way
+    // is still reported.
+    virtual void set_paused_by_node(bool /*is_paused*/) {}
+#endif
 };
 
 // Reports the progress of one stream to the node. The order is connected() (only for a stream from
@@ -98,10 +104,10 @@ public:
     std::optional<SocketAddress> advertised() const;
     // Config::limits.packet_bytes.
     std::size_t packet_bytes_max() const;
-    // The executor of the node's own thread (memberlist/asio.hpp), on which a transport may do work
-    // that never takes long. Absent for a node without a thread, or one that has ended. The thread
-    // ends only when that work has, and never runs if create() fails. So Transport::stop() must end
-    // the work, and keep no socket or timer of this executor.
+    // The executor of the node's own thread (executor.hpp), on which a transport may do work that
+    // never takes long. Absent for a node without a thread, or one that has ended. The thread ends
+    // only when that work has, and never runs if create() fails. So Transport::stop() must end the
+    // work, and keep no socket or timer of this executor. Asio waits for those on one more thread.
     std::optional<Executor> own_executor() const;
 
 private:

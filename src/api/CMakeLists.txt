@@ -1,3 +1,1 @@
-memberlist_module(api
-    USES base wire security frame core messaging tables endpoint net
-    LINKS memberlist_private_asio)
+memberlist_module(api USES base wire security frame core messaging tables endpoint net)

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <limits>
 #include <map>
-#include <mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
 
+#include "base/fork.hpp"
 #include "core/state/broadcast_queue.hpp"
 #include "frame/packet_budget.hpp"
 #include "security/system_entropy.hpp"
@@ -94,7 +94,7 @@ private:
     const BroadcastQueueLimits limits_;
     const std::size_t messages_max_;
 
-    mutable std::mutex mutex_;  // guards the members below
+    mutable Mutex mutex_;  // guards the members below
     core::BroadcastQueue queue_;
     std::unordered_map<OpId, Waiting> waiting_;  // one entry per queued message
     std::vector<OpId> finished_;                 // scratch buffer of note_ended()

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <new>
+#include <tuple>
 #include <utility>
 
 #include "base/overloaded.hpp"
@@ -15,9 +16,10 @@ constexpr Duration as_good_as_forever = std::chrono::hours(24 * 365);
 
 }  // namespace
 
-EventQueue::EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread)
+EventQueue::EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread, CheckProcess check_process)
     : limits_{.events = std::max<std::size_t>(limits.events, 1), .bytes = limits.bytes},
-      is_nodes_thread_(std::move(is_nodes_thread)) {}
+      is_nodes_thread_(std::move(is_nodes_thread)),
+      check_process_(std::move(check_process)) {}
 
 std::size_t EventQueue::push(const Record& record) {
     const auto keep_alive = shared_from_this();
@@ -43,6 +45,15 @@ void EventQueue::end() {
     serve(lock);
 }
 
+// In the child of a fork, the node's thread calls neither end() nor the rest of serve().
+Result<void> EventQueue::end_if_left_behind() {
+    Result<void> here = check_process_ ? check_process_() : Result<void>();
+    if (here) return here;
+    const Lock lock(mutex_);
+    if (!std::exchange(is_ended_, true)) is_serving_ = false;
+    return here;
+}
+
 EventQueue::Record EventQueue::take() {
     Record oldest = std::move(waiting_.front());
     waiting_.pop_front();
@@ -60,6 +71,7 @@ EventQueue::Reader EventQueue::take_reader(Readers::iterator reader) {
 Result<EventRecord> EventQueue::next(Duration timeout) {
     if (timeout < Duration::zero())
         return Error{Errc::invalid_argument, "the timeout of an event cannot be below zero"};
+    const Result<void> here = end_if_left_behind();
     Record record;
     {
         Lock lock(mutex_);
@@ -72,7 +84,7 @@ Result<EventRecord> EventQueue::next(Duration timeout) {
         } else if (!changed_.wait_for(lock, timeout, ready)) {
             return Errc::timed_out;
         }
-        if (waiting_.empty()) return Errc::shutting_down;
+        if (waiting_.empty()) return here ? Error(Errc::shutting_down) : here.error();
         record = take();
     }
     return *record;
@@ -98,6 +110,7 @@ void EventQueue::start_wait(ReadId id, Completion<> ready) { start(id, std::move
 
 void EventQueue::start(ReadId id, Done done) {
     const auto keep_alive = shared_from_this();
+    std::ignore = end_if_left_behind();
     Reader reader{id, std::move(done)};
     Lock lock(mutex_);
     const auto is_it = [id](const Reader& other) { return other.id == id; };

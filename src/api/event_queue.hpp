@@ -5,13 +5,12 @@
 // reader keeps the queue alive. Thread-safe.
 #pragma once
 
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <variant>
 
+#include "base/fork.hpp"
 #include "memberlist/event_stream.hpp"
 
 namespace memberlist::api {
@@ -21,8 +20,10 @@ public:
     using Record = std::shared_ptr<const EventRecord>;
     // Whether the calling thread must not wait for the node.
     using IsNodesThread = std::function<bool()>;
+    // RunningNode::check_process(). Null for a queue without a node.
+    using CheckProcess = std::function<Result<void>()>;
 
-    EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread);
+    EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread, CheckProcess check_process = nullptr);
 
     // Returns how many older events were dropped to make room.
     std::size_t push(const Record& record);
@@ -39,7 +40,7 @@ public:
     std::uint64_t dropped() const;
 
 private:
-    using Lock = std::unique_lock<std::mutex>;
+    using Lock = std::unique_lock<Mutex>;
 
     // The first alternative takes an event; the second only learns that one is ready.
     using Done = std::variant<Completion<EventRecord>, Completion<>>;
@@ -50,6 +51,7 @@ private:
     using Readers = std::deque<Reader>;
 
     bool is_ready() const { return is_ended_ || !waiting_.empty(); }
+    Result<void> end_if_left_behind();
     Record take();
     void start(ReadId id, Done done);
     Reader take_reader(Readers::iterator reader);
@@ -58,8 +60,9 @@ private:
 
     const EventStreamLimits limits_;
     const IsNodesThread is_nodes_thread_;
-    mutable std::mutex mutex_;  // guards the members below
-    std::condition_variable changed_;
+    const CheckProcess check_process_;
+    mutable Mutex mutex_;  // guards the members below
+    Condition changed_;
     std::deque<Record> waiting_;
     std::size_t bytes_ = 0;  // total bytes_of() of `waiting_`
     std::uint64_t dropped_ = 0;

@@ -5,11 +5,11 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "api/table_topics.hpp"
+#include "base/fork.hpp"
 
 namespace memberlist::api {
 
@@ -52,7 +52,7 @@ private:
     using Kept = std::shared_ptr<const Handler>;
     using Table = std::map<std::string, Kept, std::less<>>;
 
-    mutable std::mutex mutex_;
+    mutable Mutex mutex_;
     Table handlers_;
     bool is_over_ = false;
 };

@@ -14,6 +14,7 @@ using endpoint::Finish;
 // `would_deadlock` on an engine's thread, which would wait for itself or for a thread that waits
 // for it.
 Result<void> check_may_wait(const api::RunningNode& node, const std::string& alternative) {
+    if (auto here = node.check_process(); !here) return here;
     if (!node.engine().must_not_wait() && !net::Refusals::are_queued()) return {};
     return Error{Errc::would_deadlock,
                  "a blocking call from a callback might never return; use " + alternative};
@@ -147,8 +148,19 @@ void report_metrics(const Memberlist& node, std::function<void(const Metrics&)> 
     });
 }
 
+bool is_left_behind(const Memberlist& node) { return api::RunningNode::of(node).engine().is_left_behind(); }
+Result<void> check_process(const Memberlist& node) { return api::RunningNode::of(node).check_process(); }
+
 Result<Memberlist> Memberlist::create(Config config) {
     return create_with(std::move(config), api::EngineFactory{net::Engine::create});
+}
+
+Result<Memberlist> Memberlist::create_on(const Executor& executor, Config config) {
+    const api::EngineFactory on_executor{[&](net::EngineConfig engine, net::EngineListener& listener) {
+        engine.executor = executor;
+        return net::Engine::create(std::move(engine), listener);
+    }};
+    return create_with(std::move(config), on_executor);
 }
 
 Result<Memberlist> Memberlist::create_with(Config config, const api::EngineFactory& factory) {
@@ -361,7 +373,7 @@ std::vector<Node> Memberlist::members() const {
     return members;
 }
 
-bool Memberlist::is_ready() const { return node().is_ready(); }
+bool Memberlist::is_ready() const { return node().check_process() && node().is_ready(); }
 Members Memberlist::snapshot() const { return node().view().members(); }
 std::size_t Memberlist::member_count() const { return node().view().member_count(); }
 

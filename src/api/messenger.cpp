@@ -59,6 +59,7 @@ Result<void> Messenger::check_topics() {
 }
 
 Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
+    if (auto here = node_.check_process(); !here) return here.error();
     if (auto may = check_topics(); !may) return may.error();
     if (has_left()) return Error{Errc::shutting_down, "this node has left the cluster"};
     if (topic.empty() || topic.size() > messaging::topic_bytes_max)
@@ -102,7 +103,7 @@ void Messenger::fit_to_packet(Outgoing& message, std::size_t bytes) const {
 
 // Checks the size, and takes the message's share of its quota.
 Result<void> Messenger::admit(Outgoing& message, std::size_t bytes) const {
-    if (node_.is_shut_down()) return Errc::shutting_down;
+    if (auto running = node_.check_running(); !running) return running.error();
     const bool is_packet = message.may_be_packet();
     auto fits = is_packet ? budget_.check_datagram_payload(bytes)
                           : endpoint::check_stream_payload(bytes, stream_bytes_max_);
@@ -165,7 +166,7 @@ Result<void> Messenger::broadcast(std::string_view topic, BytesView payload, std
         return Error{Errc::message_too_large, "a broadcast on this topic holds at most " +
                                                   std::to_string(limit - std::min(limit, overhead)) +
                                                   " bytes, not " + std::to_string(payload.size())};
-    if (node_.is_shut_down()) return Errc::shutting_down;
+    if (auto running = node_.check_running(); !running) return running.error();
     auto share = context_.broadcast_quota.take({}, overhead + payload.size());
     if (!share)
         return Error{Errc::limit_exceeded, "too many broadcasts wait for gossip; see limits.broadcasts"};

@@ -61,7 +61,8 @@ void OpenRequest::on_reply_refused(RunningNode& node, const Error& why) {
 
 Result<void> OpenRequest::end(messaging::Verdict verdict, std::string_view text) {
     const auto node = node_.lock();
-    if (node == nullptr || node->is_shut_down()) return Errc::shutting_down;
+    if (node == nullptr) return Errc::shutting_down;
+    if (auto running = node->check_running(); !running) return running;
     if (is_answered_.exchange(true)) return answered_already();
     Messenger& messenger = node->messenger();
     messenger.submit([&messenger, id = id_, verdict,

@@ -54,7 +54,7 @@ std::shared_ptr<RunningTable> OpenTables::handle_to(const std::shared_ptr<Runnin
 std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const TableLimits& limits) {
     Result<void> status = check_table(name, limits);
     if (status) status = node_.messenger().check_topics();
-    if (status && node_.is_shut_down()) status = Errc::shutting_down;
+    if (status) status = node_.check_running();
     std::unique_lock lock(mutex_);
     if (const auto found = tables_.find(name); found != tables_.end()) return handle_to(found->second);
     if (!status) return handle_to(make(name, {}, status));

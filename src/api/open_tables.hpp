@@ -4,6 +4,7 @@
 #include <map>
 
 #include "api/running_table.hpp"
+#include "base/fork.hpp"
 
 namespace memberlist::api {
 
@@ -37,7 +38,7 @@ private:
     RunningNode& node_;
     const tables::Timing timing_;
     UnlistedSuspects unlisted_suspects_;
-    mutable std::mutex mutex_;  // guards the members below
+    mutable Mutex mutex_;  // guards the members below
     std::map<std::string, std::shared_ptr<RunningTable>, std::less<>> tables_;
     std::uint64_t closed_ = 0;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <new>
+#include <tuple>
 
 #include "api/engine_config.hpp"
 #include "base/deadline.hpp"
@@ -94,7 +95,21 @@ OpId RunningNode::begin(OpId id, endpoint::Operation operation, Done done, Task 
     });
 }
 
+Result<void> RunningNode::check_process() const {
+    if (!engine_->is_left_behind()) return {};
+    Error error = left_behind_by_fork();
+    if (!has_logged_fork_.exchange(true)) log_.error("{reason}", {{"reason", error.detail}});
+    return error;
+}
+
+Result<void> RunningNode::check_running() const {
+    if (auto here = check_process(); !here) return here;
+    if (is_shut_down_) return Errc::shutting_down;
+    return {};
+}
+
 OpId RunningNode::open(OpId id, Done done, Task start) {
+    std::ignore = check_process();  // says why the engine refuses
     engine_->post(
         [this, id, done = std::move(done), start = std::move(start)](std::error_code refused) mutable {
             if (refused) return report_end(done, id, refused);
@@ -173,6 +188,7 @@ OpId RunningNode::set_metadata(OpId id, Bytes metadata, Duration timeout, Done d
 }
 
 Result<void> RunningNode::confirm_dead(std::string_view name) {
+    if (auto here = check_process(); !here) return here;
     const auto node = view_.find(name);
     if (!node) return Error{Errc::unknown_node, "no member is called '" + std::string(name) + "'"};
     if (!node->is_unreachable)
@@ -311,7 +327,11 @@ std::shared_ptr<EventQueue> RunningNode::open_queue(EventStreamLimits limits) {
         if (self == nullptr) return false;
         return self->engine().must_not_wait() || !self->engine().runs_by_itself();
     };
-    auto queue = std::make_shared<EventQueue>(limits, must_not_wait);
+    const auto check = [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        return self != nullptr ? self->check_process() : Result<void>();
+    };
+    auto queue = std::make_shared<EventQueue>(limits, must_not_wait, check);
     const std::lock_guard lock(queues_mutex_);
     if (is_stopped_) {
         queue->end();

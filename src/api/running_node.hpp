@@ -8,7 +8,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <unordered_map>
 #include <vector>
 
@@ -18,6 +17,7 @@
 #include "api/node_delegate.hpp"
 #include "api/open_tables.hpp"
 #include "api/view/member_view.hpp"
+#include "base/fork.hpp"
 #include "base/function_ref.hpp"
 #include "memberlist/config.hpp"
 #include "net/engine.hpp"
@@ -71,6 +71,11 @@ public:
     void shutdown();
     bool is_ready() const { return is_ready_; }
     bool is_shut_down() const { return is_shut_down_; }
+    // Fails if a fork has left the node's thread in the parent. The first failure is also logged,
+    // because a completion gets no detail.
+    Result<void> check_process() const;
+    // The same, and fails with `shutting_down` after shutdown().
+    Result<void> check_running() const;
 
     const net::Engine& engine() const { return *engine_; }
     net::Engine& engine() { return *engine_; }
@@ -120,13 +125,14 @@ private:
     std::uint64_t last_event_ = 0;            // engine's thread only
     TimePoint next_poll_ = TimePoint::min();  // engine's thread only
     bool is_gossip_asleep_ = false;           // engine's thread only
-    std::mutex queues_mutex_;                 // guards `queues_` and `is_stopped_`
+    Mutex queues_mutex_;                      // guards `queues_` and `is_stopped_`
     std::vector<std::weak_ptr<EventQueue>> queues_;
     bool is_stopped_ = false;
     SharedCounters counters_{metrics_};
     std::atomic<std::uint64_t> last_operation_{0};
     std::atomic<bool> is_ready_{application_.seeds.empty()};
     std::atomic<bool> is_shut_down_{false};
+    mutable std::atomic<bool> has_logged_fork_{false};
     std::unique_ptr<net::Engine> engine_;  // destroyed first: it refers to all of the above
 };
 

@@ -24,7 +24,7 @@ RunningTable::RunningTable(RunningNode& node, std::string_view name, std::string
 Result<void> RunningTable::status() const {
     if (!status_) return status_;
     if (is_closed_) return Error{Errc::shutting_down, "the table is closed"};
-    if (node_.is_shut_down()) return Errc::shutting_down;
+    if (auto running = node_.check_running(); !running) return running;
     return node_.messenger().check_topics();
 }
 
@@ -85,7 +85,8 @@ void RunningTable::add_to(TableStats& stats) {
 }
 
 void RunningTable::close() {
-    if (is_closed_.exchange(true)) return;
+    // After a fork, the watchers and syncs may be in the middle of a turn.
+    if (is_closed_.exchange(true) || node_.engine().is_left_behind()) return;
     node_.engine().post([this, kept = shared_from_this()](std::error_code refused) {
         stop();
         if (refused) return;  // the node ends the syncs

@@ -5,10 +5,10 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <set>
 
 #include "api/table_watchers.hpp"
+#include "base/fork.hpp"
 #include "endpoint/actions.hpp"
 #include "memberlist/config.hpp"
 #include "memberlist/stats.hpp"
@@ -90,7 +90,7 @@ private:
     // Of a turn that has run out of memory. The core awaits a result for each request in them.
     std::optional<tables::Outputs> unsent_;
     std::size_t sent_ = 0;
-    std::mutex mutex_;  // guards `core_`
+    Mutex mutex_;  // guards `core_`
     tables::Replicator core_;
     // --- the engine's thread only ---
     bool knows_members_ = false;

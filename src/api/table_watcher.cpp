@@ -8,6 +8,7 @@ void TableWatcher::call(const TableChange& change) {
     std::unique_lock lock(mutex_);
     if (has_ended_) return;
     caller_ = std::this_thread::get_id();
+    call_origin_ = {};
     lock.unlock();
     try {
         handler_(change);
@@ -31,8 +32,10 @@ void TableWatcher::release() {
     std::unique_lock lock(mutex_);
     has_ended_ = true;
     const auto is_idle = [this] { return caller_ == std::thread::id(); };
-    if (caller_ != std::this_thread::get_id() && !net::EngineThread::is_current())
-        returned_.wait(lock, is_idle);
+    // A call that began before a fork never returns in the child.
+    const bool may_wait = caller_ != std::this_thread::get_id() && !net::EngineThread::is_current() &&
+                          !call_origin_.has_forked();
+    if (may_wait) returned_.wait(lock, is_idle);
     if (!is_idle()) return;
     released.swap(handler_);
 }

@@ -3,10 +3,9 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
-#include <mutex>
 #include <thread>
 
+#include "base/fork.hpp"
 #include "memberlist/table.hpp"
 
 namespace memberlist::api {
@@ -34,9 +33,10 @@ private:
     const bool is_prefix_;
     Table::Handler handler_;
     std::atomic<bool> has_ended_;
-    std::mutex mutex_;  // guards `caller_`, and the handler while that is empty
-    std::condition_variable returned_;
+    Mutex mutex_;  // guards `caller_`, and the handler while that is empty
+    Condition returned_;
     std::thread::id caller_;
+    ForkDetector call_origin_;
 };
 
 }  // namespace memberlist::api

@@ -12,6 +12,7 @@
 #include "memberlist/address.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/export.hpp"
+#include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
 
 namespace memberlist {
@@ -52,6 +53,11 @@ struct LayerConfig {
 
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
+
+// Whether a fork has left the node's thread in the parent.
+MEMBERLIST_API bool is_left_behind(const Memberlist& node);
+// The same as an error, for a call of the application. The first one is also logged.
+MEMBERLIST_API Result<void> check_process(const Memberlist& node);
 
 // Calls `report` on the node's thread, where a MetricsSink expects its calls, unless the node has
 // stopped. Does not block.

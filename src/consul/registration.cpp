@@ -1,7 +1,6 @@
 // The thread behind register_services().
-#include <condition_variable>
-#include <mutex>
 
+#include "base/fork.hpp"
 #include "base/local_services.hpp"
 #include "base/logger.hpp"
 #include "base/metrics.hpp"
@@ -24,7 +23,7 @@ struct Wanted {
     std::uint64_t version = 1;  // grows with each change of health
 };
 
-class Registrar final : public ConsulRegistration {
+class Registrar {
 public:
     Registrar(Serf node, Wanted wanted, consul::Catalog catalog, consul::ApiClient client, LogSink log)
         : node_(std::move(node)),
@@ -36,24 +35,24 @@ public:
     Registrar(const Registrar&) = delete;
     Registrar& operator=(const Registrar&) = delete;
 
-    ~Registrar() override {
+    // Makes run() return.
+    void stop() {
         {
             const std::lock_guard lock(mutex_);
             is_stopped_ = true;
+            changed_.notify_all();
         }
-        changed_.notify_all();
         client_.wake();
-        thread_.join();
     }
 
-    Result<void> status() const override {
+    Result<void> status() const {
         const std::lock_guard lock(mutex_);
         return status_;
     }
 
-    bool has_registered() const override { return has_registered_; }
+    bool has_registered() const { return has_registered_; }
 
-    Result<void> set_health(std::string_view name, ConsulHealth health, std::string_view note) override {
+    Result<void> set_health(std::string_view name, ConsulHealth health, std::string_view note) {
         const std::lock_guard lock(mutex_);
         const auto has_changed = consul::set_health(wanted_.services, name, health, note);
         if (!has_changed) return has_changed.error();
@@ -63,7 +62,7 @@ public:
         return {};
     }
 
-    Result<void> wait_until_synced(Duration timeout) const override {
+    Result<void> wait_until_synced(Duration timeout) const {
         std::unique_lock lock(mutex_);
         const auto is_synced = [this, version = wanted_.version] {
             return status_ && synced_version_ >= version;
@@ -73,7 +72,6 @@ public:
                      status_ ? "Consul has not confirmed the health yet" : status_.error().message()};
     }
 
-private:
     void run() {
         // Without services, the work is done once the old entries are gone.
         while (!is_stopped_ && !(service_count_ == 0 && has_succeeded_)) {
@@ -91,6 +89,7 @@ private:
         }
     }
 
+private:
     bool is_behind() const { return synced_version_ < wanted_.version; }
     bool is_long_alone() const { return now() - last_with_peers_ > std::chrono::seconds(10); }
 
@@ -213,15 +212,51 @@ private:
     TimePoint last_moment_ = TimePoint::max();
     TimePoint last_with_peers_ = now();
 
-    mutable std::mutex mutex_;  // guards `wanted_`, `synced_version_` and `status_`
-    mutable std::condition_variable changed_;
+    mutable Mutex mutex_;  // guards `wanted_`, `synced_version_` and `status_`
+    mutable Condition changed_;
     Wanted wanted_;
     std::uint64_t synced_version_ = 0;
     std::atomic<bool> is_stopped_ = false;
     std::atomic<bool> has_registered_ = false;
     Result<void> status_ =
         Error{Errc::unknown_node, "Consul has not been asked yet, or this node has not joined"};
-    std::thread thread_ = start_thread("consul", [this] { run(); });
+};
+
+// Runs a Registrar on a thread.
+class Registration final : public ConsulRegistration {
+public:
+    explicit Registration(std::unique_ptr<Registrar> registrar) : registrar_(std::move(registrar)) {}
+    Registration(const Registration&) = delete;
+    Registration& operator=(const Registration&) = delete;
+
+    ~Registration() override {
+        if (origin_.has_forked()) {
+            abandon(std::move(registrar_));
+            abandon(std::move(thread_));
+            return;
+        }
+        registrar_->stop();
+        thread_.join();
+    }
+
+    Result<void> status() const override {
+        if (origin_.has_forked()) return left_behind_by_fork();
+        return registrar_->status();
+    }
+    bool has_registered() const override { return registrar_->has_registered(); }
+    Result<void> set_health(std::string_view name, ConsulHealth health, std::string_view note) override {
+        if (origin_.has_forked()) return left_behind_by_fork();
+        return registrar_->set_health(name, health, note);
+    }
+    Result<void> wait_until_synced(Duration timeout) const override {
+        if (origin_.has_forked()) return left_behind_by_fork();
+        return registrar_->wait_until_synced(timeout);
+    }
+
+private:
+    const ForkDetector origin_;
+    std::unique_ptr<Registrar> registrar_;
+    std::thread thread_ = start_thread("consul", [registrar = registrar_.get()] { registrar->run(); });
 };
 
 Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
@@ -229,6 +264,7 @@ Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
                                                             consul::Catalog::Foreign foreign,
                                                             const ConsulApi& api, LogSink log) {
     if (auto checked = consul::check_services(services); !checked) return checked.error();
+    if (auto here = check_process(node.memberlist()); !here) return here.error();
     try {
         auto client = consul::ApiClient::create(node, api);
         if (!client) return client.error();
@@ -238,8 +274,9 @@ Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
         set_local_services(node, std::move(local));
         Wanted wanted;
         for (ConsulService& service : services) wanted.services.push_back({std::move(service)});
-        return std::unique_ptr<ConsulRegistration>(std::make_unique<Registrar>(
-            node, std::move(wanted), consul::Catalog(foreign), std::move(*client), std::move(log)));
+        auto registrar = std::make_unique<Registrar>(node, std::move(wanted), consul::Catalog(foreign),
+                                                     std::move(*client), std::move(log));
+        return std::unique_ptr<ConsulRegistration>(std::make_unique<Registration>(std::move(registrar)));
     } catch (const std::system_error& lack) {  // of threads
         return Error{lack.code()};
     }

@@ -1,9 +1,9 @@
 // The thread behind watch_service().
-#include <condition_variable>
-#include <mutex>
 
+#include "base/fork.hpp"
 #include "base/logger.hpp"
 #include "base/start_thread.hpp"
+#include "base/upper_layer.hpp"
 #include "consul/api_client.hpp"
 #include "consul/lookup.hpp"
 #include "consul/waiting.hpp"
@@ -65,8 +65,8 @@ private:
         {
             const std::lock_guard lock(mutex_);
             std::swap(lookup_, next);
+            changed_.notify_all();
         }
-        changed_.notify_all();
         if (!lookup_.status()) client_.forget_server(lookup_.status().error());
         log_status();
         if (has_changed && query_.on_change) notify();
@@ -98,8 +98,8 @@ private:
     const TimePoint started_ = consul::now();
     std::string last_warning_;
 
-    mutable std::mutex mutex_;  // guards `lookup_`, which only the thread changes
-    mutable std::condition_variable changed_;
+    mutable Mutex mutex_;  // guards `lookup_`, which only the thread changes
+    mutable Condition changed_;
     consul::Lookup lookup_;
     std::atomic<bool> is_stopped_ = false;
 };
@@ -111,6 +111,11 @@ public:
     Watch& operator=(const Watch&) = delete;
 
     ~Watch() override {
+        if (origin_.has_forked()) {
+            abandon(std::move(loop_));
+            abandon(std::move(thread_));
+            return;
+        }
         loop_->stop();
         if (thread_.get_id() == std::this_thread::get_id()) {
             thread_.detach();
@@ -119,16 +124,21 @@ public:
         }
     }
 
-    Result<ConsulInstances> instances() const override { return loop_->instances(); }
+    Result<ConsulInstances> instances() const override {
+        if (origin_.has_forked()) return left_behind_by_fork();
+        return loop_->instances();
+    }
 
     Result<ConsulInstances> wait_until_known(Duration timeout) const override {
+        if (origin_.has_forked()) return left_behind_by_fork();
         loop_->wait_until_known(timeout);
         auto found = instances();
         return found ? found : Error{Errc::timed_out, found.error().message()};
     }
 
 private:
-    const std::shared_ptr<WatchLoop> loop_;
+    const ForkDetector origin_;
+    std::shared_ptr<WatchLoop> loop_;
     std::thread thread_ = start_thread("consul-watch", [loop = loop_] { loop->run(); });
 };
 
@@ -138,6 +148,7 @@ Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery
                                                    LogSink log) {
     if (query.name.empty() || query.name.size() > 512 || query.tag.size() > 512)
         return Error{Errc::invalid_argument, "a watch needs a name; it and the tag have at most 512 bytes"};
+    if (auto here = check_process(node.memberlist()); !here) return here.error();
     try {
         auto client = consul::ApiClient::create(node, api);
         if (!client) return client.error();

@@ -3,11 +3,11 @@
 // Its constants, counters.add_to() and drops() are for any thread.
 #pragma once
 
-#include <mutex>
 #include <string>
 
 #include "base/counters.hpp"
 #include "base/drop_counters.hpp"
+#include "base/fork.hpp"
 #include "base/keyed_hash.hpp"
 #include "base/log_limit.hpp"
 #include "base/telemetry.hpp"
@@ -58,7 +58,7 @@ private:
     const HashKey secret_{siphash::hash<1, 3>(hash_key, name), time_of_day()};
     std::uint64_t tokens_ = 0;
     const std::uint64_t run_ = extended_run(next_token());
-    mutable std::mutex drops_mutex_;
+    mutable Mutex drops_mutex_;
     DropCounters drops_;
 };
 

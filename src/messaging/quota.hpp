@@ -7,9 +7,9 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
+#include "base/fork.hpp"
 
 namespace memberlist::messaging {
 
@@ -50,7 +50,7 @@ public:
 
 private:
     struct Accounts {
-        std::mutex mutex;
+        Mutex mutex;
         Amount total;
         Receivers receivers;
     };

@@ -1,12 +1,7 @@
 // AsioEngine: the production engine. Runs on real sockets, or on the application's Transport and
 // Clock.
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
-#include <asio/post.hpp>
-#include <asio/strand.hpp>
 #include <future>
 #include <mutex>
-#include <new>
 #include <thread>
 
 #include "base/start_thread.hpp"
@@ -14,7 +9,7 @@
 #include "net/descriptor_limit.hpp"
 #include "net/engine.hpp"
 #include "net/engine_thread.hpp"
-#include "net/executor.hpp"
+#include "net/own_context.hpp"
 #include "net/socket_carrier.hpp"
 #include "net/step_loop.hpp"
 #include "net/transport_carrier.hpp"
@@ -34,6 +29,7 @@ public:
     void post(Completion<> command) override;
     void shutdown() override;
     bool must_not_wait() const override;
+    bool is_left_behind() const override;
     bool runs_by_itself() const override { return true; }
     void run_until(FunctionRef<bool()>) override {}
     void step(Input input) override;
@@ -46,7 +42,7 @@ private:
 
     std::unique_ptr<Parts> parts_;
     std::weak_ptr<void> owner_;  // application's executor only
-    std::mutex thread_mutex_;
+    std::mutex thread_mutex_;    // no Mutex: a fork must not wait for the end of the thread
     std::thread thread_;
 };
 
@@ -96,8 +92,8 @@ struct BoundCarrier {
     SocketAddress bound;
 };
 
-Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
-                                  const std::shared_ptr<Mailbox>& mailbox, EngineConfig& config) {
+Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Mailbox>& mailbox,
+                                  EngineConfig& config) {
     if (config.bind.ip.is_unspecified())
         config.bind = listen_address(config.bind, config.advertise, host_addresses());
     const core::SwimConfig& swim = config.endpoint.swim;
@@ -113,14 +109,14 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
         if (!bound) return bound.error();
         return BoundCarrier{std::move(carrier), *bound};
     }
-    auto sockets = bind_sockets(executor, config.bind);
+    auto sockets = bind_sockets(strand, config.bind);
     if (!sockets) return sockets.error();
     fit_streams(config);
     const SocketAddress bound = sockets->address;
     const std::size_t waiting_max = waiting_streams_max(config.endpoint.streams, os::descriptors_max());
     const std::size_t lingering_max = lingering_sockets_max(os::descriptors_max());
     auto carrier =
-        std::make_unique<SocketCarrier>(std::move(*sockets), waiting_max, lingering_max, config.log);
+        std::make_unique<SocketCarrier>(strand, std::move(*sockets), waiting_max, lingering_max, config.log);
     if (swim.detect_closed_ports) carrier->report_refusals();
     return BoundCarrier{std::move(carrier), bound};
 }
@@ -128,40 +124,39 @@ Result<BoundCarrier> bind_carrier(const asio::any_io_executor& executor,
 }  // namespace
 
 Result<std::unique_ptr<Engine>> Engine::create(EngineConfig config, EngineListener& listener) {
-    return AsioEngine::create(std::move(config), listener);
+    try {
+        return AsioEngine::create(std::move(config), listener);
+    } catch (const std::system_error& error) {  // Asio needs a few descriptors for itself
+        return Error{Errc::bind_failed, "cannot wait for sockets: " + error.code().message()};
+    }
 }
 
 // The members below refer to `context`, so it is declared first and destroyed last.
 struct AsioEngine::Parts {
-    explicit Parts(const std::shared_ptr<const Executor>& given) {
-        if (given != nullptr) {
-            executor = strand.emplace(given->value);
-        } else {
-            executor = work.emplace(context.emplace(1).get_executor()).get_executor();
-        }
-        mailbox = std::make_shared<Mailbox>(executor);
-    }
+    explicit Parts(const std::optional<Executor>& given)
+        : context(given ? nullptr : std::make_unique<OwnContext>()),
+          strand(given ? Strand(given->scheduler().make_reactor(), Strand::Thread::applications)
+                       : Strand(context->make_reactor(), Strand::Thread::ours)),
+          mailbox(
+              std::make_shared<Mailbox>(strand, given ? std::nullopt : std::optional(context->executor()))) {}
 
-    std::optional<asio::io_context> context;  // own thread only
-    std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work;
-    std::optional<asio::strand<asio::any_io_executor>> strand;  // application's executor only
-    asio::any_io_executor executor;
+    const std::unique_ptr<OwnContext> context;  // null on the application's executor
+    const Strand strand;
+    const std::shared_ptr<Mailbox> mailbox;
     std::string node_name;
     SocketAddress bound;
-    std::shared_ptr<Mailbox> mailbox;
     std::shared_ptr<const NodeClock> clock;
     std::shared_ptr<StepLoop> loop;
 
-    void run();
     void stop() {
         loop->stop();
-        work.reset();
+        if (context != nullptr) context->release();
     }
 };
 
 Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineListener& listener) {
     auto parts = std::make_unique<Parts>(config.executor);
-    auto carrier = bind_carrier(parts->executor, parts->mailbox, config);
+    auto carrier = bind_carrier(parts->strand, parts->mailbox, config);
     if (!carrier) return carrier.error();
     const auto advertised = advertise_address(config.advertise, carrier->bound, config.log);
     if (!advertised) return advertised.error();
@@ -178,7 +173,7 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
     warn_about_family(config, carrier->bound, *advertised);
     parts->clock = std::make_shared<const NodeClock>(std::move(config.clock));
     parts->loop = std::make_shared<StepLoop>(
-        StepLoop::Machine{parts->executor, parts->mailbox, parts->clock, std::move(carrier->carrier)},
+        StepLoop::Machine{parts->strand, parts->mailbox, parts->clock, std::move(carrier->carrier)},
         std::move(config), listener);
     return std::unique_ptr<Engine>(new AsioEngine(std::move(parts)));
 }
@@ -186,6 +181,11 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
 AsioEngine::AsioEngine(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
 AsioEngine::~AsioEngine() {
+    if (is_left_behind()) {
+        abandon(std::move(parts_));
+        abandon(std::move(thread_));
+        return;
+    }
     if (!thread_.joinable()) return;
     if (is_current_thread()) {
         thread_.detach();
@@ -199,26 +199,14 @@ const SocketAddress& AsioEngine::bound_address() const { return parts_->bound; }
 TimePoint AsioEngine::now() const { return parts_->clock->now(); }
 
 Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
-    if (!parts_->strand) return start_thread(owner);
+    if (parts_->context != nullptr) return start_thread(owner);
     owner_ = owner;
     parts_->loop->start();  // safe off the strand: nothing runs on it yet
-    asio::post(*parts_->strand, [loop = parts_->loop, owner] {
+    parts_->strand.post({.command = [loop = parts_->loop, owner](std::error_code) {
         loop->open();
         loop->deliver();
-    });
+    }});
     return {};
-}
-
-// Steps survive a lack of memory (StepLoop). Elsewhere, it ends only the handler that met it: its
-// stream is closed at its deadline.
-void AsioEngine::Parts::run() {
-    while (true) {
-        try {
-            context->run();
-            return;
-        } catch (const std::bad_alloc&) {
-        }
-    }
 }
 
 Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
@@ -231,7 +219,7 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
         parts_->loop->open();
         started.set_value();
         parts_->loop->deliver();
-        parts_->run();
+        parts_->context->run();
     };
     try {
         thread_ = memberlist::start_thread(parts_->node_name, std::move(run));
@@ -243,20 +231,26 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
 }
 
 void AsioEngine::post(Completion<> command) {
-    auto task = [loop = parts_->loop, owner = owner_.lock(), command = std::move(command)]() mutable {
-        if (loop->is_stopped()) return loop->refusals().refuse(std::move(command));
+    const auto run = [](void* target, Completion<>& posted) {
+        StepLoop& loop = *static_cast<StepLoop*>(target);
+        if (loop.is_stopped()) return loop.refusals().refuse(std::move(posted));
         const EngineThread::Work at_work;
-        command({});
+        posted({});
     };
-    // The mailbox refuses only after the loop has stopped; the task then reports `shutting_down`.
-    if (!parts_->mailbox->post(task)) task();
+    // On an executor, the task keeps the owner alive, and the loop with it.
+    const std::shared_ptr<void> owner = owner_.lock();
+    Task task{owner != nullptr ? std::shared_ptr<StepLoop>(owner, parts_->loop.get()) : parts_->loop, run,
+              std::move(command)};
+    if (parts_->mailbox->post(std::move(task))) return;
+    // NOLINTNEXTLINE(bugprone-use-after-move): a closed mailbox leaves the task alone.
+    parts_->loop->refusals().refuse(std::move(task.command));
 }
 
 void AsioEngine::shutdown() {
     post([parts = parts_.get()](const std::error_code& refused) {
         if (!refused) parts->stop();
     });
-    if (must_not_wait() || parts_->strand) return;
+    if (must_not_wait() || parts_->context == nullptr || is_left_behind()) return;
     const std::lock_guard lock(thread_mutex_);
     if (thread_.joinable()) thread_.join();
 }
@@ -266,8 +260,10 @@ void AsioEngine::shutdown() {
 bool AsioEngine::must_not_wait() const { return is_current_thread() || EngineThread::is_current(); }
 
 bool AsioEngine::is_current_thread() const {
-    return parts_->strand ? parts_->strand->running_in_this_thread() : current_engine == this;
+    return parts_->context != nullptr ? current_engine == this : parts_->strand.is_running_in_this_thread();
 }
+
+bool AsioEngine::is_left_behind() const { return parts_->mailbox->is_left_behind(); }
 
 void AsioEngine::step(Input input) { parts_->loop->step(input); }
 

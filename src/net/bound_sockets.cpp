@@ -1,70 +1,54 @@
 #include "net/bound_sockets.hpp"
 
-#include <asio/ip/v6_only.hpp>
-
-#include "net/tcp_endpoint.hpp"
+#include "base/assert.hpp"
+#include "net/raw_address.hpp"
 
 namespace memberlist::net {
 
 namespace {
 
-using asio::ip::tcp;
-using asio::ip::udp;
-
 constexpr int free_port_tries = 10;
 
 Error bind_error(const char* protocol, const SocketAddress& address, const std::error_code& reason) {
     return Error{Errc::bind_failed, std::string("cannot bind ") + protocol + " address " +
-                                        address.to_string() + ": " +
-                                        os::socket_error(reason.value()).message()};
+                                        address.to_string() + ": " + reason.message()};
 }
 
-template <class Socket>
-void open(Socket& socket, const typename Socket::protocol_type& protocol, std::error_code& error) {
-    socket.open(protocol, error);
-    if (error) return;
-    os::keep_from_children(socket.native_handle());
+Socket open_bound(const Strand& strand, const SocketAddress& address, Socket::Kind kind,
+                  std::error_code& error) {
+    const int family = address_family(address.ip);
+    const auto raw = to_raw(address, family);
+    MEMBERLIST_ASSERT(raw.has_value());
+    Socket socket = strand.open(family, kind, error);
+    const os::Socket handle = socket.handle();
+    const bool listens = kind == Socket::Kind::listening;
     // Set explicitly because the system's default differs between hosts.
-    if (protocol.family() == AF_INET6) socket.set_option(asio::ip::v6_only(false), error);
+    if (!error && family == AF_INET6) error = os::set_option(handle, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+    if (!error) error = listens ? os::prepare_for_listening(handle) : os::prepare_for_datagrams(handle);
+    if (!error) error = os::bind_socket(handle, &raw->storage, static_cast<std::size_t>(raw->size));
+    if (!error && listens) error = os::start_listening(handle);
+    return socket;
 }
 
-std::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
+Result<BoundSockets> bind_once(const Strand& strand, const SocketAddress& wanted) {
     std::error_code error;
-    open(acceptor, endpoint.protocol(), error);
-    if (!error) error = os::prepare_for_listening(acceptor.native_handle());
-    if (!error) acceptor.bind(endpoint, error);
-    if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
-    return error;
-}
-
-std::error_code bind(udp::socket& socket, const tcp::endpoint& same) {
-    std::error_code error;
-    const udp::endpoint endpoint(same.address(), same.port());
-    open(socket, endpoint.protocol(), error);
-    if (!error) error = os::prepare_for_datagrams(socket.native_handle());
-    if (!error) socket.bind(endpoint, error);
-    return error;
-}
-
-Result<BoundSockets> bind_once(const asio::any_io_executor& executor, const SocketAddress& wanted) {
-    BoundSockets sockets{tcp::acceptor(executor), udp::socket(executor), wanted};
-    if (const auto error = listen(sockets.acceptor, to_tcp_endpoint(wanted)))
-        return bind_error("TCP", wanted, error);
-    std::error_code error;
-    const tcp::endpoint bound = sockets.acceptor.local_endpoint(error);
-    if (!error) error = bind(sockets.udp, bound);
+    Socket listening = open_bound(strand, wanted, Socket::Kind::listening, error);
+    if (error) return bind_error("TCP", wanted, error);
+    SocketAddress bound = wanted;
+    bound.port = listening.local_address().port;
+    if (bound.port == 0) return bind_error("TCP", wanted, os::last_socket_error());
+    Socket udp = open_bound(strand, bound, Socket::Kind::datagrams, error);
     if (error) return bind_error("UDP", wanted, error);
-    sockets.address.port = bound.port();
-    return sockets;
+    return BoundSockets{std::move(listening), std::move(udp), bound};
 }
 
 }  // namespace
 
-Result<BoundSockets> bind_sockets(const asio::any_io_executor& executor, const SocketAddress& wanted) {
-    auto sockets = bind_once(executor, wanted);
+Result<BoundSockets> bind_sockets(const Strand& strand, const SocketAddress& wanted) {
+    auto sockets = bind_once(strand, wanted);
     if (wanted.port != 0) return sockets;
     // A port that is free for TCP may be in use for UDP.
-    for (int tries = 1; !sockets && tries < free_port_tries; ++tries) sockets = bind_once(executor, wanted);
+    for (int tries = 1; !sockets && tries < free_port_tries; ++tries) sockets = bind_once(strand, wanted);
     return sockets;
 }
 

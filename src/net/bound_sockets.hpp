@@ -1,24 +1,21 @@
 // Binds the two sockets of a node: UDP and TCP on the same address and port.
 #pragma once
 
-#include <asio/any_io_executor.hpp>
-#include <asio/ip/tcp.hpp>
-#include <asio/ip/udp.hpp>
-
 #include "memberlist/address.hpp"
 #include "memberlist/result.hpp"
+#include "net/strand.hpp"
 
 namespace memberlist::net {
 
 struct BoundSockets {
-    asio::ip::tcp::acceptor acceptor;  // listening
-    asio::ip::udp::socket udp;
+    Socket listening;
+    Socket udp;
     SocketAddress address;  // with the actual port
 };
 
 // Port 0 picks a free port, with up to ten attempts (Go: memberlist.go newMemberlist). "::" also
 // accepts IPv4. The detail of `bind_failed` has the address and the system's reason; nothing is
 // left open then.
-Result<BoundSockets> bind_sockets(const asio::any_io_executor& executor, const SocketAddress& wanted);
+Result<BoundSockets> bind_sockets(const Strand& strand, const SocketAddress& wanted);
 
 }  // namespace memberlist::net

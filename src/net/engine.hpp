@@ -11,6 +11,7 @@
 #include "endpoint/endpoint.hpp"
 #include "memberlist/capabilities.hpp"
 #include "memberlist/completion.hpp"
+#include "memberlist/executor.hpp"
 #include "net/resolver.hpp"
 
 namespace memberlist {
@@ -19,12 +20,10 @@ class Transport;
 
 namespace memberlist::net {
 
-struct Executor;
-
 struct EngineConfig {
-    std::shared_ptr<const Executor> executor;  // null: our own thread
-    SocketAddress bind;                        // port 0: picks a free one
-    std::optional<SocketAddress> advertise;    // absent: derived from the bound address
+    std::optional<Executor> executor;        // absent: our own thread
+    SocketAddress bind;                      // port 0: picks a free one
+    std::optional<SocketAddress> advertise;  // absent: derived from the bound address
     // The addresses in it are filled in once they are known.
     endpoint::EndpointConfig endpoint;
     core::Questions questions;
@@ -90,6 +89,10 @@ public:
     // Whether the calling thread works for any engine of the process, or currently runs this
     // engine's strand.
     virtual bool must_not_wait() const = 0;
+
+    // Whether a fork has left the engine's thread in the parent. The engine then refuses every
+    // command, and makes no more reports, not even on_stopped().
+    virtual bool is_left_behind() const { return false; }
 
     // Whether the engine makes progress while the calling thread waits. If not, the waiting thread
     // must drive it with run_until().

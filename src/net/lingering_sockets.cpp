@@ -1,46 +1,60 @@
 #include "net/lingering_sockets.hpp"
 
-#include <asio/steady_timer.hpp>
+#include <array>
 #include <new>
 #include <utility>
 
 namespace memberlist::net {
 
-// Owned by the handler that waits for its socket.
-struct LingeringSockets::Entry {
-    explicit Entry(asio::ip::tcp::socket written)
-        : socket(std::move(written)), timer(socket.get_executor()) {}
-
-    static void close(const std::weak_ptr<Entry>& weak) {
-        std::error_code ignored;
-        if (const auto entry = weak.lock()) entry->socket.close(ignored);
+// Owned by its two handlers.
+struct LingeringSockets::Entry : std::enable_shared_from_this<Entry> {
+    static void close_if_alive(const std::weak_ptr<Entry>& weak) {
+        if (const auto entry = weak.lock()) entry->close();
+    }
+    static bool is_closed(const std::weak_ptr<Entry>& weak) {
+        const auto entry = weak.lock();
+        return entry == nullptr || !entry->socket.is_open();
     }
 
-    asio::ip::tcp::socket socket;
-    asio::steady_timer timer;
-    std::uint8_t reply = 0;
+    void wait() { socket.wait_until_readable(calling<&Entry::on_readable>(shared_from_this())); }
+    // A receiver speaks only to refuse the message, so a byte ends the wait, too.
+    void on_readable(std::error_code error) {
+        if (!socket.is_open()) return;
+        std::array<std::uint8_t, 1> reply{};
+        const bool has_nothing = !error && os::receive_some(socket.handle(), reply) < 0 &&
+                                 os::last_socket_error() == std::errc::operation_would_block;
+        has_nothing ? wait() : close();
+    }
+    void on_time_over(std::error_code) { socket.close(); }
+    void close() {
+        socket.close();
+        timer->cancel();
+    }
+
+    Socket socket;
+    std::unique_ptr<Timer> timer;
 };
 
-void LingeringSockets::add(asio::ip::tcp::socket socket) {
-    std::erase_if(entries_, [](const std::weak_ptr<Entry>& any) { return any.expired(); });
+void LingeringSockets::add(Socket socket) {
+    std::erase_if(entries_, Entry::is_closed);
     try {
-        const auto entry = std::make_shared<Entry>(std::move(socket));
+        const auto entry = std::make_shared<Entry>();
+        entry->socket = std::move(socket);
+        entry->timer = strand_.make_timer();
         entries_.push_back(entry);
-        entry->timer.expires_after(time_max_);
-        entry->timer.async_wait([weak = entries_.back()](const std::error_code&) { Entry::close(weak); });
-        // A receiver speaks only to refuse the message, so a byte ends the wait, too.
-        entry->socket.async_read_some(asio::buffer(&entry->reply, 1),
-                                      [entry](const std::error_code&, std::size_t) { Entry::close(entry); });
+        entry->timer->wait_until(std::chrono::steady_clock::now() + time_max_,
+                                 calling<&Entry::on_time_over>(entry), nullptr);
+        entry->wait();
     } catch (const std::bad_alloc&) {
         return;
     }
     if (entries_.size() <= count_max_) return;
-    Entry::close(entries_.front());
+    Entry::close_if_alive(entries_.front());
     entries_.erase(entries_.begin());
 }
 
 void LingeringSockets::close_all() {
-    for (const auto& entry : entries_) Entry::close(entry);
+    for (const auto& entry : entries_) Entry::close_if_alive(entry);
     entries_.clear();
 }
 

@@ -8,25 +8,28 @@
 // delivers its bytes. Lives on one strand; handlers still held by Asio do not refer to this object.
 #pragma once
 
-#include <asio/ip/tcp.hpp>
 #include <memory>
 #include <vector>
 
 #include "memberlist/time.hpp"
+#include "net/strand.hpp"
 
 namespace memberlist::net {
 
 class LingeringSockets {
 public:
-    LingeringSockets(std::size_t count_max, Duration time_max) : count_max_(count_max), time_max_(time_max) {}
+    LingeringSockets(Strand strand, std::size_t count_max, Duration time_max)
+        : strand_(std::move(strand)), count_max_(count_max), time_max_(time_max) {}
 
-    // At the limit, the oldest socket is closed. Without memory, this one is.
-    void add(asio::ip::tcp::socket socket);
+    // At the limit, the oldest socket is closed. Without memory, this one does not wait for
+    // its receiver.
+    void add(Socket socket);
     void close_all();
 
 private:
     struct Entry;
 
+    const Strand strand_;
     const std::size_t count_max_;
     const Duration time_max_;
     std::vector<std::weak_ptr<Entry>> entries_;  // oldest first; some have ended

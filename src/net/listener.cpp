@@ -2,11 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <asio/error.hpp>
 #include <new>
 #include <optional>
-
-#include "net/tcp_endpoint.hpp"
 
 namespace memberlist::net {
 
@@ -19,7 +16,7 @@ constexpr std::chrono::milliseconds pause_max{1000};
 constexpr int refused_per_turn = 256;
 
 struct AcceptedSocket {
-    asio::ip::tcp::socket socket;
+    Socket socket;
     SocketAddress from;
 };
 
@@ -28,25 +25,20 @@ struct AcceptedSocket {
 // source's places before the first of them is read.
 using Newcomers = std::array<std::optional<AcceptedSocket>, 8>;
 
-// Returns `socket`, and the connections that wait behind it. The next turn deals with errors.
-Newcomers accept_more(asio::ip::tcp::acceptor& acceptor, asio::ip::tcp::socket socket,
-                      asio::ip::tcp::endpoint peer) {
+// `error`: why there are no more, if the reason is not that none waits.
+Newcomers accept_some(const Strand& strand, const Socket& listening, std::error_code& error) {
     Newcomers newcomers;
-    const auto take = [&](std::size_t place, asio::ip::tcp::socket accepted) {
-        os::keep_from_children(accepted.native_handle());
-        newcomers[place] = AcceptedSocket{std::move(accepted), from_tcp_endpoint(peer)};
-    };
-    take(0, std::move(socket));
-    std::error_code error;
-    if (!acceptor.non_blocking()) acceptor.non_blocking(true, error);
     try {
-        for (std::size_t place = 1; place < newcomers.size() && !error; ++place) {
-            asio::ip::tcp::socket next = acceptor.accept(peer, error);
-            if (!error) take(place, std::move(next));
+        for (auto& newcomer : newcomers) {
+            SocketAddress from;
+            Socket socket = strand.accept(listening, from, error);
+            if (error) break;
+            newcomer = AcceptedSocket{std::move(socket), from};
         }
-    } catch (const std::bad_alloc&) {
+    } catch (const std::bad_alloc&) {  // costs the connection that met it
         return newcomers;
     }
+    if (error == std::errc::operation_would_block) error = {};
     return newcomers;
 }
 
@@ -57,66 +49,67 @@ std::chrono::milliseconds AcceptBackoff::next() {
     return pause_;
 }
 
-Listener::Listener(asio::ip::tcp::acceptor bound, Observer& observer, Logger log)
-    : acceptor_(std::move(bound)),
-      pause_timer_(acceptor_.get_executor()),
+Listener::Listener(Strand strand, Socket bound, Observer& observer, Logger log)
+    : strand_(std::move(strand)),
+      socket_(std::move(bound)),
+      pause_timer_(strand_.make_timer()),
       observer_(observer),
-      log_(std::move(log)),
-      spare_(acceptor_.get_executor()) {
+      log_(std::move(log)) {
     take_spare();
 }
 
 // No effect if the process has no descriptor left.
 void Listener::take_spare() {
-    std::error_code error;
-    spare_.open(acceptor_.local_endpoint(error).protocol(), error);
-    if (!error) os::keep_from_children(spare_.native_handle());
+    std::error_code ignored;
+    spare_ = strand_.open(os::local_address(socket_.handle()).ss_family, Socket::Kind::stream, ignored);
 }
 
-void Listener::accept() {
-    const auto on_accept = [self = shared_from_this()](const std::error_code& error,
-                                                       asio::ip::tcp::socket socket) {
-        if (!self->acceptor_.is_open()) return;
-        if (error) return self->on_error(error);
-        self->backoff_ = {};
-        Newcomers newcomers = accept_more(self->acceptor_, std::move(socket), self->peer_);
-        self->accept();  // first, because a lack of memory may interrupt the reports
-        for (auto& newcomer : newcomers) {
-            if (!newcomer || !self->acceptor_.is_open()) break;
-            self->observer_.on_accepted(std::move(newcomer->socket), newcomer->from);
-        }
-    };
-    acceptor_.async_accept(peer_, accepting_.completed_by(on_accept));
+void Listener::wait() {
+    socket_.wait_until_readable(calling<&Listener::on_ready>(shared_from_this()), &waiting_);
+}
+
+void Listener::on_ready(std::error_code error) {
+    if (!socket_.is_open()) return;
+    if (error) return on_error(error);
+    Newcomers newcomers = accept_some(strand_, socket_, error);
+    // After some connections, the next turn deals with the error.
+    if (error && !newcomers.front()) return on_error(error);
+    backoff_ = {};
+    wait();  // first, because a lack of memory may interrupt the reports
+    for (auto& newcomer : newcomers) {
+        if (!newcomer || !socket_.is_open()) break;
+        observer_.on_accepted(std::move(newcomer->socket), newcomer->from);
+    }
 }
 
 void Listener::on_error(const std::error_code& error) {
-    pause_timer_.expires_after(backoff_.next());
     // First, because a lack of memory may interrupt the rest.
-    pause_timer_.async_wait(pausing_.completed_by([self = shared_from_this()](const std::error_code&) {
-        if (self->acceptor_.is_open()) self->accept();
-    }));
-    if (error == asio::error::no_descriptors) refuse_waiting();
+    pause_timer_->wait_until(std::chrono::steady_clock::now() + backoff_.next(),
+                             calling<&Listener::on_pause_over>(shared_from_this()), &waiting_);
+    if (error == std::errc::too_many_files_open) refuse_waiting();
     log_.error("Error accepting TCP connection: {error}", {{"error", error}});
+}
+
+void Listener::on_pause_over(std::error_code) {
+    if (socket_.is_open()) wait();
 }
 
 // Go leaves them waiting.
 void Listener::refuse_waiting() {
+    spare_.close();
     std::error_code error;
-    spare_.close(error);
-    acceptor_.native_non_blocking(true, error);
     for (int i = 0; i < refused_per_turn && !error; ++i) {
-        const os::Socket connection = ::accept(acceptor_.native_handle(), nullptr, nullptr);
-        if (connection == os::no_socket) break;
-        os::close_socket(connection);
+        sockaddr_storage peer{};
+        const NoForks no_forks;
+        const os::OwnedSocket refused(os::accept_socket(socket_.handle(), peer, error));
     }
     take_spare();
 }
 
 void Listener::close() {
-    std::error_code ignored;
-    acceptor_.close(ignored);
-    spare_.close(ignored);
-    pause_timer_.cancel();
+    socket_.close();
+    spare_.close();
+    pause_timer_->cancel();
 }
 
 }  // namespace memberlist::net

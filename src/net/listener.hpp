@@ -4,13 +4,11 @@
 // need not wait for a timeout. Lives on one strand. Reports nothing after close().
 #pragma once
 
-#include <asio/ip/tcp.hpp>
-#include <asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
 
 #include "base/logger.hpp"
-#include "base/standing_operation.hpp"
+#include "net/strand.hpp"
 
 namespace memberlist::net {
 
@@ -29,31 +27,31 @@ class Listener : public std::enable_shared_from_this<Listener> {
 public:
     struct Observer {
         virtual ~Observer() = default;
-        virtual void on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) = 0;
+        virtual void on_accepted(Socket socket, const SocketAddress& from) = 0;
     };
 
     // `bound` must be listening. `observer` must stay valid until close().
-    Listener(asio::ip::tcp::acceptor bound, Observer& observer, Logger log);
+    Listener(Strand strand, Socket bound, Observer& observer, Logger log);
 
-    void start() { accept(); }
+    void start() { wait(); }
     void close();
-    asio::any_io_executor get_executor() { return acceptor_.get_executor(); }
 
 private:
-    void accept();
+    void wait();
+    void on_ready(std::error_code error);
+    void on_pause_over(std::error_code error);
     void on_error(const std::error_code& error);
     void refuse_waiting();
     void take_spare();
 
-    asio::ip::tcp::acceptor acceptor_;
-    asio::steady_timer pause_timer_;
+    const Strand strand_;
+    Socket socket_;
+    const std::unique_ptr<Timer> pause_timer_;
     Observer& observer_;
     Logger log_;
     AcceptBackoff backoff_;
-    asio::ip::tcp::endpoint peer_;
-    StandingOperation accepting_;
-    StandingOperation pausing_;
-    asio::ip::tcp::socket spare_;  // a descriptor to free when there is no other
+    StandingOperation waiting_;  // for a connection, or for the end of a pause
+    Socket spare_;               // a descriptor to free when there is no other
 };
 
 }  // namespace memberlist::net

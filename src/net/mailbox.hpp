@@ -3,41 +3,52 @@
 // Tasks accepted before close() will run; later ones are refused. Thread-safe.
 #pragma once
 
-#include <asio/any_io_executor.hpp>
-#include <asio/post.hpp>
-#include <mutex>
+#include <optional>
 #include <utility>
+
+#include "base/fork.hpp"
+#include "memberlist/executor.hpp"
+#include "net/strand.hpp"
 
 namespace memberlist::net {
 
 class Mailbox {
 public:
-    explicit Mailbox(asio::any_io_executor executor) : executor_(std::move(executor)) {}
+    // `own_executor`: that of the node's own thread, if it has one.
+    Mailbox(Strand strand, std::optional<Executor> own_executor)
+        : strand_(std::move(strand)), own_executor_(std::move(own_executor)) {}
+
+    // Whether the node had a thread of its own, which a fork has left in the parent. The mailbox
+    // then counts as closed.
+    bool is_left_behind() const { return has_own_thread_ && origin_.has_forked(); }
 
     // Moves from `task` and returns true. If the mailbox is closed, returns false and leaves `task`
     // alone.
-    template <class Task>
-    bool post(Task& task) {
+    bool post(Task&& task) {
         const std::lock_guard lock(mutex_);
-        if (!executor_) return false;
-        asio::post(executor_, std::move(task));
+        if (!strand_ || is_left_behind()) return false;
+        strand_->post(std::move(task));
         return true;
     }
 
-    // Empty when closed.
-    asio::any_io_executor executor() {
+    // Absent when closed.
+    std::optional<Executor> own_executor() {
         const std::lock_guard lock(mutex_);
-        return executor_;
+        return is_left_behind() ? std::nullopt : own_executor_;
     }
 
     void close() {
         const std::lock_guard lock(mutex_);
-        executor_ = {};
+        strand_.reset();
+        own_executor_.reset();
     }
 
 private:
-    std::mutex mutex_;
-    asio::any_io_executor executor_;  // empty when closed
+    Mutex mutex_;                   // guards the next two
+    std::optional<Strand> strand_;  // absent when closed
+    std::optional<Executor> own_executor_;
+    const bool has_own_thread_ = own_executor_.has_value();
+    const ForkDetector origin_;
 };
 
 }  // namespace memberlist::net

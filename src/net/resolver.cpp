@@ -1,17 +1,19 @@
 #include "net/resolver.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <deque>
-#include <fstream>
-#include <mutex>
 #include <new>
+#include <sstream>
 #include <system_error>
 #include <thread>
 
+#include "base/fork.hpp"
 #include "base/start_thread.hpp"
 #include "net/raw_address.hpp"
 #include "net/srv_lookup.hpp"
+#include "os/input_files.hpp"
 #include "os/service_records.hpp"
 
 namespace memberlist::net {
@@ -40,12 +42,26 @@ Result<std::vector<SocketAddress>> look_up_host(const std::string& host, std::ui
     return addresses;
 }
 
+// Empty if there is none. A std::ifstream would not be closed on exec.
+std::string read_hosts_file() {
+    const int file = os::open_to_read(os::hosts_file(), true);
+    if (file < 0) return {};
+    const auto close = [](const int* descriptor) { os::close_descriptor(*descriptor); };
+    const std::unique_ptr<const int, decltype(close)> owner(&file, close);
+    constexpr unsigned piece_bytes = 4'096;
+    std::array<char, piece_bytes> piece{};
+    std::string text;
+    for (std::ptrdiff_t size = 0; (size = os::read_descriptor(file, piece.data(), piece_bytes)) > 0;)
+        text.append(piece.data(), static_cast<std::size_t>(size));
+    return text;
+}
+
 Result<std::vector<SocketAddress>> look_up_targets(const std::string& service) {
     const auto start = std::chrono::steady_clock::now();
     Rng rng(static_cast<std::uint64_t>(start.time_since_epoch().count()));
     auto targets = look_up_service(service, rng);
     if (!targets) return targets.error();
-    std::ifstream hosts(os::hosts_file());
+    std::istringstream hosts(read_hosts_file());
     const HostLookup lookup{.hosts = parse_hosts(hosts), .look_up = look_up_host, .elapsed = [start] {
                                 return std::chrono::steady_clock::now() - start;
                             }};
@@ -73,7 +89,7 @@ struct Resolver::Queue {
     };
 
     Lookup lookup;
-    std::mutex mutex;
+    Mutex mutex;
     std::deque<Request> requests;
     std::size_t threads = 0;
 };

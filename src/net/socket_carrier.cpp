@@ -13,23 +13,21 @@ constexpr std::size_t read_buffer_bytes = 64 * 1024;
 constexpr Duration linger_time = std::chrono::seconds(2);
 
 // Whether the peer may take its message for delivered. That of a push/pull awaits our answer.
-bool has_sent_message(asio::ip::tcp::socket& socket) {
-    std::error_code error;
-    std::uint8_t type = 0;
-    return socket.available(error) > 0 &&
-           socket.receive(asio::buffer(&type, 1), asio::socket_base::message_peek, error) == 1 &&
-           type != static_cast<std::uint8_t>(wire::MessageType::push_pull);
+bool has_sent_message(const Socket& socket) {
+    const auto type = os::peek_byte(socket.handle());
+    return type && *type != static_cast<std::uint8_t>(wire::MessageType::push_pull);
 }
 
 }  // namespace
 
-SocketCarrier::SocketCarrier(BoundSockets sockets, std::size_t waiting_max, std::size_t lingering_max,
-                             const Logger& log)
-    : udp_(std::make_shared<UdpSocket>(std::move(sockets.udp), *this, log)),
-      acceptor_(std::make_shared<Listener>(std::move(sockets.acceptor), *this, log)),
+SocketCarrier::SocketCarrier(Strand strand, BoundSockets sockets, std::size_t waiting_max,
+                             std::size_t lingering_max, const Logger& log)
+    : strand_(std::move(strand)),
+      udp_(std::make_shared<UdpSocket>(std::move(sockets.udp), *this, log)),
+      acceptor_(std::make_shared<Listener>(strand_, std::move(sockets.listening), *this, log)),
       read_buffer_(std::make_unique_for_overwrite<std::uint8_t[]>(read_buffer_bytes)),
       waiting_(waiting_max),
-      lingering_(lingering_max, linger_time) {}
+      lingering_(strand_, lingering_max, linger_time) {}
 
 void SocketCarrier::start() {
     udp_->start();
@@ -52,9 +50,10 @@ void SocketCarrier::close() {
 
 // --- streams -------------------------------------------------------------------------------------
 
-StreamConnection& SocketCarrier::add_stream(StreamId id, asio::ip::tcp::socket socket) {
+StreamConnection& SocketCarrier::add_stream(StreamId id, Socket socket) {
     const std::span buffer(read_buffer_.get(), read_buffer_bytes);
-    auto stream = std::make_shared<StreamConnection>(id, std::move(socket), buffer, lingering_, *this);
+    auto stream =
+        std::make_shared<StreamConnection>(id, strand_, std::move(socket), buffer, lingering_, *this);
     return *(streams_[id] = std::move(stream));
 }
 
@@ -63,9 +62,7 @@ void SocketCarrier::with_stream(StreamId id, Call call) {
     if (const auto stream = streams_.find(id); stream != streams_.end()) call(*stream->second);
 }
 
-void SocketCarrier::dial(StreamId id, const SocketAddress& to) {
-    add_stream(id, asio::ip::tcp::socket(acceptor_->get_executor())).dial(to);
-}
+void SocketCarrier::dial(StreamId id, const SocketAddress& to) { add_stream(id, Socket()).dial(to); }
 
 void SocketCarrier::write(StreamId id, Bytes data) {
     with_stream(id, [&](auto& stream) { stream.write(std::move(data)); });
@@ -87,7 +84,7 @@ void SocketCarrier::on_datagrams(std::span<const InboundDatagram> datagrams) {
     observer().on_datagrams(datagrams);
 }
 
-void SocketCarrier::on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) {
+void SocketCarrier::on_accepted(Socket socket, const SocketAddress& from) {
     using endpoint::Admission;
     const Admission admission = observer().admission(from.ip);
     const bool waits = admission == Admission::busy || waiting_.contains(from.ip) ||
@@ -103,7 +100,7 @@ void SocketCarrier::adopt(Newcomer& newcomer) {
         newcomer.from, [&](StreamId adopted) { add_stream(adopted, std::move(newcomer.socket)); });
     is_adopting_ = false;
     if (id) return with_stream(*id, [](auto& stream) { stream.start_accepted(); });
-    if (!has_place(newcomer.from.ip)) close_with_reset(newcomer.socket);
+    if (!has_place(newcomer.from.ip)) newcomer.socket.close_with_reset();
 }
 
 bool SocketCarrier::may_read(StreamId id) {

@@ -18,7 +18,7 @@ class SocketCarrier final : public Carrier,
                             public Listener::Observer,
                             public StreamConnection::Observer {
 public:
-    SocketCarrier(BoundSockets sockets, std::size_t waiting_max, std::size_t lingering_max,
+    SocketCarrier(Strand strand, BoundSockets sockets, std::size_t waiting_max, std::size_t lingering_max,
                   const Logger& log);
 
     void report_refusals() { udp_->report_refusals(); }
@@ -35,13 +35,13 @@ public:
 
 private:
     struct Newcomer {
-        asio::ip::tcp::socket socket;
+        Socket socket;
         SocketAddress from;
     };
 
     void on_datagrams(std::span<const InboundDatagram> datagrams) override;
     void on_refused(const SocketAddress& to) override { observer().on_refused(to); }
-    void on_accepted(asio::ip::tcp::socket socket, const SocketAddress& from) override;
+    void on_accepted(Socket socket, const SocketAddress& from) override;
     void on_connected(StreamId id) override;
     bool may_read(StreamId id) override;
     void on_data(StreamId id, BytesView data) override;
@@ -49,10 +49,11 @@ private:
     void on_closed(StreamId id, std::error_code error) override;
 
     void adopt(Newcomer& newcomer);
-    StreamConnection& add_stream(StreamId id, asio::ip::tcp::socket socket);
+    StreamConnection& add_stream(StreamId id, Socket socket);
     template <class Call>
     void with_stream(StreamId id, Call call);
 
+    const Strand strand_;
     std::shared_ptr<UdpSocket> udp_;
     std::shared_ptr<Listener> acceptor_;
     std::unordered_map<StreamId, std::shared_ptr<StreamConnection>> streams_;

@@ -36,8 +36,8 @@ StepLoop::StepLoop(Machine machine, EngineConfig config, EngineListener& listene
       mailbox_(std::move(machine.mailbox)),
       clock_(std::move(machine.clock)),
       carrier_(std::move(machine.carrier)),
-      timer_(machine.strand),
-      resume_timer_(machine.strand),
+      timer_(machine.strand.make_timer()),
+      resume_timer_(machine.strand.make_timer()),
       resolver_(config.lookup ? std::move(config.lookup) : look_up) {
     carrier_->attach(*this);
     failed_.reserve(failed_max);
@@ -70,8 +70,8 @@ void StepLoop::stop() {
         deliver();
         run_step(end);
     }
-    timer_.cancel();
-    resume_timer_.cancel();
+    timer_->cancel();
+    resume_timer_->cancel();
     carrier_->close();
     deliver();
     listener_.on_stopped();
@@ -213,10 +213,7 @@ void StepLoop::arm_timer() {
         if (!has_timer_for(*due)) arm_with(*given, *due);
         return;
     }
-    timer_due_.reset();  // in case that waiting fails
-    timer_.expires_at(to_steady(*due));
-    wait_for_timer();
-    timer_due_ = due;
+    start_timer(to_steady(*due), *due);
 }
 
 // An alarm cannot be postponed or canceled. We request one only for a deadline earlier than all
@@ -227,11 +224,11 @@ void StepLoop::arm_with(Clock& clock, TimePoint due) {
     if (due > NodeClock::end || (!alarms_.empty() && *alarms_.begin() <= due)) return;
     // The clock may call this on any thread, inside ring_at(), or after we are gone.
     const auto ring = [weak = weak_from_this(), mailbox = mailbox_, due] {
-        auto task = [weak, due] {
+        auto task = [weak, due](std::error_code) {
             const auto self = weak.lock();
             if (self != nullptr && !self->is_stopped_) self->on_alarm(due);
         };
-        mailbox->post(task);
+        mailbox->post({.command = std::move(task)});
     };
     if (!clock.ring_at(due, ring)) return watch_clock(due);
     alarms_.insert(due);
@@ -249,22 +246,23 @@ void StepLoop::on_alarm(TimePoint due) {
 
 void StepLoop::watch_clock(TimePoint due) {
     if (has_timer_for(due)) return;
-    timer_due_.reset();
-    timer_.expires_after(std::clamp<Duration>(due - clock_->now(), clock_look_min, clock_look_max));
-    wait_for_timer();
+    const Duration pause = std::clamp<Duration>(due - clock_->now(), clock_look_min, clock_look_max);
+    start_timer(std::chrono::steady_clock::now() + pause, due);
+}
+
+void StepLoop::start_timer(std::chrono::steady_clock::time_point end, TimePoint due) {
+    timer_due_.reset();  // in case that waiting fails
+    timer_->wait_until(end, calling<&StepLoop::on_timer>(shared_from_this()), nullptr);
     timer_due_ = due;
 }
 
-void StepLoop::wait_for_timer() {
-    timer_.async_wait([self = shared_from_this()](const std::error_code& error) {
-        if (self->is_stopped_) return;
-        if (!error) return self->on_timer();
+void StepLoop::on_timer(std::error_code error) {
+    if (is_stopped_) return;
+    if (error) {
         // If the wait that replaces this one got no memory, it can have this one's now.
-        if (!self->timer_due_) self->shortage_.attempt([&] { self->arm_timer(); });
-    });
-}
-
-void StepLoop::on_timer() {
+        if (!timer_due_) shortage_.attempt([&] { arm_timer(); });
+        return;
+    }
     timer_due_.reset();
     step([](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.on_deadline(now, out); });
 }
@@ -351,15 +349,17 @@ bool StepLoop::may_read(StreamId id) {
 void StepLoop::resume_soon() {
     if (is_resuming_) return;
     is_resuming_ = shortage_.attempt([&] {
-        resume_timer_.expires_after(std::chrono::milliseconds(2));
-        resume_timer_.async_wait([self = shared_from_this()](const std::error_code&) {
-            if (self->is_stopped_) return;
-            bool has_waiting = true;
-            self->shortage_.attempt([&] { has_waiting = self->carrier_->resume(); });
-            self->is_resuming_ = false;
-            if (has_waiting) self->resume_soon();
-        });
+        resume_timer_->wait_until(std::chrono::steady_clock::now() + std::chrono::milliseconds(2),
+                                  calling<&StepLoop::on_resume_timer>(shared_from_this()), nullptr);
     });
+}
+
+void StepLoop::on_resume_timer(std::error_code) {
+    if (is_stopped_) return;
+    bool has_waiting = true;
+    shortage_.attempt([&] { has_waiting = carrier_->resume(); });
+    is_resuming_ = false;
+    if (has_waiting) resume_soon();
 }
 
 // --- names ---------------------------------------------------------------------------------------
@@ -368,14 +368,14 @@ void StepLoop::resolve(endpoint::ResolveSeed& asked) {
     // The result is posted, so it never arrives inside this step.
     const auto on_found = [weak = weak_from_this(), mailbox = mailbox_,
                            asked](const Result<std::vector<SocketAddress>>& found) {
-        auto task = [weak, asked, found] {
+        auto task = [weak, asked, found](std::error_code) {
             const auto self = weak.lock();
             if (self == nullptr || self->is_stopped_) return;
             self->step([&](Endpoint& endpoint, TimePoint now, Actions& out) {
                 endpoint.on_seed_resolved(now, asked, found, out);
             });
         };
-        mailbox->post(task);
+        mailbox->post({.command = std::move(task)});
     };
     resolver_.resolve(asked.join, asked.seed, on_found);
 }

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <algorithm>
-#include <asio/steady_timer.hpp>
 #include <atomic>
 #include <chrono>
 #include <memory>
@@ -60,7 +59,7 @@ class StepLoop final : public std::enable_shared_from_this<StepLoop>, public Car
 public:
     // What the loop runs on. `mailbox` posts to `strand`, and `carrier` reports on it.
     struct Machine {
-        asio::any_io_executor strand;
+        Strand strand;
         std::shared_ptr<Mailbox> mailbox;
         std::shared_ptr<const NodeClock> clock;
         std::unique_ptr<Carrier> carrier;
@@ -99,7 +98,8 @@ private:
     endpoint::Admission admission(const IpAddress& from) override;
     bool may_read(StreamId id) override;
     void resume_soon();
-    void on_timer();
+    void on_resume_timer(std::error_code error);
+    void on_timer(std::error_code error);
     void on_alarm(TimePoint due);
 
     void run_step(Engine::Input input);
@@ -112,7 +112,7 @@ private:
     void arm_with(Clock& clock, TimePoint due);
     void watch_clock(TimePoint due);
     bool has_timer_for(TimePoint due) const { return timer_due_ && *timer_due_ <= due; }
-    void wait_for_timer();
+    void start_timer(std::chrono::steady_clock::time_point end, TimePoint due);
 
     void recover(TimePoint now);
     void note_failed(endpoint::Action action);
@@ -128,10 +128,10 @@ private:
     std::shared_ptr<Mailbox> mailbox_;
     std::shared_ptr<const NodeClock> clock_;
     std::unique_ptr<Carrier> carrier_;
-    asio::steady_timer timer_;
-    std::optional<TimePoint> timer_due_;  // deadline the timer is armed for
-    std::set<TimePoint> alarms_;          // pending alarms of the application's clock
-    asio::steady_timer resume_timer_;     // runs only while streams wait unread
+    std::unique_ptr<Timer> timer_;
+    std::optional<TimePoint> timer_due_;   // deadline the timer is armed for
+    std::set<TimePoint> alarms_;           // pending alarms of the application's clock
+    std::unique_ptr<Timer> resume_timer_;  // runs only while streams wait unread
     Resolver resolver_;
 
     std::vector<OutboundDatagram> outbound_;  // reused

@@ -1,10 +1,6 @@
 #include "net/stream_connection.hpp"
 
-#include <asio/error.hpp>
-#include <asio/post.hpp>
-#include <asio/write.hpp>
-
-#include "net/tcp_endpoint.hpp"
+#include "net/raw_address.hpp"
 
 namespace memberlist::net {
 
@@ -13,49 +9,44 @@ namespace {
 // Limits how long a fast sender can occupy the strand.
 constexpr int reads_per_turn = 4;
 
-// System errors in Asio's category do not compare equal to std::errc.
-std::error_code as_std(const std::error_code& error) {
-    if (error.category() == asio::system_category()) return os::socket_error(error.value());
-    return error;
-}
-
 }  // namespace
 
-StreamConnection::StreamConnection(StreamId id, asio::ip::tcp::socket socket,
+StreamConnection::StreamConnection(StreamId id, Strand strand, Socket socket,
                                    std::span<std::uint8_t> read_buffer, LingeringSockets& lingering,
                                    Observer& observer)
     : id_(id),
+      strand_(std::move(strand)),
       socket_(std::move(socket)),
       read_buffer_(read_buffer),
       lingering_(lingering),
       observer_(observer) {}
 
-// Wraps a handler so that it does nothing once the stream is closed or aborted.
-template <class Handler>
-auto StreamConnection::while_open(Handler handler) {
-    return [self = shared_from_this(), handler](const auto&... results) {
-        if (!self->is_closed_) handler(results...);
-    };
+// Returns a handler that calls `function`, unless the stream is closed or aborted by then.
+template <auto function>
+WaitHandler StreamConnection::while_open() {
+    return calling<&StreamConnection::call_if_open<function>>(shared_from_this());
+}
+
+template <auto function>
+void StreamConnection::call_if_open(const std::error_code& error) {
+    if (!is_closed_) std::invoke(function, *this, error);
 }
 
 void StreamConnection::dial(const SocketAddress& to) {
     is_one_way_ = true;
     std::error_code error;
     open_and_connect(to, error);
-    if (error) asio::post(socket_.get_executor(), while_open([this, error] { close(error); }));
+    if (error) close_soon(error);
 }
 
 void StreamConnection::open_and_connect(const SocketAddress& to, std::error_code& error) {
-    const auto endpoint = to_tcp_endpoint(to);
-    socket_.open(endpoint.protocol(), error);
+    const int family = address_family(to.ip);
+    socket_ = strand_.open(family, Socket::Kind::stream, error);
     if (error) {  // probably for lack of descriptors
         lingering_.close_all();
-        socket_.open(endpoint.protocol(), error);
+        socket_ = strand_.open(family, Socket::Kind::stream, error);
     }
-    if (error) return;
-    os::keep_from_children(socket_.native_handle());
-    socket_.async_connect(endpoint,
-                          while_open([this](const std::error_code& result) { on_connect(result); }));
+    if (!error) socket_.connect(to, while_open<&StreamConnection::on_connect>());
 }
 
 void StreamConnection::on_connect(const std::error_code& error) {
@@ -65,28 +56,27 @@ void StreamConnection::on_connect(const std::error_code& error) {
 }
 
 void StreamConnection::start_accepted() {
-    std::error_code ignored;
-    socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
-    socket_.non_blocking(true, ignored);
+    os::set_option(socket_.handle(), IPPROTO_TCP, TCP_NODELAY, 1);
     wait_for_data();
 }
 
 void StreamConnection::wait_for_data() {
-    socket_.async_wait(asio::ip::tcp::socket::wait_read,
-                       while_open([this](const std::error_code&) { take_data(); }));
+    socket_.wait_until_readable(while_open<&StreamConnection::take_data>());
 }
 
-void StreamConnection::take_data() {
+// If the wait has failed, reading tells why.
+void StreamConnection::take_data(const std::error_code&) {
     for (int i = 0; i < reads_per_turn && !is_finishing_; ++i) {
         if (!observer_.may_read(id_)) return;
-        std::error_code error;
-        const std::size_t size =
-            socket_.read_some(asio::buffer(read_buffer_.data(), read_buffer_.size()), error);
-        if (error == asio::error::would_block) break;
-        if (error == asio::error::eof) return observer_.on_end(id_);
-        if (error) return close(error);
+        const std::ptrdiff_t size = os::receive_some(socket_.handle(), read_buffer_);
+        if (size == 0) return observer_.on_end(id_);
+        if (size < 0) {
+            const std::error_code error = os::last_socket_error();
+            if (error == std::errc::operation_would_block) break;
+            return close(error);
+        }
         is_one_way_ = false;
-        observer_.on_data(id_, BytesView(read_buffer_).first(size));
+        observer_.on_data(id_, BytesView(read_buffer_).first(static_cast<std::size_t>(size)));
         if (is_closed_) return;
     }
     if (!is_finishing_) wait_for_data();
@@ -98,8 +88,8 @@ void StreamConnection::write(Bytes data) {
 }
 
 void StreamConnection::write_next() {
-    asio::async_write(socket_, asio::buffer(unsent_.front()),
-                      while_open([this](const std::error_code& error, std::size_t) { on_written(error); }));
+    // Without a socket, the dial has failed, and close_soon() reports that.
+    if (socket_.is_open()) socket_.write(unsent_.front(), while_open<&StreamConnection::on_written>());
 }
 
 void StreamConnection::on_written(const std::error_code& error) {
@@ -111,26 +101,30 @@ void StreamConnection::on_written(const std::error_code& error) {
 
 void StreamConnection::finish() {
     is_finishing_ = true;
-    if (unsent_.empty()) asio::post(socket_.get_executor(), while_open([this] { close({}); }));
+    if (unsent_.empty()) close_soon({});
+}
+
+void StreamConnection::close_soon(std::error_code reason) {
+    strand_.post({.command = [self = shared_from_this(), reason](std::error_code) {
+        self->call_if_open<&StreamConnection::close>(reason);
+    }});
 }
 
 void StreamConnection::close(const std::error_code& reason) {
-    std::error_code ignored;
-    if (!reason && is_one_way_) {
+    if (!reason && is_one_way_ && socket_.is_open()) {
         is_closed_ = true;
-        socket_.cancel(ignored);
+        socket_.cancel();
         lingering_.add(std::move(socket_));
     } else {
-        if (!reason) socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+        if (!reason) os::end_writing(socket_.handle());
         abort();
     }
-    observer_.on_closed(id_, as_std(reason));
+    observer_.on_closed(id_, reason);
 }
 
 void StreamConnection::abort() {
     is_closed_ = true;
-    std::error_code ignored;
-    socket_.close(ignored);
+    socket_.close();
 }
 
 }  // namespace memberlist::net

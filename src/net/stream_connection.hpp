@@ -4,7 +4,6 @@
 // Handlers still held by Asio keep this object alive, but not its observer.
 #pragma once
 
-#include <asio/ip/tcp.hpp>
 #include <deque>
 #include <memory>
 #include <span>
@@ -15,13 +14,6 @@
 #include "net/lingering_sockets.hpp"
 
 namespace memberlist::net {
-
-// After an orderly close, the peer's next write would succeed although nobody reads it.
-inline void close_with_reset(asio::ip::tcp::socket& socket) {
-    std::error_code ignored;
-    socket.set_option(asio::socket_base::linger(true, 0), ignored);
-    socket.close(ignored);
-}
 
 class StreamConnection : public std::enable_shared_from_this<StreamConnection> {
 public:
@@ -41,10 +33,10 @@ public:
 
     // `read_buffer` is used only while data is being delivered, so all streams of a strand can
     // share one. It, `lingering` and `observer` must stay valid until the stream is closed.
-    StreamConnection(StreamId id, asio::ip::tcp::socket socket, std::span<std::uint8_t> read_buffer,
+    StreamConnection(StreamId id, Strand strand, Socket socket, std::span<std::uint8_t> read_buffer,
                      LingeringSockets& lingering, Observer& observer);
 
-    // Call exactly one of these two, once.
+    // Call exactly one of these two, once. dial() opens the socket.
     void dial(const SocketAddress& to);
     void start_accepted();
 
@@ -56,21 +48,25 @@ public:
     // Closes at once; nothing more is reported.
     void abort();
     // Call before abort(), so that the peer cannot write any more.
-    void reset() { close_with_reset(socket_); }
+    void reset() { socket_.close_with_reset(); }
 
 private:
     void open_and_connect(const SocketAddress& to, std::error_code& error);
     void on_connect(const std::error_code& error);
-    void take_data();
+    void take_data(const std::error_code& error);
     void write_next();
     void on_written(const std::error_code& error);
     void close(const std::error_code& reason);
+    void close_soon(std::error_code reason);
 
-    template <class Handler>
-    auto while_open(Handler handler);
+    template <auto function>
+    WaitHandler while_open();
+    template <auto function>
+    void call_if_open(const std::error_code& error);
 
     const StreamId id_;
-    asio::ip::tcp::socket socket_;
+    const Strand strand_;
+    Socket socket_;
     std::span<std::uint8_t> read_buffer_;
     LingeringSockets& lingering_;
     Observer& observer_;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/overloaded.hpp"
-#include "base/pausable_stream.hpp"
 #include "net/descriptor_limit.hpp"
 #include "os/process.hpp"
 
@@ -13,7 +12,7 @@ namespace memberlist::net {
 namespace {
 
 void set_paused(TransportStream* stream, bool is_paused) {
-    if (auto* pausable = dynamic_cast<PausableStream*>(stream)) pausable->set_paused(is_paused);
+    if (stream != nullptr) stream->set_paused_by_node(is_paused);
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // TransportCarrier: packets and streams over the application's Transport.
 //
-// Only a PausableStream can be left unread. What is reported about streams that wait for a place
-// is kept here, up to half of StreamLimits::held_bytes_max.
+// Only our own transports can leave a stream unread. What is reported about streams that wait for a
+// place is kept here, up to half of StreamLimits::held_bytes_max.
 #pragma once
 
 #include <memory>

@@ -1,6 +1,5 @@
 #include "net/transport_inbox.hpp"
 
-#include <asio/io_context.hpp>
 #include <utility>
 
 #include "base/overloaded.hpp"
@@ -98,8 +97,8 @@ void TransportInbox::note_dropped(std::uint64_t& counter) {
 // Requires the lock.
 void TransportInbox::call_reader() {
     if (reader_ == nullptr || is_called_ || (waiting_.empty() && dropped_.total() == 0)) return;
-    auto task = [self = shared_from_this()] { self->hand_over(); };
-    is_called_ = mailbox_->post(task);
+    const auto call = [](void* self, Completion<>&) { static_cast<TransportInbox*>(self)->hand_over(); };
+    is_called_ = mailbox_->post({shared_from_this(), call});
 }
 
 bool TransportInbox::on_packet(const SocketAddress& from, BytesView packet) {
@@ -185,12 +184,9 @@ std::optional<SocketAddress> TransportInbox::advertised() const {
     return advertised_;
 }
 
-// On the application's executor, a node has a strand instead.
 std::optional<Executor> TransportInbox::own_executor() const {
     const Lock lock(mutex_);
-    const asio::any_io_executor executor = is_closed_ ? asio::any_io_executor() : mailbox_->executor();
-    if (!executor || executor.target_type() != typeid(asio::io_context::executor_type)) return std::nullopt;
-    return Executor{executor};
+    return is_closed_ ? std::nullopt : mailbox_->own_executor();
 }
 
 }  // namespace memberlist::net
@@ -209,6 +205,7 @@ StreamPort NodePort::accepted(const SocketAddress& from, std::unique_ptr<Transpo
 
 void NodePort::dropped(const SocketAddress& peer, Error why) { inbox_->on_dropped(peer, std::move(why)); }
 std::optional<SocketAddress> NodePort::advertised() const { return inbox_->advertised(); }
+std::optional<Executor> NodePort::own_executor() const { return inbox_->own_executor(); }
 std::size_t NodePort::packet_bytes_max() const { return inbox_->largest_packet(); }
 
 StreamPort::StreamPort(std::shared_ptr<net::TransportInbox> inbox, std::shared_ptr<net::InboundStream> stream)

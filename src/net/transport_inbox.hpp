@@ -7,13 +7,12 @@
 
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <variant>
 
+#include "base/fork.hpp"
 #include "base/strong_id.hpp"
 #include "memberlist/transport.hpp"
-#include "net/executor.hpp"
 #include "net/mailbox.hpp"
 
 namespace memberlist::net {
@@ -109,7 +108,7 @@ public:
     std::optional<Executor> own_executor() const;
 
 private:
-    using Lock = std::lock_guard<std::mutex>;
+    using Lock = std::lock_guard<Mutex>;
 
     void put(Item item);
     void note_dropped(std::uint64_t& counter);
@@ -119,7 +118,7 @@ private:
 
     const Limits limits_;
     const std::shared_ptr<Mailbox> mailbox_;
-    mutable std::mutex mutex_;  // guards the members below
+    mutable Mutex mutex_;  // guards the members below
     std::deque<Item> waiting_;
     std::size_t packet_bytes_ = 0;
     std::size_t stream_bytes_ = 0;

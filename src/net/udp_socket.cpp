@@ -1,6 +1,5 @@
 #include "net/udp_socket.hpp"
 
-#include <asio/error.hpp>
 #include <utility>
 
 namespace memberlist::net {
@@ -18,17 +17,11 @@ bool is_full(const std::error_code& error) {
            error == std::errc::no_buffer_space;
 }
 
-int family_of(const asio::ip::udp::socket& socket) {
-    std::error_code error;
-    return socket.local_endpoint(error).protocol().family();
-}
-
 }  // namespace
 
-std::string explain_other_family(const asio::ip::address& bound, const IpAddress& to,
-                                 const std::error_code& error) {
+std::string explain_other_family(const IpAddress& bound, const IpAddress& to, const std::error_code& error) {
     if (bound.is_v4() == to.is_v4()) return {};
-    if (bound.is_v6() && bound.is_unspecified()) {
+    if (!bound.is_v4() && bound.is_unspecified()) {
         if (error != std::errc::network_unreachable) return {};
         return "this node is bound to ::, but its host has no route to this IPv4 address";
     }
@@ -36,8 +29,11 @@ std::string explain_other_family(const asio::ip::address& bound, const IpAddress
            " address; bind it to :: to reach both IPv4 and IPv6";
 }
 
-UdpSocket::UdpSocket(asio::ip::udp::socket bound, Observer& observer, Logger log)
-    : socket_(std::move(bound)), observer_(observer), log_(std::move(log)), family_(family_of(socket_)) {
+UdpSocket::UdpSocket(Socket bound, Observer& observer, Logger log)
+    : socket_(std::move(bound)),
+      observer_(observer),
+      log_(std::move(log)),
+      family_(os::local_address(socket_.handle()).ss_family) {
     grow_receive_buffer();
 }
 
@@ -46,33 +42,37 @@ UdpSocket::UdpSocket(asio::ip::udp::socket bound, Observer& observer, Logger log
 void UdpSocket::grow_receive_buffer() {
     std::error_code error;
     for (int bytes = receive_buffer_bytes; bytes > 0; bytes /= 2) {
-        socket_.set_option(asio::socket_base::receive_buffer_size(bytes), error);
+        error = os::set_option(socket_.handle(), SOL_SOCKET, SO_RCVBUF, bytes);
         if (!error) return;
     }
     log_.warn("cannot enlarge the UDP receive buffer: {error}", {{"error", error}});
 }
 
 void UdpSocket::report_refusals() {
-    queues_errors_ = os::queue_datagram_errors(socket_.native_handle(), family_);
+    queues_errors_ = os::queue_datagram_errors(socket_.handle(), family_);
     if (!queues_errors_) log_.warn("detect_closed_ports has no effect on this system");
 }
 
 void UdpSocket::start() { wait_for_datagrams(); }
 
 void UdpSocket::wait_for_datagrams() {
-    const auto on_ready = [self = shared_from_this()](const std::error_code& error) {
-        if (!self->socket_.is_open() || error == asio::error::operation_aborted) return;
-        if (error) self->log_.error("Error waiting for UDP packets: {error}", {{"error", error}});
-        self->take_turn();
-        if (self->socket_.is_open()) self->wait_for_datagrams();
-    };
-    socket_.async_wait(asio::ip::udp::socket::wait_read, waiting_.completed_by(on_ready));
+    socket_.wait_until_readable(calling<&UdpSocket::on_ready>(shared_from_this()), &waiting_);
+}
+
+void UdpSocket::on_ready(std::error_code error) {
+    if (!socket_.is_open()) return;
+    if (error) {
+        if (error == std::errc::operation_canceled) return;
+        log_.error("Error waiting for UDP packets: {error}", {{"error", error}});
+    }
+    take_turn();
+    if (socket_.is_open()) wait_for_datagrams();
 }
 
 void UdpSocket::take_turn() {
     for (int i = 0; i < batches_per_turn && socket_.is_open(); ++i) {
         std::error_code error;
-        const auto datagrams = batch_.receive(socket_.native_handle(), error);
+        const auto datagrams = batch_.receive(socket_.handle(), error);
         if (queues_errors_ && (datagrams.empty() || i + 1 == batches_per_turn)) take_errors();
         if (!socket_.is_open()) return;
         if (error && queues_errors_) continue;
@@ -89,7 +89,7 @@ void UdpSocket::take_errors() {
     constexpr int errors_per_turn = 64;
     for (int i = 0; i < errors_per_turn && socket_.is_open(); ++i) {
         sockaddr_storage peer{};
-        const os::DatagramError error = os::take_datagram_error(socket_.native_handle(), peer);
+        const os::DatagramError error = os::take_datagram_error(socket_.handle(), peer);
         if (error == os::DatagramError::none) break;
         if (error == os::DatagramError::port_closed) observer_.on_refused(from_raw(peer));
     }
@@ -98,7 +98,7 @@ void UdpSocket::take_errors() {
 // The error of an earlier datagram fails one call, whatever that sends.
 SendResult UdpSocket::send_some(std::span<const OutboundDatagram> datagrams) {
     for (int attempts_left = queues_errors_ ? 8 : 1;;) {
-        const SendResult result = send_batch(socket_.native_handle(), family_, datagrams);
+        const SendResult result = send_batch(socket_.handle(), family_, datagrams);
         if (!result.error || is_full(result.error) || --attempts_left == 0) return result;
     }
 }
@@ -131,16 +131,12 @@ void UdpSocket::send(std::span<const OutboundDatagram> datagrams, std::vector<So
 
 void UdpSocket::warn_of_other_family(const SocketAddress& to, const std::error_code& error) {
     if (has_met_other_family_) return;
-    std::error_code ignored;
-    const std::string reason = explain_other_family(socket_.local_endpoint(ignored).address(), to.ip, error);
+    const std::string reason = explain_other_family(socket_.local_address().ip, to.ip, error);
     if (reason.empty()) return;
     has_met_other_family_ = true;
     log_.warn("cannot send packets to {to}: " + reason, {{"to", to}});
 }
 
-void UdpSocket::close() {
-    std::error_code ignored;
-    socket_.close(ignored);
-}
+void UdpSocket::close() { socket_.close(); }
 
 }  // namespace memberlist::net

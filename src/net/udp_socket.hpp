@@ -5,7 +5,6 @@
 // alive, but not its observer.
 #pragma once
 
-#include <asio/ip/udp.hpp>
 #include <memory>
 #include <span>
 #include <string>
@@ -14,15 +13,14 @@
 
 #include "base/counters.hpp"
 #include "base/logger.hpp"
-#include "base/standing_operation.hpp"
 #include "net/datagram_batch.hpp"
+#include "net/strand.hpp"
 
 namespace memberlist::net {
 
 // Explains why a socket bound to `bound` cannot send to `to`, if that is because one address is
 // IPv4 and the other IPv6. Otherwise returns an empty text.
-std::string explain_other_family(const asio::ip::address& bound, const IpAddress& to,
-                                 const std::error_code& error);
+std::string explain_other_family(const IpAddress& bound, const IpAddress& to, const std::error_code& error);
 
 class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
 public:
@@ -35,7 +33,7 @@ public:
     };
 
     // `bound` must be bound. `observer` must stay valid until close().
-    UdpSocket(asio::ip::udp::socket bound, Observer& observer, Logger log);
+    UdpSocket(Socket bound, Observer& observer, Logger log);
 
     // From now on, reports the datagrams that meet a closed port, where the system can.
     void report_refusals();
@@ -49,12 +47,13 @@ public:
 private:
     void grow_receive_buffer();
     void wait_for_datagrams();
+    void on_ready(std::error_code error);
     void take_turn();
     void take_errors();
     SendResult send_some(std::span<const OutboundDatagram> datagrams);
     void warn_of_other_family(const SocketAddress& to, const std::error_code& error);
 
-    asio::ip::udp::socket socket_;
+    Socket socket_;
     Observer& observer_;
     Logger log_;
     int family_;

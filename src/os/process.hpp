@@ -36,6 +36,8 @@ void write_last_words(std::string_view text);
 
 inline constexpr std::size_t random_bytes_max = 256;
 [[nodiscard]] bool fill_random(std::span<std::uint8_t> out);
+// Has each fork() call these on its thread, as pthread_atfork() does. False if the system cannot.
+bool on_fork(void (*before)(), void (*in_parent)(), void (*in_child)());
 // Grows in the child of each fork. Null if forks cannot be watched.
 const std::atomic<unsigned>* fork_count();
 

@@ -20,9 +20,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "memberlist/bytes.hpp"
@@ -44,12 +46,58 @@ inline constexpr Socket no_socket = static_cast<Socket>(-1);
 std::error_code socket_error(int number);
 std::error_code last_socket_error();
 
-// The socket is kept from children. `no_socket` after a failure.
+// A program that the process executes inherits neither of these sockets, because it would keep the
+// port or the connection open. Both return `no_socket` after a failure.
 Socket open_socket(int family, int type);
+// For a non-blocking `listening`. A connection that has ended while it waited is no error: it is
+// reported as no connection at all, with std::errc::operation_would_block.
+Socket accept_socket(Socket listening, sockaddr_storage& peer, std::error_code& error);
 void close_socket(Socket socket);
-// A child process would otherwise keep the port, or the connection open. Fails only for a socket
-// that is not open.
-void keep_from_children(Socket socket);
+
+// Closes a socket, unless it is released.
+class OwnedSocket {
+public:
+    explicit OwnedSocket(Socket socket) : socket_(socket) {}
+    ~OwnedSocket() {
+        if (socket_ != no_socket) close_socket(socket_);
+    }
+    OwnedSocket(const OwnedSocket&) = delete;
+    OwnedSocket& operator=(const OwnedSocket&) = delete;
+
+    Socket release() { return std::exchange(socket_, no_socket); }
+
+private:
+    Socket socket_;
+};
+
+// `address` is a sockaddr.
+inline std::error_code bind_socket(Socket socket, const void* address, std::size_t size) {
+    const int result = ::bind(socket, static_cast<const sockaddr*>(address), static_cast<socklen_t>(size));
+    return result == 0 ? std::error_code() : last_socket_error();
+}
+inline std::error_code start_listening(Socket socket) {
+    return ::listen(socket, SOMAXCONN) == 0 ? std::error_code() : last_socket_error();
+}
+// All zeros after a failure.
+inline sockaddr_storage local_address(Socket socket) {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    return ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) == 0 ? address
+                                                                                    : sockaddr_storage{};
+}
+
+// These fail only for a broken connection, which the next read reports.
+inline void reset_on_close(Socket socket) {
+    const linger at_once{.l_onoff = 1, .l_linger = 0};
+    ::setsockopt(socket, SOL_SOCKET, SO_LINGER, reinterpret_cast<const char*>(&at_once), sizeof at_once);
+}
+void end_writing(Socket socket);
+// The next byte of a non-blocking stream, which stays unread. Absent if none has arrived.
+inline std::optional<std::uint8_t> peek_byte(Socket socket) {
+    char byte = 0;
+    if (::recv(socket, &byte, 1, MSG_PEEK) != 1) return std::nullopt;
+    return static_cast<std::uint8_t>(byte);
+}
 
 inline std::error_code set_option(Socket socket, int level, int name, int value) {
     const auto* const bytes = reinterpret_cast<const char*>(&value);
@@ -75,7 +123,7 @@ void fill_segments(Socket socket);
 // Breaks the connection if what was written is not acknowledged in this time, where the system can.
 std::error_code limit_unacknowledged(Socket socket, std::chrono::milliseconds time);
 
-// --- streams that block ---
+// --- streams ---
 // On Linux, the limit also holds for connecting.
 std::error_code limit_sending(Socket socket, std::chrono::seconds time);
 // Both return the number of bytes, or -1. Signals neither interrupt them nor result from them.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/fork.hpp"
 #include "memberlist/encoding.hpp"
 #include "security/system_entropy.hpp"
 #include "security/wipe.hpp"
@@ -76,6 +77,7 @@ Result<std::shared_ptr<Keyring>> Keyring::create(BytesView primary, std::span<co
 
 Result<void> Keyring::add(BytesView key) {
     if (!is_valid_key(key)) return invalid_key();
+    const NoForks no_forks;
     const std::lock_guard lock(mutex_);
     if (find_key(keys_, key) != keys_.end()) return {};
     keys_.push_back(to_bytes(key));
@@ -84,6 +86,7 @@ Result<void> Keyring::add(BytesView key) {
 }
 
 Result<void> Keyring::use(BytesView key) {
+    const NoForks no_forks;
     const std::lock_guard lock(mutex_);
     const auto found = find_key(keys_, key);
     if (found == keys_.end()) return Error(Errc::unknown_key, "requested key is not in the keyring");
@@ -96,6 +99,7 @@ Result<void> Keyring::use(BytesView key) {
 // Go: keyring.go RemoveKey. Difference: removing from an empty ring succeeds; Go indexes into it
 // and panics.
 Result<void> Keyring::remove(BytesView key) {
+    const NoForks no_forks;
     const std::lock_guard lock(mutex_);
     const auto found = find_key(keys_, key);
     if (found == keys_.end()) return {};
@@ -112,6 +116,7 @@ Result<void> Keyring::replace(std::span<const Bytes> keys) {
     const auto ring = keys.empty() ? Error(Errc::invalid_key, "there must be at least one key")
                                    : create(keys.front(), keys);
     if (!ring) return ring.error();
+    const NoForks no_forks;
     const std::lock_guard lock(mutex_);
     keys_.swap((*ring)->keys_);  // whose destructor wipes the old ones
     note_change();
@@ -119,11 +124,13 @@ Result<void> Keyring::replace(std::span<const Bytes> keys) {
 }
 
 std::vector<Bytes> Keyring::keys() const {
+    const NoForks no_forks;
     const std::lock_guard lock(mutex_);
     return keys_;
 }
 
 bool Keyring::empty() const {
+    const NoForks no_forks;
     const std::lock_guard lock(mutex_);
     return keys_.empty();
 }

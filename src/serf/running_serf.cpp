@@ -238,7 +238,7 @@ void RunningSerf::schedule() {
     TimePoint time{};
     {
         const std::lock_guard lock(mutex_);
-        if (!node_ || pending_.is_closed()) return;
+        if (!node_ || pending_.is_closed() || is_left_behind(*node_)) return;
         const auto due = core_.has_outputs() ? now() : core_.next_deadline();
         if (!due || (due_ && *due_ <= *due)) return;
         due_ = due;
@@ -429,6 +429,7 @@ OpId RunningSerf::start_join(std::vector<std::string> seeds, Duration timeout, b
 
 // If another node has our name, the leave is silent.
 void RunningSerf::start_leave(Completion<> done) {
+    if (!check_process(*node_)) return done(Errc::shutting_down);
     const bool has_begun = with_core([&](Core& core, TimePoint now) {
         if (pending_.is_closed()) return false;
         core.leave(now, own_name_.belongs_to_another(now, probe_interval_));
@@ -453,6 +454,7 @@ void RunningSerf::end_leave(Errc outcome) {
 }
 
 void RunningSerf::start_force_leave(const std::string& name, bool prune, Completion<> done) {
+    if (!check_process(*node_)) return done(Errc::shutting_down);
     const bool is_sent = with_core([&](Core& core, TimePoint now) {
         if (!pending_.is_closed()) pending_.add(core.force_leave(now, name, prune), std::move(done));
         return !pending_.is_closed();
@@ -483,6 +485,7 @@ void RunningSerf::start_set_tags(Tags tags, Completion<> done) {
 
 Result<StartedQuery> RunningSerf::start_query(std::string_view name, BytesView payload,
                                               const QueryOptions& options, ReplyHandler on_reply) {
+    if (auto here = check_process(*node_); !here) return here.error();
     return with_core([&](Core& core, TimePoint now) {
         if (pending_.is_closed()) return Result<StartedQuery>(Errc::shutting_down);
         auto query = core.ask(now, name, payload, options);

@@ -6,9 +6,9 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 
+#include "base/fork.hpp"
 #include "base/log_limit.hpp"
 #include "base/metrics.hpp"
 #include "base/own_name.hpp"
@@ -48,10 +48,12 @@ public:
                                      ReplyHandler on_reply);
     // Reports the events that still wait, and stops the node.
     void shutdown();
-    // The node has stopped: nothing will call a completion any more.
-    bool is_over() const {
+    // Fails once the node has stopped, or a fork has left its thread behind: nothing will call a
+    // completion any more.
+    Result<void> check_running() const {
+        if (auto here = check_process(*node_); !here) return here;
         const std::lock_guard lock(mutex_);
-        return pending_.is_closed();
+        return pending_.is_closed() ? Result<void>(Errc::shutting_down) : Result<void>();
     }
     // Calls `use` with the core and the time, and sees to what follows from that.
     template <class Use>
@@ -124,8 +126,8 @@ private:
     const Logger log_;
     std::optional<Memberlist> owner_;  // keeps the node running, which an event's handle does not
 
-    Re2Matcher matcher_;        // used by the core
-    mutable std::mutex mutex_;  // guards the members below
+    Re2Matcher matcher_;   // used by the core
+    mutable Mutex mutex_;  // guards the members below
     Core core_;
     OwnName own_name_;
     std::optional<Memberlist> node_;  // absent only within create()

@@ -47,8 +47,7 @@ Result<void> await_query(RunningSerf& serf, const Start& start) {
         (*shared)(refused.code);
     });
     if (refused.code) return refused;
-    if (ended && serf.is_over()) return Errc::shutting_down;
-    return ended;
+    return ended ? serf.check_running() : ended;
 }
 
 void add_key_reply(const QueryReply& reply, KeyReport& report) {
@@ -191,13 +190,13 @@ void Serf::cancel_query(QueryId query) {
 }
 
 Result<void> Serf::respond(const Query& query, BytesView payload) {
-    if (impl_->running->is_over()) return Errc::shutting_down;
+    if (auto running = impl_->running->check_running(); !running) return running;
     return impl_->running->with_core(
         [&](Core& core, TimePoint now) { return core.respond(now, query, payload); });
 }
 
 Result<void> Serf::user_event(std::string_view name, BytesView payload, bool coalesce) {
-    if (impl_->running->is_over()) return Errc::shutting_down;
+    if (auto running = impl_->running->check_running(); !running) return running;
     return impl_->running->with_core(
         [&](Core& core, TimePoint now) { return core.send_event(now, name, payload, coalesce); });
 }

@@ -7,13 +7,13 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <mutex>
 #include <set>
 #include <sstream>
 #include <type_traits>
 #include <variant>
 
 #include "base/counter_rows.hpp"
+#include "base/fork.hpp"
 #include "base/table_rows.hpp"
 #include "memberlist/status.hpp"
 #include "serf/core/counter_rows.hpp"
@@ -224,7 +224,7 @@ private:
     inline static const Summary::Quantiles quantiles{{0.5, 0.05}, {0.9, 0.01}, {0.99, 0.001}};
 
     const std::set<std::string> in_stats_ = names_in_stats();
-    mutable std::mutex mutex_;
+    mutable Mutex mutex_;
     prometheus::Registry registry_;
     std::map<std::string, Spellings, ShorterFirst> metrics_;  // owned by `registry_`
 };

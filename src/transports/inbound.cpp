@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
-#include <asio/ip/v6_only.hpp>
 
-#include "os/sockets.hpp"
 #include "transports/framing.hpp"
 
 namespace memberlist::transports {
@@ -51,63 +49,80 @@ Result<std::shared_ptr<Inbound>> Inbound::open(const asio::any_io_executor& exec
                                                Channel channel, Handlers handlers) {
     if (channel.tls && !TlsContexts::of(*channel.tls).has_certificate())
         return Error{Errc::invalid_argument, "accepting TLS connections needs a certificate and its key"};
-    const auto endpoint = endpoint_of(at);
-    asio::ip::tcp::acceptor acceptor(executor);
-    std::error_code error;
-    acceptor.open(endpoint.protocol(), error);
-    if (!error) os::keep_from_children(acceptor.native_handle());
-    if (!error) error = os::prepare_for_listening(acceptor.native_handle());
-    if (!error && !at.ip.is_v4()) acceptor.set_option(asio::ip::v6_only(false), error);
-    if (!error && channel.framing == Framing::dskit) os::accept_with_first_bytes(acceptor.native_handle());
-    if (!error) acceptor.bind(endpoint, error);
-    if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
-    if (error)
+    auto inbound = std::make_shared<Inbound>(executor, std::move(channel), std::move(handlers));
+    if (const std::error_code error = inbound->listen(at))
         return Error{Errc::bind_failed, "cannot listen on TCP " + at.to_string() + ": " + error.message()};
-    auto inbound = std::make_shared<Inbound>(std::move(acceptor), std::move(channel), std::move(handlers));
-    inbound->accept();
+    inbound->wait();
     return inbound;
 }
 
-Inbound::Inbound(asio::ip::tcp::acceptor acceptor, Channel channel, Handlers handlers)
-    : acceptor_(std::move(acceptor)),
-      channel_(std::move(channel)),
-      handlers_(std::move(handlers)),
-      address_(address_of(acceptor_.local_endpoint())) {}
+Inbound::Inbound(const asio::any_io_executor& executor, Channel channel, Handlers handlers)
+    : listening_(executor), channel_(std::move(channel)), handlers_(std::move(handlers)) {}
+
+std::error_code Inbound::listen(const SocketAddress& at) {
+    const NoForks no_forks;
+    const auto endpoint = endpoint_of(at);
+    const int family = endpoint.protocol().family();
+    const os::Socket socket = os::open_socket(family, SOCK_STREAM);
+    if (socket == os::no_socket) return os::last_socket_error();
+    os::OwnedSocket owned(socket);
+    std::error_code error = os::prepare_for_listening(socket);
+    if (!error && !at.ip.is_v4()) error = os::set_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+    if (!error && channel_.framing == Framing::dskit) os::accept_with_first_bytes(socket);
+    if (!error) error = os::bind_socket(socket, endpoint.data(), endpoint.size());
+    if (!error) error = os::start_listening(socket);
+    if (!error) listening_.assign({family, 0}, socket, error);
+    if (error) return error;
+    closed_in_children_.set(owned.release());
+    address_ = address_of(endpoint_of(os::local_address(socket)));
+    listening_.non_blocking(true, error);
+    return error;
+}
 
 void Inbound::close() {
-    std::error_code ignored;
-    acceptor_.close(ignored);
+    {
+        const NoForks no_forks;
+        closed_in_children_.reset();
+        std::error_code ignored;
+        listening_.close(ignored);
+    }
     pause_.cancel();
     for (Connection& connection : connections_) connection.link->close();
 }
 
-void Inbound::accept() {
-    if (!acceptor_.is_open()) return;
-    acceptor_.async_accept(newcomer_,
-                           accepting_.completed_by(std::bind_front(&Inbound::on_accept, shared_from_this())));
+void Inbound::wait() {
+    if (!listening_.is_open()) return;
+    listening_.async_wait(asio::socket_base::wait_read,
+                          waiting_.completed_by(std::bind_front(&Inbound::on_ready, shared_from_this())));
 }
 
-// Goes on accepting first, because a lack of memory may interrupt the rest. After a lack of
-// descriptors, the waiting connection would fail again at once.
-void Inbound::on_accept(const std::error_code& error, asio::ip::tcp::socket socket) {
-    if (!acceptor_.is_open()) return;
-    if (error) {
+// Goes on waiting first, because a lack of memory may interrupt the rest. After a lack of
+// descriptors or memory, the waiting connection would fail again at once.
+void Inbound::on_ready(std::error_code error) {
+    if (!listening_.is_open()) return;
+    std::shared_ptr<Link> link;
+    SocketAddress peer;
+    try {
+        link = std::make_shared<Link>(listening_.get_executor());
+        if (!error) error = link->accept(listening_.native_handle(), peer);
+    } catch (const std::bad_alloc&) {
+        error = std::make_error_code(std::errc::not_enough_memory);
+    }
+    if (error && error != std::errc::operation_would_block) {
         pause_.expires_after(std::chrono::milliseconds(100));
         pause_.async_wait(
-            accepting_.completed_by([self = shared_from_this()](const std::error_code&) { self->accept(); }));
+            waiting_.completed_by([self = shared_from_this()](const std::error_code&) { self->wait(); }));
         return channel_.on_drop(address_, {Errc::limit_exceeded, "cannot accept: " + error.message()});
     }
-    const SocketAddress peer = address_of(newcomer_);
-    accept();
-    admit(std::move(socket), peer);
+    wait();
+    if (!error) admit(link, peer);
 }
 
-void Inbound::admit(asio::ip::tcp::socket socket, const SocketAddress& peer) {
+void Inbound::admit(const std::shared_ptr<Link>& link, const SocketAddress& peer) {
     make_room(peer);
-    const auto link = std::make_shared<Link>(std::move(socket));
     link->expire_after(channel_.limits.timeout);
     auto place = std::make_shared<Place>(shared_from_this(), Connection{.link = link, .peer = peer});
-    asio::co_spawn(acceptor_.get_executor(), serve(std::move(place)), asio::detached);
+    asio::co_spawn(listening_.get_executor(), serve(std::move(place)), asio::detached);
 }
 
 // A newcomer always gets in, because it may be a join. A member whose connection goes dials again.
@@ -155,7 +170,7 @@ asio::awaitable<void> Inbound::serve(std::shared_ptr<Place> place) {
         const bool has_ended = error == Errc::stream_closed && !bytes.empty();
         if ((!error || has_ended) && !self.take_frames(connection, bytes, has_ended)) co_return;
     }
-    if (!self.acceptor_.is_open()) co_return;
+    if (!self.listening_.is_open()) co_return;
     self.channel_.report_tls(connection.peer, error);
     if (error == std::errc::timed_out)
         self.channel_.on_drop(connection.peer, {Errc::timed_out, "connection closed, because it stalled"});

@@ -5,10 +5,11 @@
 // For the thread that runs its executor.
 #pragma once
 
+#include <asio/generic/datagram_protocol.hpp>
 #include <functional>
 #include <list>
 
-#include "base/standing_operation.hpp"
+#include "memberlist/detail/standing_operation.hpp"
 #include "transports/channel.hpp"
 #include "transports/link.hpp"
 
@@ -28,7 +29,7 @@ public:
     static Result<std::shared_ptr<Inbound>> open(const asio::any_io_executor& executor,
                                                  const SocketAddress& at, Channel channel, Handlers handlers);
     // Use open().
-    Inbound(asio::ip::tcp::acceptor acceptor, Channel channel, Handlers handlers);
+    Inbound(const asio::any_io_executor& executor, Channel channel, Handlers handlers);
 
     const SocketAddress& address() const { return address_; }
     // Closes the port and the connections. No handler is called afterwards.
@@ -44,22 +45,25 @@ private:
     using Connections = std::list<Connection>;  // oldest first
     class Place;
 
-    void accept();
-    void on_accept(const std::error_code& error, asio::ip::tcp::socket socket);
+    std::error_code listen(const SocketAddress& at);
+    void wait();
+    void on_ready(std::error_code error);
     static asio::awaitable<void> serve(std::shared_ptr<Place> place);
-    void admit(asio::ip::tcp::socket socket, const SocketAddress& peer);
+    void admit(const std::shared_ptr<Link>& link, const SocketAddress& peer);
     void make_room(const SocketAddress& peer);
     bool take_frames(Connection& connection, Bytes& bytes, bool has_ended);
     void hold(Connection& connection, std::size_t bytes);
     void evict(Connection& connection, const char* limit);
 
-    asio::ip::tcp::acceptor acceptor_;
-    asio::steady_timer pause_{acceptor_.get_executor()};
-    asio::ip::tcp::endpoint newcomer_;
-    StandingOperation accepting_;  // or pausing
+    // Asio only waits for it. On Windows, it would wait for a stream with an empty read, which a
+    // listening socket refuses.
+    asio::generic::datagram_protocol::socket listening_;
+    ClosedInChildren closed_in_children_;
+    asio::steady_timer pause_{listening_.get_executor()};
+    detail::StandingOperation waiting_;  // for a connection, or for the end of a pause
     const Channel channel_;
     const Handlers handlers_;
-    const SocketAddress address_;
+    SocketAddress address_;
     Connections connections_;
     std::size_t held_ = 0;  // by all connections
 };

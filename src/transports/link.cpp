@@ -6,8 +6,8 @@
 #include <asio/ssl/stream.hpp>
 #include <asio/use_awaitable.hpp>
 #include <asio/write.hpp>
+#include <cstring>
 
-#include "os/sockets.hpp"
 #include "transports/framing.hpp"
 #include "transports/tls_contexts.hpp"
 
@@ -22,20 +22,45 @@ struct Link::Secure {
 
 Link::Link(const asio::any_io_executor& executor) : socket_(executor), deadline_(executor) {}
 
-Link::Link(tcp::socket accepted) : socket_(std::move(accepted)), deadline_(socket_.get_executor()) {
-    os::keep_from_children(socket_.native_handle());
-}
-
 // OpenSSL forgets the session of a connection that ends without its notice.
 Link::~Link() {
     if (secure_) SSL_set_shutdown(secure_->stream.native_handle(), SSL_SENT_SHUTDOWN);
+    close_socket();
+}
+
+// Asio's own open() and accept() do not set close-on-exec. Closes `socket` if it fails.
+std::error_code Link::adopt(os::Socket socket, const tcp& protocol) {
+    os::OwnedSocket owned(socket);
+    std::error_code error;
+    socket_.assign(protocol, socket, error);
+    if (!error) closed_in_children_.set(owned.release());
+    return error;
+}
+
+void Link::close_socket() {
+    const NoForks no_forks;
+    closed_in_children_.reset();
+    std::error_code ignored;
+    socket_.close(ignored);
+}
+
+std::error_code Link::accept(os::Socket listening, SocketAddress& peer) {
+    const NoForks no_forks;
+    sockaddr_storage address{};
+    std::error_code error;
+    const os::Socket socket = os::accept_socket(listening, address, error);
+    if (error) return error;
+    const tcp::endpoint endpoint = endpoint_of(address);
+    peer = address_of(endpoint);
+    return adopt(socket, endpoint.protocol());
 }
 
 std::error_code Link::open(const SocketAddress& to, const IpAddress& source) {
-    std::error_code error;
-    socket_.open(endpoint_of(to).protocol(), error);
+    const NoForks no_forks;
+    const tcp protocol = endpoint_of(to).protocol();
+    const os::Socket socket = os::open_socket(protocol.family(), SOCK_STREAM);
+    std::error_code error = socket == os::no_socket ? os::last_socket_error() : adopt(socket, protocol);
     if (error) return error;
-    os::keep_from_children(socket_.native_handle());
     os::expect_to_speak_first(socket_.native_handle());
     if (source.is_unspecified() || source.is_v4() != to.ip.is_v4()) return {};
     // Some sandboxes lack the option. Then the system chooses the source, or we would run out of
@@ -142,8 +167,7 @@ void Link::end_writing() {
 void Link::close(std::error_code why) {
     if (closed_by_) return;
     closed_by_ = why;
-    std::error_code ignored;
-    socket_.close(ignored);
+    close_socket();
     never_expire();
 }
 
@@ -194,6 +218,12 @@ tcp::endpoint endpoint_of(const SocketAddress& address) {
     const asio::ip::address_v6 mapped(bytes, address.scope_id);
     if (!address.ip.is_v4()) return {mapped, address.port};
     return {asio::ip::make_address_v4(asio::ip::v4_mapped, mapped), address.port};
+}
+
+tcp::endpoint endpoint_of(const sockaddr_storage& address) {
+    tcp::endpoint endpoint;
+    std::memcpy(endpoint.data(), &address, endpoint.capacity());
+    return endpoint;
 }
 
 SocketAddress address_of(const tcp::endpoint& endpoint) {

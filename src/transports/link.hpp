@@ -11,6 +11,8 @@
 #include <memory>
 #include <optional>
 
+#include "base/fork.hpp"
+#include "os/sockets.hpp"
 #include "transports/route.hpp"
 
 namespace memberlist::transports {
@@ -18,11 +20,12 @@ namespace memberlist::transports {
 class Link : public std::enable_shared_from_this<Link> {
 public:
     explicit Link(const asio::any_io_executor& executor);
-    explicit Link(asio::ip::tcp::socket accepted);
     ~Link();
     Link(const Link&) = delete;
     Link& operator=(const Link&) = delete;
 
+    // Takes the next connection of a non-blocking socket, and never waits; see os::accept_socket().
+    std::error_code accept(os::Socket listening, SocketAddress& peer);
     // Connects, with a handshake unless `tls` is null. The system replaces an unspecified `source`.
     asio::awaitable<std::error_code> dial(SocketAddress to, std::shared_ptr<Tls> tls, IpAddress source = {});
     // The same, followed by the opening of a stream, if the route has one.
@@ -69,9 +72,12 @@ private:
                                                  std::optional<SocketAddress> dialed);
     std::error_code explained(const std::error_code& error) const;
     std::error_code open(const SocketAddress& to, const IpAddress& source);
+    std::error_code adopt(os::Socket socket, const asio::ip::tcp& protocol);
+    void close_socket();
     void send_at_once();
 
     asio::ip::tcp::socket socket_;
+    ClosedInChildren closed_in_children_;
     asio::steady_timer deadline_;
     std::unique_ptr<Secure> secure_;  // null without TLS
     std::optional<std::error_code> closed_by_;
@@ -79,6 +85,7 @@ private:
 };
 
 asio::ip::tcp::endpoint endpoint_of(const SocketAddress& address);
+asio::ip::tcp::endpoint endpoint_of(const sockaddr_storage& address);
 SocketAddress address_of(const asio::ip::tcp::endpoint& endpoint);
 
 }  // namespace memberlist::transports

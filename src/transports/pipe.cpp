@@ -5,11 +5,9 @@
 #include <asio/post.hpp>
 #include <utility>
 
-#include "base/pausable_stream.hpp"
-
 namespace memberlist::transports {
 
-class Pipe::Handle final : public PausableStream {
+class Pipe::Handle final : public TransportStream {
 public:
     explicit Handle(std::shared_ptr<Pipe> pipe) : pipe_(std::move(pipe)) {}
     ~Handle() override {
@@ -27,7 +25,7 @@ public:
             pipe.start_writing();
         });
     }
-    void set_paused(bool is_paused) override {
+    void set_paused_by_node(bool is_paused) override {
         post(pipe_, [is_paused](Pipe& pipe) { pipe.set_paused(is_paused); });
     }
     void finish() override {

@@ -7,8 +7,9 @@
 #include <thread>
 #include <utility>
 
+#include "base/fork.hpp"
 #include "base/start_thread.hpp"
-#include "memberlist/asio.hpp"
+#include "memberlist/executor.hpp"
 #include "transports/framing.hpp"
 #include "transports/inbound.hpp"
 #include "transports/outbound.hpp"
@@ -36,10 +37,16 @@ void run(asio::io_context& io) {
     }
 }
 
-// Whether the executor comes from the same copy of Asio as our sockets, which Asio relies on. The
-// shared library has another if it is a DLL, or if the program hides its symbols.
-bool is_of_our_asio(const asio::any_io_executor& executor) {
-    return &executor.target_type() == &typeid(asio::io_context::executor_type);
+// The executor of the node's own thread, if it comes from the same copy of Asio as our sockets,
+// which Asio relies on. The shared library has another if it is a DLL, or if the program hides its
+// symbols.
+std::optional<asio::any_io_executor> shareable_executor(const NodePort& node) {
+    const std::optional<Executor> own = node.own_executor();
+    if (!own) return std::nullopt;
+    const auto& executor =
+        *static_cast<const asio::any_io_executor*>(own->scheduler().native(detail::AsioKind::library));
+    if (&executor.target_type() != &typeid(asio::io_context::executor_type)) return std::nullopt;
+    return executor;
 }
 
 // All that exists from start() to stop(). It works on the node's thread, because waking a second
@@ -49,9 +56,8 @@ public:
     RunningTransport(Channel channel, NodePort node) : node_(std::move(node)), channel_(std::move(channel)) {
         channel_.packet_bytes_max = node_.packet_bytes_max();
         channel_.on_drop = std::bind_front(&NodePort::dropped, node_);
-        const std::optional<Executor> shared = channel_.tls ? std::nullopt : node_.own_executor();
-        executor_ =
-            shared && is_of_our_asio(shared->value()) ? shared->value() : io_.emplace(1).get_executor();
+        const auto shared = channel_.tls ? std::nullopt : shareable_executor(node_);
+        executor_ = shared ? *shared : io_.emplace(1).get_executor();
     }
     RunningTransport(const RunningTransport&) = delete;
     RunningTransport& operator=(const RunningTransport&) = delete;
@@ -68,6 +74,15 @@ public:
         if (channel_.tls) renew_after({});
         if (io_) thread_ = start_thread("transport", [&io = *io_] { run(io); });
         return inbound_->address();
+    }
+
+    // Whether a fork has left our thread in the parent. That concerns a node on the application's
+    // executor, which goes on in the child; the first call tells it why nothing is sent any more.
+    bool is_left_behind() {
+        if (!origin_.has_forked()) return false;
+        if (!std::exchange(has_told_of_fork_, true))
+            node_.dropped(inbound_->address(), left_behind_by_fork());
+        return true;
     }
 
     void stop() {
@@ -126,6 +141,8 @@ private:
         pipe->start_accepted(node_.accepted(from, pipe->handle()), std::move(first));
     }
 
+    const ForkDetector origin_;
+    bool has_told_of_fork_ = false;
     NodePort node_;
     Channel channel_;
     std::optional<SocketAddress> advertised_;  // the node's thread only
@@ -166,6 +183,7 @@ public:
 
     std::error_code send_packet(const SocketAddress& to, BytesView packet) override {
         try {
+            if (running_->is_left_behind()) return Errc::shutting_down;
             return running_->send_packet(to, packet);
         } catch (const std::bad_alloc&) {
             return std::make_error_code(std::errc::no_buffer_space);
@@ -174,14 +192,16 @@ public:
 
     std::unique_ptr<TransportStream> open_stream(const SocketAddress& to, StreamPort port) override {
         try {
-            return running_->open_stream(to, port);
+            return running_->is_left_behind() ? nullptr : running_->open_stream(to, port);
         } catch (const std::bad_alloc&) {
             return nullptr;
         }
     }
 
     void stop() override {
-        if (const auto running = std::move(running_)) running->stop();
+        auto running = std::move(running_);
+        if (running == nullptr) return;
+        running->is_left_behind() ? abandon(std::move(running)) : running->stop();
     }
 
 private:

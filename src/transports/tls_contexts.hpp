@@ -7,9 +7,9 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
+#include "base/fork.hpp"
 #include "transports/route.hpp"
 #include "transports/tls_files.hpp"
 
@@ -71,9 +71,9 @@ private:
     const TlsOptions options_;
     bool verifies_servers_ = true;
     mutable std::atomic<bool> has_met_other_ca_ = false;  // since the last renew()
-    std::mutex files_mutex_;                              // guards `files_`
+    Mutex files_mutex_;                                   // guards `files_`
     TlsFiles files_;
-    mutable std::mutex mutex_;  // guards the members below
+    mutable Mutex mutex_;  // guards the members below
     TlsCredentials credentials_;
     std::string last_warning_;
     std::chrono::sys_seconds last_warned_{};

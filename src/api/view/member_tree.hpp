@@ -16,12 +16,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
+#include "base/fork.hpp"
 #include "core/state/compact_node.hpp"
 
 namespace memberlist::api {
@@ -49,7 +49,7 @@ private:
     using Nodes = std::unordered_map<const core::CompactNode*, Node>;
 
     std::atomic<std::size_t> holders_{0};
-    std::mutex mutex_;  // guards `nodes_`
+    Mutex mutex_;  // guards `nodes_`
     Nodes nodes_;
 };
 

@@ -14,12 +14,12 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "api/view/member_tree.hpp"
+#include "base/fork.hpp"
 #include "base/function_ref.hpp"
 #include "core/state/node_context.hpp"
 #include "memberlist/event.hpp"
@@ -58,7 +58,7 @@ private:
     void repair(const core::MemberTable& members);
     std::vector<std::string> departed(const core::MemberTable& members, std::size_t chunk) const;
 
-    mutable std::mutex mutex_;  // guards the members below, which only the engine's thread changes
+    mutable Mutex mutex_;  // guards the members below, which only the engine's thread changes
     std::shared_ptr<MemberTree> tree_ = std::make_shared<MemberTree>();
     std::uint64_t edition_ = 1;       // the edition that no reader holds
     mutable bool is_shared_ = false;  // a reader may hold `tree_`

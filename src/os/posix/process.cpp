@@ -59,9 +59,13 @@ void write_last_words(std::string_view text) {
 
 bool fill_random(std::span<std::uint8_t> out) { return ::getentropy(out.data(), out.size()) == 0; }
 
+bool on_fork(void (*before)(), void (*in_parent)(), void (*in_child)()) {
+    return ::pthread_atfork(before, in_parent, in_child) == 0;
+}
+
 const std::atomic<unsigned>* fork_count() {
     static std::atomic<unsigned> forks{0};
-    static const bool is_watched = ::pthread_atfork(nullptr, nullptr, [] { ++forks; }) == 0;
+    static const bool is_watched = on_fork(nullptr, nullptr, [] { ++forks; });
     return is_watched ? &forks : nullptr;
 }
 

@@ -24,6 +24,18 @@ std::ptrdiff_t uninterrupted(Call call) {
     }
 }
 
+// Does what the system cannot do while it creates the socket.
+Socket completed(Socket socket) {
+    if (socket == no_socket) return socket;
+#ifndef SOCK_CLOEXEC
+    ::fcntl(socket, F_SETFD, FD_CLOEXEC);
+#endif
+#ifdef SO_NOSIGPIPE
+    set_option(socket, SOL_SOCKET, SO_NOSIGPIPE, 1);  // Asio relies on it where it exists
+#endif
+    return socket;
+}
+
 }  // namespace
 
 std::error_code socket_error(int number) { return {number, std::system_category()}; }
@@ -31,16 +43,30 @@ std::error_code last_socket_error() { return socket_error(errno); }
 
 Socket open_socket(int family, int type) {
 #ifdef SOCK_CLOEXEC
-    return ::socket(family, type | SOCK_CLOEXEC, 0);
-#else
-    const Socket socket = ::socket(family, type, 0);
-    if (socket != no_socket) keep_from_children(socket);
-    return socket;
+    type |= SOCK_CLOEXEC;
 #endif
+    return completed(::socket(family, type, 0));
+}
+
+Socket accept_socket(Socket listening, sockaddr_storage& peer, std::error_code& error) {
+    auto* const address = reinterpret_cast<sockaddr*>(&peer);
+    socklen_t size = sizeof peer;
+#ifdef SOCK_CLOEXEC
+    const Socket socket = ::accept4(listening, address, &size, SOCK_CLOEXEC);
+#else
+    const Socket socket = ::accept(listening, address, &size);
+#endif
+    if (socket != no_socket) {
+        error = {};
+        return completed(socket);
+    }
+    const bool is_transient = errno == ECONNABORTED || errno == EPROTO || errno == EINTR;
+    error = socket_error(is_transient ? EWOULDBLOCK : errno);
+    return no_socket;
 }
 
 void close_socket(Socket socket) { ::close(socket); }
-void keep_from_children(Socket socket) { ::fcntl(socket, F_SETFD, FD_CLOEXEC); }
+void end_writing(Socket socket) { ::shutdown(socket, SHUT_WR); }
 
 std::error_code prepare_for_listening(Socket socket) {
     return set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1);

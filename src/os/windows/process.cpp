@@ -41,6 +41,9 @@ bool fill_random(std::span<std::uint8_t> out) {
     return ::BCryptGenRandom(nullptr, out.data(), size, BCRYPT_USE_SYSTEM_PREFERRED_RNG) == 0;
 }
 
+// Windows has no fork.
+bool on_fork(void (*)(), void (*)(), void (*)()) { return true; }
+
 const std::atomic<unsigned>* fork_count() {
     static const std::atomic<unsigned> never{0};
     return &never;

@@ -17,10 +17,14 @@ namespace memberlist::os {
 namespace {
 
 // Asio does this for its own sockets.
-const bool is_started = [] {
-    WSADATA ignored;
-    return ::WSAStartup(MAKEWORD(2, 2), &ignored) == 0;
-}();
+bool is_started() {
+    static const bool has_started = [] {
+        WSADATA ignored;
+        return ::WSAStartup(MAKEWORD(2, 2), &ignored) == 0;
+    }();
+    return has_started;
+}
+[[maybe_unused]] const bool is_started_early = is_started();  // for name lookups
 
 int transfer_size(std::size_t bytes) {
     return static_cast<int>(std::min<std::size_t>(bytes, std::numeric_limits<int>::max()));
@@ -103,15 +107,25 @@ std::error_code socket_error(int number) {
 std::error_code last_socket_error() { return socket_error(::WSAGetLastError()); }
 
 Socket open_socket(int family, int type) {
-    if (!is_started) return no_socket;
+    if (!is_started()) return no_socket;
     return ::WSASocketW(family, type, 0, nullptr, 0, WSA_FLAG_OVERLAPPED | WSA_FLAG_NO_HANDLE_INHERIT);
 }
 
-void close_socket(Socket socket) { ::closesocket(socket); }
-
-void keep_from_children(Socket socket) {
-    ::SetHandleInformation(reinterpret_cast<HANDLE>(socket), HANDLE_FLAG_INHERIT, 0);
+Socket accept_socket(Socket listening, sockaddr_storage& peer, std::error_code& error) {
+    int size = sizeof peer;
+    const Socket socket = ::accept(listening, reinterpret_cast<sockaddr*>(&peer), &size);
+    if (socket != no_socket) {
+        error = {};
+        ::SetHandleInformation(reinterpret_cast<HANDLE>(socket), HANDLE_FLAG_INHERIT, 0);
+        return socket;
+    }
+    const int number = ::WSAGetLastError();
+    error = socket_error(number == WSAECONNRESET || number == WSAECONNABORTED ? WSAEWOULDBLOCK : number);
+    return no_socket;
 }
+
+void close_socket(Socket socket) { ::closesocket(socket); }
+void end_writing(Socket socket) { ::shutdown(socket, SD_SEND); }
 
 // SO_REUSEADDR would let two sockets share the port, and SO_EXCLUSIVEADDRUSE would keep a restarted
 // node from it.

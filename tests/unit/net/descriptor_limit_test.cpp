@@ -8,8 +8,8 @@
 
 #include "net/bound_sockets.hpp"
 #include "net/listener.hpp"
-#include "net/tcp_endpoint.hpp"
 #include "support/catch.hpp"
+#include "unit/net/asio_sockets.hpp"
 
 using namespace memberlist;
 using namespace memberlist::net;
@@ -37,7 +37,7 @@ private:
 };
 
 struct Accepted final : Listener::Observer {
-    void on_accepted(asio::ip::tcp::socket, const SocketAddress&) override { ++count; }
+    void on_accepted(Socket, const SocketAddress&) override { ++count; }
     int count = 0;
 };
 
@@ -63,11 +63,12 @@ TEST_CASE("accepted streams take at most half of the descriptors") {
 
 TEST_CASE("without a free descriptor, a connection is closed at once, and later ones are accepted") {
     asio::io_context context;
-    auto sockets = bind_sockets(context.get_executor(), *SocketAddress::parse("127.0.0.1:0"));
+    auto sockets = bind_sockets(strand_of(context), *SocketAddress::parse("127.0.0.1:0"));
     REQUIRE(sockets);
     const auto address = to_tcp_endpoint(sockets->address);
     Accepted accepted;
-    const auto listener = std::make_shared<Listener>(std::move(sockets->acceptor), accepted, Logger());
+    const auto listener =
+        std::make_shared<Listener>(strand_of(context), std::move(sockets->listening), accepted, Logger());
     listener->start();
     asio::io_context peers;
     asio::ip::tcp::socket refused(peers, address.protocol()), welcome(peers, address.protocol());

@@ -5,6 +5,7 @@
 #include <asio/read.hpp>
 
 #include "support/eventually.hpp"
+#include "unit/net/asio_sockets.hpp"
 #include "unit/net/loopback_node.hpp"
 
 namespace memberlist::net::lingering_sockets_test {
@@ -16,13 +17,22 @@ using namespace std::chrono_literals;
 struct Receiver {
     // Returns the receiver's end of a new connection, whose other end lingers.
     tcp::socket connect(LingeringSockets& lingering) {
-        tcp::socket dialed(io);
-        dialed.connect(acceptor.local_endpoint());
+        std::error_code error;
+        Socket dialed = strand.open(AF_INET, Socket::Kind::stream, error);
+        REQUIRE_FALSE(error);
+        const auto is_connected = std::make_shared<bool>(false);
+        dialed.connect(
+            {.ip = IpAddress::parse("127.0.0.1").value(), .port = acceptor.local_endpoint().port()},
+            {is_connected, [](void* flag, int) { *static_cast<bool*>(flag) = true; }});
+        io.restart();
+        while (!*is_connected) io.run_one();
+        io.restart();
         lingering.add(std::move(dialed));
         return acceptor.accept();
     }
 
     asio::io_context io;
+    const Strand strand = strand_of(io);
     tcp::acceptor acceptor{io, {asio::ip::address_v4::loopback(), 0}};
 };
 
@@ -40,7 +50,7 @@ bool ends(tcp::socket& socket) {
 
 TEST_CASE("a socket lingers until its receiver closes, and then gives its place back") {
     Receiver receiver;
-    LingeringSockets lingering(2, 1h);
+    LingeringSockets lingering(receiver.strand, 2, 1h);
     tcp::socket slow = receiver.connect(lingering);
     for (int i = 0; i < 3; ++i) {
         tcp::socket quick = receiver.connect(lingering);
@@ -58,10 +68,15 @@ TEST_CASE("a socket lingers until its receiver closes, and then gives its place 
 
 TEST_CASE("lingering sockets are bounded in number and in time") {
     Receiver receiver;
-    LingeringSockets lingering(1, 1ms);
+    LingeringSockets lingering(receiver.strand, 1, 1h);
     tcp::socket older = receiver.connect(lingering);
-    tcp::socket newer = receiver.connect(lingering);
+    tcp::socket other = receiver.connect(lingering);
     CHECK(ends(older));
+    CHECK_FALSE(has_ended(other));
+    lingering.close_all();
+
+    LingeringSockets briefly(receiver.strand, 1, 1ms);
+    tcp::socket newer = receiver.connect(briefly);
     CHECK_FALSE(has_ended(newer));
     receiver.io.run();
     CHECK(ends(newer));

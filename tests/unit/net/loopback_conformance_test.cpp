@@ -3,6 +3,7 @@
 #include <asio/io_context.hpp>
 
 #include "net/listener.hpp"
+#include "unit/net/asio_sockets.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;
@@ -70,16 +71,17 @@ TEST_CASE("accepting goes slower after each failure, and ends in time", "[net]")
         CHECK(backoff.next() == pause);
 
     struct Nobody final : net::Listener::Observer {
-        void on_accepted(asio::ip::tcp::socket, const SocketAddress&) override { ++accepted; }
+        void on_accepted(net::Socket, const SocketAddress&) override { ++accepted; }
         int accepted = 0;
     } observer;
     int complaints = 0;
     asio::io_context context;
-    asio::ip::tcp::acceptor acceptor(context, {asio::ip::address_v4::loopback(), 0});
+    net::Socket acceptor = net::bind_to_loopback(net::strand_of(context)).listening;
     // from now on every accept fails
-    REQUIRE(::shutdown(acceptor.native_handle(), SHUT_RDWR) == 0);
-    const auto listener = std::make_shared<net::Listener>(
-        std::move(acceptor), observer, Logger([&](const LogRecord&) { ++complaints; }, LogLevel::error));
+    REQUIRE(::shutdown(acceptor.handle(), SHUT_RDWR) == 0);
+    const auto listener =
+        std::make_shared<net::Listener>(net::strand_of(context), std::move(acceptor), observer,
+                                        Logger([&](const LogRecord&) { ++complaints; }, LogLevel::error));
     const auto begun = std::chrono::steady_clock::now();
     listener->start();
     while (complaints < 6) REQUIRE(context.run_one_for(patience) == 1);

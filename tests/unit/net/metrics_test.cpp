@@ -6,6 +6,7 @@
 
 #include "net/udp_socket.hpp"
 #include "support/metrics_recorder.hpp"
+#include "unit/net/asio_sockets.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;
@@ -94,7 +95,7 @@ TEST_CASE("a datagram that the system cannot send is counted as dropped", "[net]
     } nobody;
     MetricsRecorder recorder;
     asio::io_context context;
-    asio::ip::udp::socket bound(context, asio::ip::udp::endpoint(asio::ip::address_v4::loopback(), 0));
+    net::Socket bound = net::bind_to_loopback(net::strand_of(context)).udp;
     const auto socket = std::make_shared<net::UdpSocket>(std::move(bound), nobody, Logger());
     const Bytes too_large(65'508);
     const net::OutboundDatagram datagram{*SocketAddress::parse("127.0.0.1:9"), too_large};

@@ -2,17 +2,19 @@
 #include "net/udp_socket.hpp"
 
 #include <asio/io_context.hpp>
+#include <asio/ip/udp.hpp>
 
 #include "os/sockets.hpp"
 #include "support/catch.hpp"
 #include "support/log_recorder.hpp"
+#include "unit/net/asio_sockets.hpp"
 
 using namespace memberlist;
 using namespace memberlist::net;
 
 TEST_CASE("a node bound to one IP version is told to bind to ::, and one bound to :: is not") {
     const auto explained = [](const char* bound, const char* to, std::errc error) {
-        return explain_other_family(asio::ip::make_address(bound), *IpAddress::parse(to),
+        return explain_other_family(*IpAddress::parse(bound), *IpAddress::parse(to),
                                     std::make_error_code(error));
     };
     const std::string advice = " address; bind it to :: to reach both IPv4 and IPv6";
@@ -35,7 +37,7 @@ TEST_CASE("a node that cannot reach IPv6 addresses warns once") {
     } nobody;
     test::LogRecorder log;
     asio::io_context context;
-    asio::ip::udp::socket bound(context, asio::ip::udp::endpoint(asio::ip::address_v4::loopback(), 0));
+    Socket bound = bind_to_loopback(strand_of(context)).udp;
     const auto socket = std::make_shared<UdpSocket>(std::move(bound), nobody, log.logger());
     const Bytes payload(10);
     const std::vector<OutboundDatagram> datagrams(2, {*SocketAddress::parse("[::1]:7946"), payload});
@@ -60,12 +62,10 @@ TEST_CASE("a closed port is reported, and costs no datagram to an open one") {
     test::LogRecorder log;
     asio::io_context context;
     const asio::ip::udp::endpoint any_port(asio::ip::address_v4::loopback(), 0);
-    asio::ip::udp::socket bound(context, any_port.protocol());
-    REQUIRE_FALSE(os::prepare_for_datagrams(bound.native_handle()));
-    bound.bind(any_port);
+    Socket bound = bind_to_loopback(strand_of(context)).udp;
     asio::ip::udp::socket deaf(context, any_port);
     deaf.connect(deaf.local_endpoint());  // keeps its port, but refuses all others
-    const SocketAddress own{*IpAddress::parse("127.0.0.1"), bound.local_endpoint().port()};
+    const SocketAddress own = bound.local_address();
     const SocketAddress closed{own.ip, deaf.local_endpoint().port()};
     const auto socket = std::make_shared<UdpSocket>(std::move(bound), reports, log.logger());
     socket->report_refusals();

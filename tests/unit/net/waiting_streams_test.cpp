@@ -5,8 +5,8 @@
 
 #include "net/descriptor_limit.hpp"
 #include "net/listener.hpp"
-#include "net/tcp_endpoint.hpp"
 #include "support/eventually.hpp"
+#include "unit/net/asio_sockets.hpp"
 #include "unit/net/one_thread_room.hpp"
 #include "unit/net/scripted_transport.hpp"
 #include "wire/encode.hpp"
@@ -114,18 +114,19 @@ TEST_CASE("messages on more streams of a transport than there are places all arr
 
 TEST_CASE("a listener takes several waiting connections in one turn, in order, but not all") {
     struct Arrivals final : Listener::Observer {
-        void on_accepted(tcp::socket, const SocketAddress& from) override { ports.push_back(from.port); }
+        void on_accepted(Socket, const SocketAddress& from) override { ports.push_back(from.port); }
         std::vector<std::uint16_t> ports;
     } arrivals;
     asio::io_context io;
-    tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
+    BoundSockets bound = bind_to_loopback(strand_of(io));
     std::vector<tcp::socket> dialed;
     std::vector<std::uint16_t> ports;
     for (int i = 0; i < 20; ++i) {
-        dialed.emplace_back(io).connect(acceptor.local_endpoint());
+        dialed.emplace_back(io).connect(to_tcp_endpoint(bound.address));
         ports.push_back(dialed.back().local_endpoint().port());
     }
-    const auto listener = std::make_shared<Listener>(std::move(acceptor), arrivals, Logger{});
+    const auto listener =
+        std::make_shared<Listener>(strand_of(io), std::move(bound.listening), arrivals, Logger{});
     listener->start();
     io.run_one();
     CHECK(arrivals.ports.size() == 8);

@@ -1,11 +1,13 @@
-// Converts between SocketAddress and Asio's TCP endpoints. Each address keeps its own family.
+// For tests that use Asio's sockets beside those of net.
 #pragma once
 
-#include <algorithm>
+#include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <cstring>
 
 #include "base/assert.hpp"
+#include "memberlist/asio.hpp"
+#include "net/bound_sockets.hpp"
 #include "net/raw_address.hpp"
 
 namespace memberlist::net {
@@ -20,10 +22,14 @@ inline asio::ip::tcp::endpoint to_tcp_endpoint(const SocketAddress& address) {
     return endpoint;
 }
 
-inline SocketAddress from_tcp_endpoint(const asio::ip::tcp::endpoint& endpoint) {
-    sockaddr_storage storage{};
-    std::memcpy(&storage, endpoint.data(), std::min(endpoint.size(), sizeof storage));
-    return from_raw(storage);
+inline Strand strand_of(asio::io_context& context) {
+    return {memberlist::Executor(context.get_executor()).scheduler().make_reactor(),
+            Strand::Thread::applications};
+}
+
+// Both sockets of a node, on a free port of loopback.
+inline BoundSockets bind_to_loopback(const Strand& strand) {
+    return bind_sockets(strand, SocketAddress::parse("127.0.0.1:0").value()).value();
 }
 
 }  // namespace memberlist::net

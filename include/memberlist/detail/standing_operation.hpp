@@ -9,7 +9,7 @@
 #include <new>
 #include <utility>
 
-namespace memberlist {
+namespace memberlist::detail {
 
 class StandingOperation {
 public:
@@ -75,4 +75,4 @@ private:
     bool is_taken_ = false;
 };
 
-}  // namespace memberlist
+}  // namespace memberlist::detail

@@ -1,0 +1,151 @@
+// What lets the child of a fork() use the library, although the parent's threads are gone there.
+//
+// - No lock is lost: a fork waits until no other thread holds a Mutex.
+// - An object with a thread of its own has a ForkDetector. In the child, it refuses all work, and
+//   abandons what only that thread may touch.
+// - The sockets of such threads are closed in the child, which would otherwise keep the parent's
+//   ports and connections open.
+//
+// The state is shared by the whole process, so the shared library exports it to the components.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "memberlist/error.hpp"
+#include "memberlist/export.hpp"
+
+namespace memberlist {
+
+namespace detail {
+
+// Between these two calls, a fork on another thread waits. They may be nested.
+MEMBERLIST_API void hold_off_forks() noexcept;
+MEMBERLIST_API void allow_forks() noexcept;
+// Grows in the child of each fork.
+MEMBERLIST_API unsigned forks_so_far() noexcept;
+
+struct SocketEntry {
+    std::uintptr_t socket = 0;
+    SocketEntry* next = nullptr;
+    SocketEntry** link = nullptr;  // what points to this entry; null if it is not listed
+};
+MEMBERLIST_API void list_socket(SocketEntry& entry) noexcept;
+MEMBERLIST_API void unlist_socket(SocketEntry& entry) noexcept;
+
+}  // namespace detail
+
+// A fork sees all or nothing of what happens while this object exists. Keep that short.
+class NoForks {
+public:
+    NoForks() { detail::hold_off_forks(); }
+    ~NoForks() { detail::allow_forks(); }
+    NoForks(const NoForks&) = delete;
+    NoForks& operator=(const NoForks&) = delete;
+};
+
+// A std::mutex that is never locked by a thread that a fork has left behind.
+class Mutex {
+public:
+    void lock() {
+        detail::hold_off_forks();
+        mutex_.lock();
+    }
+    void unlock() {
+        mutex_.unlock();
+        detail::allow_forks();
+    }
+
+private:
+    std::mutex mutex_;
+};
+
+class ForkDetector {
+public:
+    // Whether this process is a child, or a later descendant, of the one that created the detector.
+    bool has_forked() const { return forks_ != detail::forks_so_far(); }
+
+private:
+    unsigned forks_ = detail::forks_so_far();
+};
+
+// The answer of an object whose thread a fork has left behind.
+inline Error left_behind_by_fork() {
+    return {Errc::shutting_down,
+            "fork() has left our thread in the parent; create a new node in this process"};
+}
+
+// Never destroys `value`. For what a vanished thread may have left half changed, and for what
+// shares its descriptors with the parent.
+template <class T>
+void abandon(T value) {
+    union Undestroyed {
+        explicit Undestroyed(T&& given) : kept(std::move(given)) {}
+        ~Undestroyed() {}  // NOLINT(modernize-use-equals-default): the default is deleted
+        T kept;
+    } const abandoned(std::move(value));
+}
+
+// A condition variable for a Mutex, which must be locked for every call.
+class Condition {
+public:
+    Condition() = default;
+    ~Condition() {
+        if (origin_.has_forked()) abandon(std::move(variable_));
+    }
+    Condition(const Condition&) = delete;
+    Condition& operator=(const Condition&) = delete;
+
+    void notify_one() {
+        if (has_waiters()) variable_->notify_one();
+    }
+    void notify_all() {
+        if (has_waiters()) variable_->notify_all();
+    }
+    void wait(std::unique_lock<Mutex>& lock, const auto& is_ready) {
+        if (!is_ready()) variable().wait(lock, is_ready);
+    }
+    // Returns what `is_ready` returns at the end.
+    bool wait_for(std::unique_lock<Mutex>& lock, auto time, const auto& is_ready) {
+        return is_ready() || variable().wait_for(lock, time, is_ready);
+    }
+
+private:
+    // An inherited variable still counts the parent's waiters, and would wait for them to wake up.
+    bool has_waiters() const { return variable_ != nullptr && !origin_.has_forked(); }
+    std::condition_variable_any& variable() {
+        if (origin_.has_forked()) abandon(std::move(variable_));
+        origin_ = {};
+        if (variable_ == nullptr) variable_ = std::make_unique<std::condition_variable_any>();
+        return *variable_;
+    }
+
+    ForkDetector origin_;
+    std::unique_ptr<std::condition_variable_any> variable_;
+};
+
+// Has the child of a fork close a socket that a thread of ours serves. The child must then abandon
+// the socket's owner. Open and close the socket under NoForks, together with these calls.
+class ClosedInChildren {
+public:
+    ClosedInChildren() = default;
+    ~ClosedInChildren() { reset(); }
+    ClosedInChildren(const ClosedInChildren&) = delete;
+    ClosedInChildren& operator=(const ClosedInChildren&) = delete;
+
+    template <class Socket>
+    void set(Socket socket) {
+        reset();
+        entry_.socket = static_cast<std::uintptr_t>(socket);
+        detail::list_socket(entry_);
+    }
+    void reset() { detail::unlist_socket(entry_); }
+
+private:
+    detail::SocketEntry entry_;
+};
+
+}  // namespace memberlist
