@@ -46,6 +46,7 @@ nav:
   - API: api/index.html
   - Events: docs/events.md
   - Threads: docs/threads.md
+  - Your process: docs/process.md
   - Errors: docs/errors.md
   - Installing: docs/install.md
   - Compatibility and upgrades: docs/compatibility.md
