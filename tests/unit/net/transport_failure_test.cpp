@@ -6,6 +6,7 @@
 #include "net/transport_inbox.hpp"
 #include "unit/net/loopback_node.hpp"
 #include "unit/net/scripted_transport.hpp"
+#include "unit/net/asio_sockets.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;
@@ -32,7 +33,7 @@ public:
 
 struct InboxUnderTest {
     explicit InboxUnderTest(TransportInbox::Limits limits)
-        : mailbox(std::make_shared<net::Mailbox>(context.get_executor())),
+        : mailbox(std::make_shared<net::Mailbox>(net::strand_of(context), std::nullopt)),
           inbox(std::make_shared<TransportInbox>(limits, mailbox)) {}
     ~InboxUnderTest() { inbox->close(); }
     InboxUnderTest(const InboxUnderTest&) = delete;
