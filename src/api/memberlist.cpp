@@ -3,6 +3,7 @@
 #include <future>
 
 #include "api/running_node.hpp"
+#include "base/lasting.hpp"
 #include "net/refusals.hpp"
 
 namespace memberlist {
@@ -87,7 +88,7 @@ private:
 // What a moved-from Memberlist refers to, so that its functions answer instead of crashing. It has
 // no members, and refuses every operation with `shutting_down`. Thread-safe.
 api::RunningNode& stopped_node() {
-    static const std::shared_ptr<api::RunningNode> stopped = [] {
+    static const Lasting<std::shared_ptr<api::RunningNode>> stopped([] {
         Config config;
         config.log = nullptr;
         const api::EngineFactory factory{[](const net::EngineConfig&, net::EngineListener& listener) {
@@ -96,8 +97,8 @@ api::RunningNode& stopped_node() {
         auto node = api::RunningNode::create(std::move(config), factory).value();
         node->shutdown();
         return node;
-    }();
-    return *stopped;
+    }());
+    return *stopped.value();
 }
 
 }  // namespace

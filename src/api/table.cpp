@@ -1,6 +1,7 @@
 #include "memberlist/table.hpp"
 
 #include "api/running_node.hpp"
+#include "base/lasting.hpp"
 #include "memberlist/memberlist.hpp"
 
 namespace memberlist {
@@ -10,8 +11,8 @@ using tables::WriterMap;
 // --- TableSnapshot -------------------------------------------------------------------------------
 
 const tables::View& TableSnapshot::view() const {
-    static const tables::View empty;
-    return view_ != nullptr ? *view_ : empty;
+    static const Lasting<tables::View> empty;
+    return view_ != nullptr ? *view_ : empty.value();
 }
 
 std::vector<TableEntry> TableSnapshot::entries() const { return entries_with_prefix({}); }

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "base/lasting.hpp"
+
 namespace memberlist {
 
 namespace {
@@ -87,8 +89,8 @@ public:
 }  // namespace
 
 const std::error_category& error_category() noexcept {
-    static const Category category;
-    return category;
+    static const Lasting<Category> category;
+    return category.value();
 }
 
 std::error_code make_error_code(Errc code) noexcept { return {static_cast<int>(code), error_category()}; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/lasting.hpp"
 #include "consul/failover.hpp"
 #include "memberlist/encoding.hpp"
 #include "memberlist/text.hpp"
@@ -55,8 +56,8 @@ Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permis
 }
 
 const Json& field(const Json& object, const std::string& name) {
-    static const Json none;
-    return object.contains(name) ? object[name] : none;
+    static const Lasting<Json> none;
+    return object.contains(name) ? object[name] : none.value();
 }
 
 std::string text_field(const Json& object, const std::string& name) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/lasting.hpp"
+
 namespace memberlist::messaging {
 
 void Deliveries::Pace::on_handler(TimePoint now) {
@@ -29,9 +31,9 @@ bool Deliveries::is_prompt(const Delivery& delivery) const {
 }
 
 bool Deliveries::has_room(const Delivery& delivery) const {
-    static const Lane none;
+    static const Lasting<Lane> none;
     const auto found = lanes_.find(lane_for(delivery));
-    const Lane& own = found == lanes_.end() ? none : found->second;
+    const Lane& own = found == lanes_.end() ? none.value() : found->second;
     const Lane& lane = is_prompt(delivery) ? prompt_ : own;
     const std::size_t bytes = delivery.message.payload.size();
     return size() == 0 || (Quota::has_room(count_max, size() + 1, lane.waiting.size() + 1) &&

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/assert.hpp"
+#include "base/lasting.hpp"
 #include "memberlist/network.hpp"
 
 namespace memberlist::net {
@@ -24,20 +25,20 @@ std::vector<IpNetwork> networks(const std::array<std::string_view, N>& texts) {
 
 // RFC 6890.
 const std::vector<IpNetwork>& special_purpose() {
-    static const auto list = networks(std::to_array<std::string_view>(
+    static const Lasting<std::vector<IpNetwork>> list(networks(std::to_array<std::string_view>(
         {"0.0.0.0/8",     "10.0.0.0/8",      "100.64.0.0/10",  "127.0.0.0/8",    "169.254.0.0/16",
          "172.16.0.0/12", "192.0.0.0/24",    "192.0.2.0/24",   "192.88.99.0/24", "192.168.0.0/16",
          "198.18.0.0/15", "198.51.100.0/24", "203.0.113.0/24", "240.0.0.0/4",    "::1/128",
          "::/128",        "64:ff9b::/96",    "100::/64",       "2001::/16",      "2002::/16",
-         "fc00::/7",      "fe80::/10"}));
-    return list;
+         "fc00::/7",      "fe80::/10"})));
+    return list.value();
 }
 
 // Networks that count as private when we pick an address to advertise.
 const std::vector<IpNetwork>& private_networks() {
-    static const auto list = networks(std::to_array<std::string_view>(
-        {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"}));
-    return list;
+    static const Lasting<std::vector<IpNetwork>> list(networks(std::to_array<std::string_view>(
+        {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"})));
+    return list.value();
 }
 
 bool is_private(const HostAddress& address) { return any_contains(private_networks(), address.ip); }

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/lasting.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/filters.hpp"
 
@@ -28,21 +29,23 @@ const char* reason_of(Refusal refusal) {
 }
 
 std::error_code code_of(Refusal refusal) {
-    static const struct : std::error_category {
+    struct Category : std::error_category {
         const char* name() const noexcept override { return "consul"; }
         std::string message(int code) const override {
             return std::string("a member ") + reason_of(static_cast<Refusal>(code));
         }
-    } category{};
-    return {static_cast<int>(refusal), category};
+    };
+    static const Lasting<Category> category;
+    return {static_cast<int>(refusal), category.value()};
 }
 
 // Before 0.8.5, Consul derived ids from the host, and agents shared them.
 bool promises_unique_id(const Tags& tags) {
     std::array<int, 3> version{};
     auto& [first, second, third] = version;
-    static const re2::RE2 numbers(R"(^(\d+)\.(\d+)\.(\d+))");
-    return re2::RE2::PartialMatch(std::string(value_of(tags, "build")), numbers, &first, &second, &third) &&
+    static const Lasting<re2::RE2> numbers(R"(^(\d+)\.(\d+)\.(\d+))");
+    return re2::RE2::PartialMatch(std::string(value_of(tags, "build")), numbers.value(), &first, &second,
+                                  &third) &&
            version >= std::array{0, 8, 5};
 }
 

@@ -213,7 +213,7 @@ private:
         } else if constexpr (std::is_same_v<Metric, Gauge>) {
             return &family(prometheus::BuildGauge()).Add({});
         } else {
-            return &family(prometheus::BuildSummary()).Add({}, quantiles, window, window_parts);
+            return &family(prometheus::BuildSummary()).Add({}, quantiles_, window, window_parts);
         }
     }
 
@@ -221,7 +221,7 @@ private:
     static constexpr std::chrono::seconds window{60};
     static constexpr int window_parts = 3;  // each has a copy of the values
     // As in Go.
-    inline static const Summary::Quantiles quantiles{{0.5, 0.05}, {0.9, 0.01}, {0.99, 0.001}};
+    const Summary::Quantiles quantiles_{{0.5, 0.05}, {0.9, 0.01}, {0.99, 0.001}};
 
     const std::set<std::string> in_stats_ = names_in_stats();
     mutable Mutex mutex_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/lasting.hpp"
+
 namespace memberlist::tables {
 
 namespace {
@@ -178,9 +180,9 @@ bool Replicas::make_room(const Replica& replica, std::size_t map_bytes) {
 // --- questions and answers -----------------------------------------------------------------------
 
 const Replicas::Replica& Replicas::find(std::string_view writer) const {
-    static const Replica none;
+    static const Lasting<Replica> none;
     const auto found = replicas_.find(writer);
-    return found == replicas_.end() ? none : found->second;
+    return found == replicas_.end() ? none.value() : found->second;
 }
 
 Section Replicas::position(std::string_view writer) const {

@@ -1,9 +1,9 @@
 #include "wire/decode.hpp"
 
 #include <array>
-#include <new>
 #include <string>
 
+#include "base/lasting.hpp"
 #include "msgpack/reader.hpp"
 #include "msgpack/struct_codec.hpp"
 #include "wire/schema.hpp"
@@ -15,17 +15,6 @@ namespace {
 
 // Members with unknown fields take longer than others, up to 6 ns per byte.
 constexpr std::size_t slice_bytes_max = 1024 * 1024;
-
-// Never destroys its value: a node may still run while the process exits.
-template <class T>
-class Lasting {
-public:
-    explicit Lasting(const T& value) { new (storage_.data()) T(value); }
-    const T& value() const { return *std::launder(reinterpret_cast<const T*>(storage_.data())); }
-
-private:
-    alignas(T) std::array<std::byte, sizeof(T)> storage_{};
-};
 
 // Decodes `body` as a `Message`, one alternative of `Variant`. In place, because copying a message
 // takes nearly as long as decoding it.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/lasting.hpp"
+
 namespace memberlist::endpoint {
 
 IpAddress StreamPlaces::source_of(const IpAddress& ip) {
@@ -30,16 +32,16 @@ void StreamPlaces::remove(const IpAddress& ip, StreamId id) {
 }
 
 const std::map<IpAddress, StreamPlaces::Ids>& StreamPlaces::by_address(const IpAddress& ip) const {
-    static const std::map<IpAddress, Ids> none;
+    static const Lasting<std::map<IpAddress, Ids>> none;
     const auto source = sources_.find(source_of(ip));
-    return source == sources_.end() ? none : source->second;
+    return source == sources_.end() ? none.value() : source->second;
 }
 
 const StreamPlaces::Ids& StreamPlaces::of_address(const IpAddress& ip) const {
-    static const Ids none;
+    static const Lasting<Ids> none;
     const auto& addresses = by_address(ip);
     const auto address = addresses.find(ip);
-    return address == addresses.end() ? none : address->second;
+    return address == addresses.end() ? none.value() : address->second;
 }
 
 std::size_t StreamPlaces::of_source(const IpAddress& ip) const {

@@ -100,7 +100,8 @@ public:
 }  // namespace
 
 std::error_code socket_error(int number) {
-    static const WinsockCategory category;
+    // Never destroyed: a node may still run while the process exits.
+    static const WinsockCategory& category = *new WinsockCategory;
     return {number, category};
 }
 

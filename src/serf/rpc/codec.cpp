@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/lasting.hpp"
 #include "msgpack/value_head.hpp"
 
 namespace memberlist::serf::rpc {
@@ -93,10 +94,10 @@ bool is_between(const Value& number, std::int64_t least, std::uint64_t most) {
 }
 
 const Value& field_of(const Value& value, const char* field) {
-    static const Value none;
-    if (value.is_null()) return none;
+    static const Lasting<Value> none;
+    if (value.is_null()) return none.value();
     const auto found = value.get_ref<const Value::object_t&>().find(field);
-    return found == value.get_ref<const Value::object_t&>().end() ? none : found->second;
+    return found == value.get_ref<const Value::object_t&>().end() ? none.value() : found->second;
 }
 
 Bytes with_body(Bytes header, const Value& body) {

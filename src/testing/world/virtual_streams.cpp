@@ -20,8 +20,8 @@ constexpr std::uint32_t dial_tries_max = 6;
 // How much unsent data the system accepts from a process.
 constexpr std::size_t send_buffer_bytes = 262'144;
 
-const std::error_code reset_error = std::make_error_code(std::errc::connection_reset);
-const std::error_code refused_error = std::make_error_code(std::errc::connection_refused);
+std::error_code reset_error() { return std::make_error_code(std::errc::connection_reset); }
+std::error_code refused_error() { return std::make_error_code(std::errc::connection_refused); }
 
 std::uint8_t other(std::uint8_t side) { return side == 0 ? 1 : 0; }
 
@@ -171,7 +171,7 @@ void VirtualStreams::on_dial_answered(std::uint64_t name, Connection& connection
     connection.is_pending = false;
     remove_if_over(name, connection);
     world_.step(host, [&](Endpoint& process, TimePoint now, Actions& out) {
-        process.on_stream_closed(now, id, refused_error, out);
+        process.on_stream_closed(now, id, refused_error(), out);
     });
 }
 
@@ -279,7 +279,7 @@ void VirtualStreams::on_reset(std::uint64_t name, Connection& connection, std::u
     forget(end);
     remove_if_over(name, connection);
     world_.step(host, [&](Endpoint& process, TimePoint now, Actions& out) {
-        process.on_stream_closed(now, id, reset_error, out);
+        process.on_stream_closed(now, id, reset_error(), out);
     });
 }
 
