@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <limits>
 
 #include "base/assert.hpp"
+#include "security/crypto_use.hpp"
 
 namespace memberlist::security {
 namespace {
@@ -14,11 +16,32 @@ namespace {
 // OpenSSL counts in int.
 constexpr std::size_t piece_bytes_max = std::numeric_limits<int>::max();
 
-const EVP_CIPHER* algorithm_for(BytesView key) {
+struct Algorithm {
+    const char* name;
+    const EVP_CIPHER* (*configured)();  // follows the program's providers and properties
+    // Never freed. That keeps its provider loaded and usable after OpenSSL's cleanup, for the
+    // contexts that exist then and for new ones.
+    std::atomic<EVP_CIPHER*> kept = nullptr;
+};
+
+constinit std::array<Algorithm, 3> algorithms{
+    {{"AES-128-GCM", EVP_aes_128_gcm}, {"AES-192-GCM", EVP_aes_192_gcm}, {"AES-256-GCM", EVP_aes_256_gcm}}};
+
+// All of them, because a key of another size may be installed while the process exits.
+void keep_algorithms() {
+    for (Algorithm& algorithm : algorithms) {
+        if (algorithm.kept != nullptr) continue;
+        EVP_CIPHER* none = nullptr;
+        EVP_CIPHER* const fetched = EVP_CIPHER_fetch(nullptr, algorithm.name, nullptr);
+        if (!algorithm.kept.compare_exchange_strong(none, fetched)) EVP_CIPHER_free(fetched);
+    }
+}
+
+const Algorithm& algorithm_for(BytesView key) {
     switch (key.size()) {
-        case 16: return EVP_aes_128_gcm();
-        case 24: return EVP_aes_192_gcm();
-        default: return EVP_aes_256_gcm();
+        case 16: return algorithms[0];
+        case 24: return algorithms[1];
+        default: return algorithms[2];
     }
 }
 
@@ -34,10 +57,13 @@ bool end_message(EVP_CIPHER_CTX* context) {
 void AesGcm::Deleter::operator()(evp_cipher_ctx_st* context) const { EVP_CIPHER_CTX_free(context); }
 
 std::optional<AesGcm> AesGcm::create(BytesView key, Direction direction) {
+    const CryptoUse use;
+    if (use) keep_algorithms();
+    const EVP_CIPHER* const cipher = use ? algorithm_for(key).configured() : algorithm_for(key).kept.load();
     Context context(EVP_CIPHER_CTX_new());
-    if (!context) return std::nullopt;
-    const auto ready = EVP_CipherInit_ex(context.get(), algorithm_for(key), nullptr, key.data(), nullptr,
-                                         static_cast<int>(direction));
+    if (cipher == nullptr || !context) return std::nullopt;
+    const auto ready =
+        EVP_CipherInit_ex(context.get(), cipher, nullptr, key.data(), nullptr, static_cast<int>(direction));
     if (ready != 1) return std::nullopt;
     return AesGcm(std::move(context));
 }

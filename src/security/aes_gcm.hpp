@@ -1,7 +1,8 @@
 // AesGcm: AES-GCM with one key and in one direction, for any number of messages in turn.
 //
 // Takes each message in pieces of any size. Allocates nothing once it exists. Failures leave
-// entries on OpenSSL's error queue; the caller restores it. Not thread-safe.
+// entries on OpenSSL's error queue; the caller restores it. If one was created before the process
+// began to exit, old and new ones work to its end. Not thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/counters.hpp"
+#include "security/crypto_use.hpp"
 #include "security/wipe.hpp"
 
 namespace memberlist::security {
@@ -15,10 +16,17 @@ namespace {
 // read the same queue and must not see our failures.
 class KeptErrorQueue {
 public:
-    KeptErrorQueue() { ERR_set_mark(); }
-    ~KeptErrorQueue() { ERR_pop_to_mark(); }
+    KeptErrorQueue() {
+        if (use_) ERR_set_mark();
+    }
+    ~KeptErrorQueue() {
+        if (use_) ERR_pop_to_mark();
+    }
     KeptErrorQueue(const KeptErrorQueue&) = delete;
     KeptErrorQueue& operator=(const KeptErrorQueue&) = delete;
+
+private:
+    const CryptoUse use_;
 };
 
 Result<bool> advance_sealing(Sealing& sealing, std::span<AesGcm> keys, Entropy& entropy, std::size_t bytes,
@@ -46,9 +54,11 @@ Result<void> check_cipher() {
     std::array<std::uint8_t, tag_bytes> tag{};
     for (const std::size_t key_bytes : {16U, 24U, 32U}) {
         auto cipher = AesGcm::create(BytesView(zeros).first(key_bytes), AesGcm::Direction::seal);
-        if (!cipher || !cipher->start(BytesView(zeros).first(nonce_bytes), {}) || !cipher->finish(tag))
-            return Error(Errc::encryption_failed,
-                         "OpenSSL cannot encrypt with AES-GCM; check its configuration and providers");
+        if (cipher && cipher->start(BytesView(zeros).first(nonce_bytes), {}) && cipher->finish(tag)) continue;
+        return Error(Errc::encryption_failed,
+                     is_openssl_alive()
+                         ? "OpenSSL cannot encrypt with AES-GCM; check its configuration and providers"
+                         : "OpenSSL has shut down, as it does when the process exits");
     }
     return {};
 }
@@ -61,14 +71,13 @@ bool MessageCipher::is_enabled() const { return keyring_ && !keyring_->empty(); 
 MessageCipher::Keys MessageCipher::make_keys() const {
     Keys made;
     if (!keyring_) return made;
-    const KeptErrorQueue kept;
     // Read before the keys, so that a change in between is noticed by the next call.
     made.generation = keyring_->generation();
     auto keys = keyring_->keys();
-    if (!keys.empty()) {
-        if (auto cipher = AesGcm::create(keys.front(), AesGcm::Direction::seal))
-            made.seal.push_back(std::move(*cipher));
-    }
+    if (keys.empty()) return made;
+    const KeptErrorQueue kept;
+    if (auto cipher = AesGcm::create(keys.front(), AesGcm::Direction::seal))
+        made.seal.push_back(std::move(*cipher));
     for (auto& key : keys) {
         if (auto cipher = AesGcm::create(key, AesGcm::Direction::open))
             made.open.push_back(std::move(*cipher));
