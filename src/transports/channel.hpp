@@ -2,9 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <utility>
 
 #include "transports/route.hpp"
 #include "transports/tls_contexts.hpp"
+#include "transports/tls_use.hpp"
 
 namespace memberlist::transports {
 
@@ -17,11 +20,14 @@ struct Channel {
     std::function<void(const SocketAddress& peer, const Error& why)> on_drop = {};
     /// Packets leave from this address, as with UDP, so that their receivers recognize the sender.
     IpAddress source = {};
+    /// Shared by the copies, because tls_has_ended() holds for all peers and is reported once.
+    std::shared_ptr<bool> has_reported_end = std::make_shared<bool>();
 
     // Reports a connection that failed because of TLS. Other failures mean that a peer is gone,
     // which is for the protocol to find.
     void report_tls(const SocketAddress& peer, const std::error_code& error) const {
         if (!is_tls_failure(error)) return;
+        if (error == tls_has_ended() && std::exchange(*has_reported_end, true)) return;
         const Errc reason = error == TlsErrc::plaintext_peer ? Errc::not_encrypted : Errc::refused_by_policy;
         on_drop(peer, {reason, error.message()});
     }

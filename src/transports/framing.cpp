@@ -10,6 +10,8 @@
 #include <protozero/pbf_writer.hpp>
 #include <string>
 
+#include "transports/tls_use.hpp"
+
 namespace memberlist::transports {
 
 namespace {
@@ -30,11 +32,18 @@ constexpr protozero::pbf_tag_type from_field = 3;
 constexpr protozero::pbf_tag_type packet_field = 4;
 
 Result<Digest> md5_of(BytesView bytes) {
-    // Looking it up takes longer than hashing a packet.
-    static const EVP_MD* const md5 = EVP_MD_fetch(nullptr, "MD5", nullptr);
+    // Looking it up takes longer than hashing a packet. It is never freed, which keeps it usable
+    // after OpenSSL's cleanup.
+    static const EVP_MD* const md5 = [] {
+        const TlsUse use;
+        return use ? EVP_MD_fetch(nullptr, "MD5", nullptr) : nullptr;
+    }();
     Digest digest{};
     if (md5 != nullptr && EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, md5, nullptr) == 1)
         return digest;
+    const TlsUse use;
+    if (!use)
+        return Error{Errc::encryption_failed, "OpenSSL has shut down, as it does when the process exits"};
     ERR_clear_error();
     return Error{Errc::encryption_failed, "OpenSSL offers no MD5, which dskit's packets need"};
 }

@@ -2,31 +2,21 @@
 
 #include <algorithm>
 #include <asio/redirect_error.hpp>
-#include <asio/ssl/error.hpp>
-#include <asio/ssl/stream.hpp>
 #include <asio/use_awaitable.hpp>
 #include <asio/write.hpp>
 #include <cstring>
 
 #include "transports/framing.hpp"
 #include "transports/tls_contexts.hpp"
+#include "transports/tls_stream.hpp"
 
 namespace memberlist::transports {
 
 using asio::ip::tcp;
 
-struct Link::Secure {
-    Secure(tcp::socket& socket, SSL* connection) : stream(socket, connection) {}
-    asio::ssl::stream<tcp::socket&> stream;
-};
-
 Link::Link(const asio::any_io_executor& executor) : socket_(executor), deadline_(executor) {}
 
-// OpenSSL forgets the session of a connection that ends without its notice.
-Link::~Link() {
-    if (secure_) SSL_set_shutdown(secure_->stream.native_handle(), SSL_SENT_SHUTDOWN);
-    close_socket();
-}
+Link::~Link() { close_socket(); }
 
 // Asio's own open() and accept() do not set close-on-exec. Closes `socket` if it fails.
 std::error_code Link::adopt(os::Socket socket, const tcp& protocol) {
@@ -92,24 +82,31 @@ asio::awaitable<std::error_code> Link::accept_tls(std::shared_ptr<Tls> tls) {
     return shake_hands(std::move(tls), std::nullopt);
 }
 
+std::error_code Link::prepare_tls(const Tls& tls, const std::optional<SocketAddress>& dialed) {
+    const TlsUse use;
+    if (!use) return tls_has_ended();
+    SSL* const connection = TlsContexts::of(tls).new_connection(dialed ? &dialed->ip : nullptr);
+    if (connection == nullptr) return std::make_error_code(std::errc::not_enough_memory);
+    secure_ = std::make_unique<TlsStream>(socket_, connection);
+    if (dialed && !wants_ticket_ && SSL_set_num_tickets(connection, 0) != 1)
+        return std::make_error_code(std::errc::protocol_error);
+    if (dialed) TlsContexts::of(tls).offer_session(*connection, *dialed, std::chrono::steady_clock::now());
+    return {};
+}
+
 asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
                                                    std::optional<SocketAddress> dialed) {
-    SSL* const connection = TlsContexts::of(*tls).new_connection(dialed ? &dialed->ip : nullptr);
-    if (connection == nullptr) co_return std::make_error_code(std::errc::not_enough_memory);
-    secure_ = std::make_unique<Secure>(socket_, connection);
-    if (dialed && !wants_ticket_ && SSL_set_num_tickets(connection, 0) != 1)
-        co_return std::make_error_code(std::errc::protocol_error);
-    if (dialed) TlsContexts::of(*tls).offer_session(*connection, *dialed, std::chrono::steady_clock::now());
+    std::error_code error = prepare_tls(*tls, dialed);
+    if (error) close(error);  // so that nothing can be written in plaintext
+    if (error) co_return error;
     send_at_once();
-    std::error_code error;
-    const auto role = dialed ? asio::ssl::stream_base::client : asio::ssl::stream_base::server;
-    co_await secure_->stream.async_handshake(role, asio::redirect_error(asio::use_awaitable, error));
+    error = co_await secure_->shake_hands();
     error = explained(error);
     if (error) TlsContexts::of(*tls).on_failed_handshake(error);
     if (error && dialed) TlsContexts::of(*tls).forget_session(*dialed);
     // A node without TLS takes our greeting for nonsense, and hangs up.
     const bool has_hung_up = error == Errc::stream_closed || error == std::errc::connection_reset;
-    const bool was_silent = BIO_number_read(SSL_get_rbio(connection)) == 0;
+    const bool was_silent = !secure_->has_heard_peer();
     co_return dialed&& has_hung_up&& was_silent ? make_error_code(TlsErrc::plaintext_peer) : error;
 }
 
@@ -118,14 +115,14 @@ asio::awaitable<std::error_code> Link::read(Bytes& into) {
     const std::size_t start = into.size();
     const std::size_t wanted = start == 0 ? into.capacity() : start;
     into.resize(start + std::clamp<std::size_t>(wanted, 4 * 1024, secure_ ? 16 * 1024 : 256 * 1024));
-    const auto room = asio::buffer(into.data() + start, into.size() - start);
+    const auto room = std::span(into).subspan(start);
     std::error_code error;
     std::size_t bytes = 0;
     if (secure_) {
-        bytes =
-            co_await secure_->stream.async_read_some(room, asio::redirect_error(asio::use_awaitable, error));
+        error = co_await secure_->read(room, bytes);
     } else {
-        bytes = co_await socket_.async_read_some(room, asio::redirect_error(asio::use_awaitable, error));
+        bytes = co_await socket_.async_read_some(asio::buffer(room.data(), room.size()),
+                                                 asio::redirect_error(asio::use_awaitable, error));
     }
     into.resize(start + bytes);
     co_return explained(error);
@@ -135,7 +132,7 @@ asio::awaitable<std::error_code> Link::write(BytesView bytes) {
     const auto all = asio::buffer(bytes.data(), bytes.size());
     std::error_code error;
     if (secure_) {
-        co_await asio::async_write(secure_->stream, all, asio::redirect_error(asio::use_awaitable, error));
+        error = co_await secure_->write(bytes);
     } else {
         co_await asio::async_write(socket_, all, asio::redirect_error(asio::use_awaitable, error));
     }
@@ -153,10 +150,9 @@ asio::awaitable<std::error_code> Link::drain() {
 std::error_code Link::explained(const std::error_code& error) const {
     if (closed_by_) return *closed_by_;
     if (!error) return {};
-    if (error == asio::error::eof || error == asio::ssl::error::stream_truncated) return Errc::stream_closed;
+    if (error == asio::error::eof) return Errc::stream_closed;
     if (error.category() == asio::error::get_system_category()) return os::socket_error(error.value());
-    if (!secure_) return error;
-    return tls_failure(*secure_->stream.native_handle(), static_cast<unsigned>(error.value()));
+    return error;
 }
 
 void Link::end_writing() {
@@ -203,8 +199,9 @@ void Link::send_at_once() {
 }
 
 void Link::keep_session(const Tls& tls, const SocketAddress& server) const {
-    TlsContexts::of(tls).keep_session(*secure_->stream.native_handle(), server,
-                                      std::chrono::steady_clock::now());
+    const TlsUse use;
+    if (use)
+        TlsContexts::of(tls).keep_session(secure_->connection(), server, std::chrono::steady_clock::now());
 }
 
 SocketAddress Link::own_address() const {

@@ -17,6 +17,8 @@
 
 namespace memberlist::transports {
 
+class TlsStream;
+
 class Link : public std::enable_shared_from_this<Link> {
 public:
     explicit Link(const asio::any_io_executor& executor);
@@ -66,8 +68,7 @@ public:
     SocketAddress own_address() const;
 
 private:
-    struct Secure;
-
+    std::error_code prepare_tls(const Tls& tls, const std::optional<SocketAddress>& dialed);
     asio::awaitable<std::error_code> shake_hands(std::shared_ptr<Tls> tls,
                                                  std::optional<SocketAddress> dialed);
     std::error_code explained(const std::error_code& error) const;
@@ -79,7 +80,7 @@ private:
     asio::ip::tcp::socket socket_;
     ClosedInChildren closed_in_children_;
     asio::steady_timer deadline_;
-    std::unique_ptr<Secure> secure_;  // null without TLS
+    std::unique_ptr<TlsStream> secure_;  // null without TLS
     std::optional<std::error_code> closed_by_;
     bool wants_ticket_ = false;
 };

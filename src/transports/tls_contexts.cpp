@@ -4,6 +4,9 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include "base/lasting.hpp"
+#include "transports/tls_use.hpp"
+
 namespace memberlist::transports {
 
 namespace {
@@ -44,10 +47,14 @@ bool expect_server(SSL* connection, const std::string& name, const IpAddress& di
                1;
 }
 
+constexpr int ended_code = 100;  // of tls_has_ended(), beyond those of TlsErrc
+
 class TlsCategory final : public std::error_category {
 public:
     const char* name() const noexcept override { return "memberlist.tls"; }
     std::string message(int code) const override {
+        if (code == ended_code)
+            return "TLS has ended, because OpenSSL shuts down when the process exits; leave before that";
         switch (static_cast<TlsErrc>(code)) {
             case TlsErrc::expired_certificate:
                 return "the peer's certificate has expired or is not valid yet; renew it, or check the "
@@ -71,8 +78,8 @@ public:
 };
 
 const std::error_category& tls_category() {
-    static const TlsCategory category;
-    return category;
+    static const Lasting<TlsCategory> category;
+    return category.value();
 }
 
 TlsErrc verification_failure(long result) {
@@ -94,6 +101,8 @@ TlsErrc verification_failure(long result) {
 }  // namespace
 
 std::error_code make_error_code(TlsErrc code) noexcept { return {static_cast<int>(code), tls_category()}; }
+
+std::error_code tls_has_ended() { return {ended_code, tls_category()}; }
 
 bool is_tls_failure(const std::error_code& error) { return error.category() == tls_category(); }
 
@@ -183,6 +192,7 @@ SSL* TlsContexts::new_connection(const IpAddress* dialed) const {
     std::unique_ptr<SSL, decltype(&SSL_free)> connection(
         SSL_new((is_client ? credentials_.client : credentials_.server).get()), SSL_free);
     if (!connection) return nullptr;
+    is_client ? SSL_set_connect_state(connection.get()) : SSL_set_accept_state(connection.get());
     const bool verifies = is_client ? verifies_servers_ : options_.verifies_clients;
     SSL_set_verify(connection.get(),
                    verifies ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_NONE,
@@ -206,7 +216,7 @@ void TlsContexts::keep_session(const SSL& connection, const SocketAddress& serve
     if (sessions_.size() == sessions_max)
         std::erase_if(sessions_, [&](const auto& any) { return any.second.until <= now; });
     if (sessions_.size() < sessions_max)
-        sessions_[server] = {{SSL_SESSION_dup(session), SSL_SESSION_free},
+        sessions_[server] = {{SSL_SESSION_dup(session), FreeUnlessEnded<SSL_SESSION_free>()},
                              now + TlsCredentials::session_time};
 }
 

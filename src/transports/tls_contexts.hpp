@@ -45,7 +45,7 @@ public:
 
     bool has_certificate() const { return !options_.certificate_file.empty(); }
     // Returns a connection, which the caller owns, or null if memory ran out. `dialed` is null for
-    // one that we accepted.
+    // one that we accepted. This and the two functions below need a TlsUse.
     SSL* new_connection(const IpAddress* dialed) const;
 
     // Where each packet takes a connection, most of the cost is that of verifying certificates. So

@@ -11,6 +11,7 @@
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/text.hpp"
+#include "transports/tls_use.hpp"
 
 namespace memberlist::transports {
 
@@ -23,7 +24,7 @@ using Certificate = std::shared_ptr<X509>;
 constexpr std::size_t pem_bytes_max = std::size_t{4} << 20;
 
 Error unusable_file(const std::string& role, const std::string& path, const std::string& why) {
-    ERR_clear_error();
+    if (const TlsUse use; use) ERR_clear_error();
     return {Errc::invalid_argument,
             "the TLS " + role + " " + render_text(path, 4'096, TextForm::quoted) + " " + why};
 }
@@ -168,7 +169,7 @@ bool cache_sessions(SSL_CTX* context) {
 
 // As in Go, an authority is trusted even if it is not a root.
 Result<Context> new_context() {
-    Context context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    Context context(SSL_CTX_new(TLS_method()), FreeUnlessEnded<SSL_CTX_free>());
     if (!context || SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||
         !cache_sessions(context.get()) ||
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN) != 1) {
@@ -309,6 +310,8 @@ Result<void> TlsFiles::read_one(const std::string& role, const std::string& path
 }
 
 Result<TlsCredentials> TlsFiles::load(bool is_renewal, const TlsCredentials* of_peers) {
+    const TlsUse use;
+    if (!use) return Error(tls_has_ended());
     ERR_clear_error();
     TlsCredentials credentials;
     const auto server = load_context(options_.certificate_file, options_.key_file, credentials);
