@@ -1,0 +1,16 @@
+# The life of the process: programs that end in different ways, each as a child of its test.
+add_executable(exit_host exit_host.cpp)
+target_include_directories(exit_host PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(exit_host PRIVATE memberlist::consul OpenSSL::SSL memberlist_warnings)
+
+function(exit_test kind name)
+    memberlist_test(loopback "process: ${name}" ${CMAKE_CURRENT_SOURCE_DIR}/exit.py $<TARGET_FILE:exit_host> ${kind})
+endfunction()
+
+exit_test(key "a node with a key works and leaves while the process exits")
+exit_test(serf "Serf with a key works and leaves while the process exits")
+exit_test(md5 "a guest of dskit works and leaves while the process exits")
+exit_test(tls "lasting TLS connections fail closed once OpenSSL has cleaned up")
+exit_test(dskit-tls "TLS connections for single packets fail closed once OpenSSL has cleaned up")
+exit_test(http "a client of Consul works and leaves while the process exits")
+exit_test(https "a client of Consul leaves although its HTTPS has ended with the exit")
