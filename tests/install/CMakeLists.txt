@@ -1,6 +1,14 @@
 # The installed programs run from their installed location.
 memberlist_test(unit "install: tools" ${CMAKE_CURRENT_SOURCE_DIR}/tools.sh ${CMAKE_BINARY_DIR})
 
+# hosts.sh builds these programs. The targets only tell scripts/lint how to read them.
+file(GLOB hosts CONFIGURE_DEPENDS hosts/*.cpp)
+foreach(source IN LISTS hosts)
+    cmake_path(GET source STEM name)
+    add_library(host_${name} OBJECT EXCLUDE_FROM_ALL ${source})
+    target_link_libraries(host_${name} PRIVATE memberlist::asio memberlist::boost_asio memberlist_warnings)
+endforeach()
+
 # Packaging does not depend on sanitizers, and user programs would have to be built with them.
 if(sanitized)
     return()
@@ -37,6 +45,20 @@ endfunction()
 staged_test("find_package disturbs no project" ${CMAKE_CURRENT_SOURCE_DIR}/parent.sh installed ${CMAKE_BINARY_DIR}/stage)
 staged_test("no program can replace a symbol of our dependencies"
     ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/private_symbols.py ${CMAKE_BINARY_DIR}/stage/lib)
+
+function(host_test name host)
+    staged_test("${name}" ${CMAKE_CURRENT_SOURCE_DIR}/hosts.sh ${host} ${CMAKE_BINARY_DIR} ${CMAKE_BINARY_DIR}/stage)
+endfunction()
+
+host_test("a host may have another Asio" asio)
+host_test("a host may have Boost.Asio" boost)
+host_test("a host may have another Beast" beast)
+host_test("a host may do without exceptions" no_exceptions)
+host_test("a host may use LTO" lto)
+host_test("a host may unload a plugin with a node" plugin)
+host_test("a host may become a daemon" daemon)
+host_test("a host may leave in the destructor of a global" global)
+host_test("a host with another layout of our types does not build" layout)
 
 # Skipped for other compilers and build types, whose lists differ in what is inlined.
 set(name "install: the exported symbols are those of the committed list")
