@@ -41,7 +41,8 @@ set(needs_of_agent Beast Toml)
 set(needs_of_debug Pcap Zlib)
 set(needs_of_tests Catch2 Httplib)
 
-# memberlist_find(NAME): looks for a dependency, and sets has_NAME. For headers, that is their folder.
+# memberlist_find(NAME): looks for a dependency, and sets has_NAME. For headers, that is their
+# folder.
 function(memberlist_find name)
     set(header_of_Asio asio.hpp)
     set(header_of_Beast boost/beast.hpp)

@@ -236,7 +236,7 @@ TEST_CASE("a child does not wait for a watcher or a reader that runs in the pare
         REQUIRE(table.set("key", "value"));
         has_entered.await();
         CHECK(Child([&] { watch.reset(); }).succeeds());
-    
+
         may_return.give();
     }
     SECTION("a reader") {

@@ -1,5 +1,5 @@
-# For parent.sh: a project that has its own ways, and fails to configure if we disturb them. It takes
-# us from MEMBERLIST_SOURCE or, without that, from an installation with COMPONENTS.
+# For parent.sh: a project that has its own ways, and fails to configure if we disturb them. It
+# takes us from MEMBERLIST_SOURCE or, without that, from an installation with COMPONENTS.
 cmake_minimum_required(VERSION 3.22)
 project(parent LANGUAGES CXX)
 

@@ -4,9 +4,9 @@
 
 #include "memberlist/asio.hpp"
 #include "net/transport_inbox.hpp"
+#include "unit/net/asio_sockets.hpp"
 #include "unit/net/loopback_node.hpp"
 #include "unit/net/scripted_transport.hpp"
-#include "unit/net/asio_sockets.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;
