@@ -5,6 +5,7 @@
 
 #include "consul/waiting.hpp"
 #include "transports/tls_contexts.hpp"
+#include "transports/tls_use.hpp"
 
 namespace memberlist::consul {
 
@@ -29,6 +30,7 @@ bool names_a_cause(const Error& error) {
 }
 
 std::string advice_on(const Error& error) {
+    if (error.code == transports::tls_has_ended()) return {};
     if (transports::is_tls_failure(error.code))
         return "; see CONSUL_CACERT, CONSUL_TLS_SERVER_NAME and CONSUL_CLIENT_CERT";
     if (is_bad_answer(error)) return {};
