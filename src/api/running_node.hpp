@@ -100,6 +100,7 @@ private:
     void on_event(Event event, const core::MemberTable& members) override;
     void on_finish(endpoint::Finish finish) override;
     void on_kept(endpoint::KeptReport& report) override { messenger_.on_kept(report); }
+    void on_transport_ended() override { shutdown(); }
     void on_stopped() override;
     OpId await_readiness();
     void tell_messaging(const Event& event);

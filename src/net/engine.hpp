@@ -50,6 +50,8 @@ struct EngineListener {
     virtual void on_finish(endpoint::Finish finish) = 0;
     // Only with EndpointConfig::keeps_streams, or after Endpoint::dial_kept().
     virtual void on_kept(endpoint::KeptReport& /*report*/) {}
+    // The transport can never work again, so the node should shut down.
+    virtual void on_transport_ended() {}
     // The last call.
     virtual void on_stopped() = 0;
 };

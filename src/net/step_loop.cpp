@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/overloaded.hpp"
+#include "base/transport_end.hpp"
 #include "net/engine_thread.hpp"
 
 namespace memberlist::net {
@@ -327,6 +328,11 @@ void StepLoop::on_refused(const SocketAddress& to) {
 }
 
 void StepLoop::on_dropped(const SocketAddress& peer, const Error& why) {
+    if (why.code == transport_has_ended()) {
+        const EngineThread::Work at_work;
+        log_.error("stopping, because the transport has ended: {reason}", {{"reason", why.detail}});
+        return listener_.on_transport_ended();
+    }
     step([&](Endpoint& endpoint, TimePoint, Actions&) { endpoint.on_transport_drop(peer, why); });
 }
 

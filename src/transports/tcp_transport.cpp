@@ -9,11 +9,13 @@
 
 #include "base/fork.hpp"
 #include "base/start_thread.hpp"
+#include "base/transport_end.hpp"
 #include "memberlist/executor.hpp"
 #include "transports/framing.hpp"
 #include "transports/inbound.hpp"
 #include "transports/outbound.hpp"
 #include "transports/pipe.hpp"
+#include "transports/tls_use.hpp"
 
 namespace memberlist::transports {
 
@@ -77,11 +79,16 @@ public:
     }
 
     // Whether a fork has left our thread in the parent. That concerns a node on the application's
-    // executor, which goes on in the child; the first call tells it why nothing is sent any more.
-    bool is_left_behind() {
-        if (!origin_.has_forked()) return false;
-        if (!std::exchange(has_told_of_fork_, true))
-            node_.dropped(inbound_->address(), left_behind_by_fork());
+    // executor, which goes on in the child.
+    bool is_left_behind() const { return origin_.has_forked(); }
+
+    // Whether nothing can be sent any more. The first time, it makes the node shut down.
+    bool has_ended() {
+        if (has_ended_) return true;
+        has_ended_ = is_left_behind() || (channel_.tls && !TlsUse());
+        if (!has_ended_) return false;
+        const std::string why = is_left_behind() ? left_behind_by_fork().detail : tls_has_ended().message();
+        node_.dropped(inbound_->address(), {transport_has_ended(), why});
         return true;
     }
 
@@ -142,7 +149,7 @@ private:
     }
 
     const ForkDetector origin_;
-    bool has_told_of_fork_ = false;
+    bool has_ended_ = false;  // the node's thread only
     NodePort node_;
     Channel channel_;
     std::optional<SocketAddress> advertised_;  // the node's thread only
@@ -183,7 +190,7 @@ public:
 
     std::error_code send_packet(const SocketAddress& to, BytesView packet) override {
         try {
-            if (running_->is_left_behind()) return Errc::shutting_down;
+            if (running_->has_ended()) return Errc::shutting_down;
             return running_->send_packet(to, packet);
         } catch (const std::bad_alloc&) {
             return std::make_error_code(std::errc::no_buffer_space);
@@ -192,7 +199,7 @@ public:
 
     std::unique_ptr<TransportStream> open_stream(const SocketAddress& to, StreamPort port) override {
         try {
-            return running_->is_left_behind() ? nullptr : running_->open_stream(to, port);
+            return running_->has_ended() ? nullptr : running_->open_stream(to, port);
         } catch (const std::bad_alloc&) {
             return nullptr;
         }

@@ -193,8 +193,8 @@ private:
 
     void leave() {
         const bool can_leave = !(gossips_over_tls() && outlives_tls());
-        const auto left = serf_ ? serf_->leave() : node_->leave(can_leave ? test::patience : 1s);
-        require(left || !can_leave, "it leaves");
+        const auto left = serf_ ? serf_->leave() : node_->leave(test::patience);
+        require(left.has_value() == can_leave, "its leave succeeds exactly if somebody can hear it");
         serf_ ? serf_->shutdown() : node_->shutdown();
     }
 

@@ -275,7 +275,7 @@ TEST_CASE("a node on the program's executor goes on in the child, as after daemo
     CHECK(starter.succeeds());
 }
 
-TEST_CASE("a node on the program's executor says that its transport's thread is gone") {
+TEST_CASE("a node on the program's executor stops if its transport's thread is gone") {
     std::atomic<int> logged = 0;
     asio::io_context context;
     Config config = over_tcp("a");
@@ -286,8 +286,8 @@ TEST_CASE("a node on the program's executor says that its transport's thread is 
               context.notify_fork(asio::execution_context::fork_child);
               const auto runner = std::async(std::launch::async, [&] { context.run(); });
               CHILD_CHECK(!node.join(peer.bound_address().to_string()));
-              CHILD_CHECK(eventually([&] { return logged == 1; }));
-              node.shutdown();
+              runner.wait();
+              CHILD_CHECK(logged == 1 && node.broadcast("topic", "text").error().code == Errc::shutting_down);
           }).succeeds());
     node.shutdown();
     context.run();
