@@ -30,6 +30,11 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")  # which replace malloc
     target_link_libraries(serf_week PRIVATE memberlist::serf_testing)
 endif()
 
+benchmark_program(executor_cost executor_cost.cpp)
+target_link_libraries(executor_cost PRIVATE memberlist::asio)
+add_test(NAME "bench: a node on its own thread and on an executor" COMMAND executor_cost)
+set_tests_properties("bench: a node on its own thread and on an executor" PROPERTIES LABELS bench TIMEOUT 900 RUN_SERIAL TRUE)
+
 # scripts/bench --live with few nodes, to see that it works.
 benchmark_program(live_packets live/packets.cpp)
 benchmark_program(live_requests live/requests.cpp)
