@@ -171,11 +171,9 @@ check_pkg_config() {
     LD_LIBRARY_PATH=moved/lib ./dskit_guest >output || fail "dskit_guest ends with code $? if it hides its libraries"
     echo "ok      dskit_guest with hidden symbols"
 
-    local coroutine=$source/tests/examples/coroutine.cpp
-    ! "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -fsyntax-only "$coroutine" 2>log ||
-        fail "Asio is accepted as the library does not use it"
-    grep -m 1 error: log | grep -q 'pkg-config: memberlist-asio' || fail "Asio is refused with: $(head -n 3 log)"
-    echo "ok      coroutines with what memberlist-asio says, and not without"
+    "$compiler" -std=c++20 $flags $(pkg-config --cflags memberlist) -fsyntax-only "$source/tests/examples/coroutine.cpp" 2>log ||
+        fail "Asio is refused with its default settings: $(head -n 3 log)"
+    echo "ok      coroutines with the default settings of Asio, too"
 
     ! "$compiler" -std=c++17 $(pkg-config --cflags memberlist) -fsyntax-only "$source/tests/examples/quickstart.cpp" 2>log ||
         fail "C++17 is accepted"
