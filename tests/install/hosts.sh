@@ -149,7 +149,9 @@ host_layout() {
             refused "-D_$setting does not link with the $library library" "${setting%=*}" link_with "$library" plain
         done
     done
-    refused "-fpack-struct does not compile" 'error: .*-fpack-struct' compile plain -fpack-struct -Wfatal-errors
+    for setting in -fpack-struct -fpack-struct=4; do
+        refused "$setting does not compile" 'error: .*-fpack-struct' compile plain "$setting"
+    done
 }
 
 case "$host" in
