@@ -270,8 +270,9 @@ check_symbols() {
         grep -E '^(vtable for |typeinfo (name )?for )?(memberlist::(api|core|endpoint|frame|net|security|wire|base)::|msgpack)' ||
         fail "these should be hidden"
     # Conversely, nothing that a header declares may be hidden.
-    readelf -sWC "$prefix/lib/libmemberlist.a" | grep -E ' GLOBAL +HIDDEN +[0-9]' | grep -oE ' memberlist::\w+(::|[[(])' |
-        sed -E 's/ memberlist::(\w+).*/\1/' | sort -u >hidden
+    readelf -sWC "$prefix/lib/libmemberlist.a" |
+        sed -nE 's/.* GLOBAL +HIDDEN +[0-9]+ ([a-z ]+ for |[a-z -]+ to )?memberlist::(\w+)(::|[[(]).*/\2/p' | sort -u >hidden
+    [[ -s hidden ]] || fail "nothing is hidden"
     local name
     while read -r name; do
         ! grep -qE "^(class|struct) $name\b|\b$name\(" "$prefix"/include/memberlist/*.hpp || fail "$name should be shown"
