@@ -75,7 +75,11 @@ concept IsExecutor = !std::same_as<Given, Executor> && std::convertible_to<Given
 
 }  // namespace memberlist::detail::MEMBERLIST_ASIO
 
-template <memberlist::detail::MEMBERLIST_ASIO::IsExecutor Given>
-struct memberlist::detail::AdapterOf<Given> {
+namespace memberlist::detail {
+
+template <MEMBERLIST_ASIO::IsExecutor Given>
+struct AdapterOf<Given> {
     using Type = MEMBERLIST_ASIO::Adapter;
 };
+
+}  // namespace memberlist::detail

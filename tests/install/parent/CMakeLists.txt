@@ -55,8 +55,13 @@ if(NOT MEMBERLIST_SOURCE AND NOT memberlist_FOUND)
     return()
 endif()
 
-# As a later find_package(Asio) would do it.
-if(NOT "Asio::Asio" IN_LIST OWN_ASIO)
+# The installed component asio has always defined this name. Otherwise, it is free for a later
+# find_package(Asio).
+if(NOT MEMBERLIST_SOURCE AND "asio" IN_LIST COMPONENTS)
+    if(NOT TARGET Asio::Asio)
+        message(FATAL_ERROR "released programs miss the target Asio::Asio")
+    endif()
+elseif(NOT "Asio::Asio" IN_LIST OWN_ASIO)
     add_library(Asio::Asio INTERFACE IMPORTED)
 endif()
 
