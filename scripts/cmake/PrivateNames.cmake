@@ -30,6 +30,11 @@ list(TRANSFORM asio_globals PREPEND asio_ OUTPUT_VARIABLE identifiers)
 memberlist_private_library(asio memberlist_headers::Asio _${asio_number} asio ${identifiers})
 memberlist_asio_settings(memberlist_private_asio)
 target_compile_definitions(memberlist_private_asio INTERFACE ASIO_NO_DEPRECATED)
+# Except on Linux for x86, older versions keep the state of threads under a key that a global
+# creates and deletes. But nodes may run before main() and after it.
+if(UNIX AND NOT (CMAKE_SYSTEM_NAME STREQUAL Linux AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|i.86)$"))
+    target_compile_definitions(memberlist_private_asio INTERFACE ASIO_HAS_THREAD_KEYWORD_EXTENSION=1)
+endif()
 
 # Renaming `msgpack` would rename memberlist::msgpack, too. But all of msgpack-cxx lies in the inner
 # namespaces v1 to v3, of which the last is inline.

@@ -100,10 +100,10 @@ public:
     Condition& operator=(const Condition&) = delete;
 
     void notify_one() {
-        if (has_waiters()) variable_->notify_one();
+        if (!origin_.has_forked()) variable_->notify_one();
     }
     void notify_all() {
-        if (has_waiters()) variable_->notify_all();
+        if (!origin_.has_forked()) variable_->notify_all();
     }
     void wait(std::unique_lock<Mutex>& lock, const auto& is_ready) {
         if (!is_ready()) variable().wait(lock, is_ready);
@@ -115,16 +115,17 @@ public:
 
 private:
     // An inherited variable still counts the parent's waiters, and would wait for them to wake up.
-    bool has_waiters() const { return variable_ != nullptr && !origin_.has_forked(); }
+    // So the child's first waiter replaces it, and until then there is nobody to notify.
     std::condition_variable_any& variable() {
-        if (origin_.has_forked()) abandon(std::move(variable_));
-        origin_ = {};
-        if (variable_ == nullptr) variable_ = std::make_unique<std::condition_variable_any>();
+        if (origin_.has_forked()) {
+            abandon(std::exchange(variable_, std::make_unique<std::condition_variable_any>()));
+            origin_ = {};
+        }
         return *variable_;
     }
 
     ForkDetector origin_;
-    std::unique_ptr<std::condition_variable_any> variable_;
+    std::unique_ptr<std::condition_variable_any> variable_ = std::make_unique<std::condition_variable_any>();
 };
 
 // Has the child of a fork close a socket that a thread of ours serves. The child must then abandon

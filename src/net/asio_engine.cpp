@@ -2,6 +2,7 @@
 // Clock.
 #include <future>
 #include <mutex>
+#include <new>
 #include <thread>
 
 #include "base/start_thread.hpp"
@@ -202,10 +203,16 @@ Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
     if (parts_->context != nullptr) return start_thread(owner);
     owner_ = owner;
     parts_->loop->start();  // safe off the strand: nothing runs on it yet
-    parts_->strand.post({.command = [loop = parts_->loop, owner](std::error_code) {
-        loop->open();
-        loop->deliver();
-    }});
+    parts_->loop->wait_until_open();
+    try {
+        parts_->strand.post({.command = [loop = parts_->loop, owner](std::error_code) {
+            loop->open();
+            loop->deliver();
+        }});
+    } catch (const std::bad_alloc&) {
+        parts_->loop->cancel_timer();  // or the context would never run out of work
+        throw;
+    }
     return {};
 }
 

@@ -52,8 +52,13 @@ void StepLoop::start() {
     run_step([](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.start(now, out); });
 }
 
+void StepLoop::wait_until_open() {
+    timer_->wait_until(to_steady(NodeClock::end), {shared_from_this(), [](void*, int) {}}, nullptr);
+}
+
 void StepLoop::open() {
     if (is_stopped_) return;
+    cancel_timer();
     is_open_ = true;
     arm_timer();
     carrier_->start();

@@ -73,6 +73,13 @@ public:
     // Performs the first step. May be called on any thread, because nothing runs on the strand yet.
     // The caller then calls open() on the strand, and deliver() to report this step.
     void start();
+    // For a strand that may never run; call it like start(). If the strand's context is destroyed
+    // before open(), the loop outlasts the context's reactor, as it does while it waits for
+    // packets. Otherwise, closing its sockets would remove them from the epoll instance, which
+    // another process shares after a fork.
+    void wait_until_open();
+    // Ends that wait.
+    void cancel_timer() { timer_->cancel(); }
     // Starts the carrier's reports and the timer.
     void open();
     void deliver();

@@ -41,8 +41,8 @@ int ask(const std::string& kind, const std::string& address) {
     node.join(address).value();
     const Node peer = node.find_node("answering").value();
     for (int i = 0; i < calls; ++i) {
-        const bool is_answered =
-            kind == "ping" ? node.ping(peer).has_value() : node.request(peer.name, "greet", "", 5s).has_value();
+        const bool is_answered = kind == "ping" ? node.ping(peer).has_value()
+                                                : node.request(peer.name, "greet", "", 5s).has_value();
         if (!is_answered) return 1;
     }
     return 0;
@@ -73,8 +73,8 @@ double microseconds_per_call(const char* program, const char* kind, bool is_on_e
 
 void report(const char* kind, const char* function, std::vector<double> times) {
     std::ranges::sort(times);
-    std::printf("%-8s %-12s %5.1f us (%.1f to %.1f)\n", kind, function, times[times.size() / 2], times.front(),
-                times.back());
+    std::printf("%-8s %-12s %5.1f us (%.1f to %.1f)\n", kind, function, times[times.size() / 2],
+                times.front(), times.back());
 }
 
 }  // namespace

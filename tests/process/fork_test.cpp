@@ -2,6 +2,7 @@
 #include "base/fork.hpp"
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 #include <future>
 #include <thread>
 
@@ -275,6 +276,19 @@ TEST_CASE("a node on the program's executor goes on in the child, as after daemo
     CHECK(starter.succeeds());
 }
 
+TEST_CASE("a node on the program's executor goes on after the other process has destroyed its copy") {
+    std::optional<asio::io_context> context(std::in_place);
+    { const asio::steady_timer earlier(*context); }  // decides in which order the context ends
+    std::optional<Memberlist> node = Memberlist::create_on(context->get_executor(), answering("a")).value();
+    REQUIRE(Child([&] {
+                node.reset();
+                context.reset();
+            }).succeeds());
+    const std::jthread runner([&] { context->run(); });
+    CHECK(Memberlist::create(answering("b")).value().join(node->bound_address().to_string()));
+    node->shutdown();
+}
+
 TEST_CASE("a node on the program's executor stops if its transport's thread is gone") {
     std::atomic<int> logged = 0;
     asio::io_context context;
@@ -299,7 +313,7 @@ TEST_CASE("an inherited Serf node and its threads for Consul refuse every call")
     config.node = quick_config("a");
     std::optional<serf::Serf> node = serf::Serf::create(config).value();
     const serf::ConsulApi api{.address = node->memberlist().bound_address().to_string()};
-    auto registration = serf::register_services(*node, {{.name = "web"}}, api, nullptr).value();
+    auto registration = serf::register_services(*node, {{.name = "web", .port = 80}}, api, nullptr).value();
     auto watch = serf::watch_service(*node, {.name = "db"}, api, nullptr).value();
     const Child child([&] {
         CHILD_CHECK(blames_fork(node->user_event("deploy", Bytes())));
