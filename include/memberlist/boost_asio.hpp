@@ -4,7 +4,8 @@
 //   const auto joined = co_await async_join(list, seeds, 10s, boost::asio::use_awaitable);
 //
 // The functions complete with a boost::system::error_code, which converts to the std::error_code
-// that the start_ function reports, and compares equal to its Errc. A success is the empty code.
+// that the start_ function reports, and compares equal to its Errc. A success is the empty code,
+// so test it with `if (error)`, not against Errc::ok.
 //
 // A program may use both Asios. In a file that includes both headers, the token decides, and one
 // that belongs to neither Asio, such as a plain lambda, counts as standalone. To choose Boost for

@@ -8,6 +8,7 @@
 #include "base/deadline.hpp"
 #include "base/table_rows.hpp"
 #include "memberlist/memberlist.hpp"
+#include "os/process.hpp"
 #include "security/message_cipher.hpp"
 
 namespace memberlist::api {
@@ -98,7 +99,9 @@ OpId RunningNode::begin(OpId id, endpoint::Operation operation, Done done, Task 
 Result<void> RunningNode::check_process() const {
     if (!engine_->is_left_behind()) return {};
     Error error = left_behind_by_fork();
-    if (!has_logged_fork_.exchange(true)) log_.error("{reason}", {{"reason", error.detail}});
+    // Not through the sink: a thread that is gone may hold its lock, or that of the time zone.
+    if (log_.is_enabled(LogLevel::error) && !has_logged_fork_.exchange(true))
+        os::offer_to_standard_error("memberlist: " + error.detail + "\n");
     return error;
 }
 

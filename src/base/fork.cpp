@@ -11,9 +11,10 @@ namespace memberlist::detail {
 
 namespace {
 
-// Our locks are held for moments. But the application's clock or allocator may run under one, and
-// wait for the thread that forks. A child that may hang is better than a parent that does.
-constexpr std::chrono::seconds fork_delay_max{5};
+// Our locks are held for moments, and a fork takes little longer. But either side may need a lock
+// of the application that the other holds: for its clock or allocator, or in its own handler of
+// forks. So both give up after this time. A child that may hang is better than a parent that does.
+constexpr std::chrono::seconds delay_max{1};
 constexpr std::chrono::microseconds pause{50};
 
 // All of these are plain values, so they work before main() and after it.
@@ -44,7 +45,7 @@ void before_fork() {
     ++forking_threads;
     // A signal handler may fork while its thread holds a lock for which the others wait.
     if (holds > 0) return;
-    const auto end = std::chrono::steady_clock::now() + fork_delay_max;
+    const auto end = std::chrono::steady_clock::now() + delay_max;
     while (holding_threads > 0 && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(pause);
 }
 
@@ -65,9 +66,11 @@ void after_fork_in_child() {
     }
 }
 
-// Early, so that the application's own handlers in the child run after ours.
-[[maybe_unused]] const bool watches_forks =
+// Before the application's globals register their handlers. Ours is then the last one before a
+// fork, when theirs have taken their locks, and the first one in the child.
+[[gnu::constructor(101)]] void watch_forks() {
     os::on_fork(before_fork, after_fork_in_parent, after_fork_in_child);
+}
 
 }  // namespace
 
@@ -75,7 +78,9 @@ void after_fork_in_child() {
 void hold_off_forks() noexcept {
     if (holds++ > 0) return;
     ++holding_threads;
-    while (forking_threads > 0 && !is_forking) {
+    if (forking_threads == 0 || is_forking) return;
+    const auto end = std::chrono::steady_clock::now() + delay_max;
+    while (forking_threads > 0 && std::chrono::steady_clock::now() < end) {
         --holding_threads;
         std::this_thread::sleep_for(pause);
         ++holding_threads;

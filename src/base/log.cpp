@@ -5,6 +5,7 @@
 #include <ctime>
 #include <vector>
 
+#include "base/fork.hpp"
 #include "base/overloaded.hpp"
 #include "os/process.hpp"
 
@@ -84,6 +85,7 @@ std::string render(const LogRecord& record) {
 
 std::string log_line(const LogRecord& record) {
     const std::time_t time = std::chrono::system_clock::to_time_t(record.time);
+    const NoForks no_forks;  // the time zone has a lock
     const std::tm local = os::local_time(time);
     std::array<char, 32> stamp{};
     const std::size_t length = std::strftime(stamp.data(), stamp.size(), "%Y/%m/%d %H:%M:%S", &local);

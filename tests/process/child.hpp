@@ -18,7 +18,8 @@ namespace memberlist::test {
 
 inline void check_in_child(bool holds, const char* text) {
     if (holds) return;
-    std::fprintf(stderr, "failed in the child: %s\n", text);
+    std::printf("failed in the child: %s\n", text);
+    std::fflush(stdout);
     std::_Exit(1);
 }
 

@@ -1,6 +1,8 @@
 // Nodes in the child of a fork, and in its parent.
 #include "base/fork.hpp"
 
+#include <pthread.h>
+
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <future>
@@ -46,6 +48,33 @@ LogSink counting_forks(std::atomic<int>& lines) {
     };
 }
 
+// Collects the standard error of a child.
+class ErrorOutput {
+public:
+    ErrorOutput() { CHILD_CHECK(file_ != nullptr && ::dup2(fileno(file_), STDERR_FILENO) >= 0); }
+
+    bool blames_fork_once() const {
+        std::string text(4'096, '\0');
+        CHILD_CHECK(::pread(fileno(file_), text.data(), text.size(), 0) >= 0);
+        return text.find("fork()") != std::string::npos && text.find("fork()") == text.rfind("fork()");
+    }
+
+private:
+    std::FILE* const file_ = std::tmpfile();
+};
+
+// Handlers of forks, which a global of the program registers.
+std::function<void()> in_program_before_fork;
+std::function<void()> in_program_in_child;
+[[maybe_unused]] const int program_watches_forks = ::pthread_atfork(
+    [] {
+        if (in_program_before_fork) in_program_before_fork();
+    },
+    nullptr,
+    [] {
+        if (in_program_in_child) in_program_in_child();
+    });
+
 // Repeats `work` on a thread while this object exists.
 std::jthread keep_doing(const std::function<void()>& work) {
     return std::jthread([work](const std::stop_token& stop) {
@@ -65,7 +94,8 @@ TEST_CASE("an inherited node refuses every call with the reason, and the parent'
     EventStream events = node->events();
 
     const Child child([&] {
-        CHILD_CHECK(logged == 0 && !node->is_ready() && logged == 1);
+        const ErrorOutput output;
+        CHILD_CHECK(!node->is_ready() && output.blames_fork_once());
         CHILD_CHECK(blames_fork(node->leave(2s)));
         CHILD_CHECK(blames_fork(node->wait_until_ready()));
         CHILD_CHECK(blames_fork(node->request("b", "greet", "", 1h)));
@@ -82,7 +112,7 @@ TEST_CASE("an inherited node refuses every call with the reason, and the parent'
         node->start_leave(no_timeout, [&](std::error_code error) { ended = error; });
         CHILD_CHECK(ended == Errc::shutting_down);
         CHILD_CHECK(node->members().size() == 2 && table.snapshot().find("a", "key") == "value");
-        CHILD_CHECK(logged == 1);
+        CHILD_CHECK(output.blames_fork_once() && logged == 0);
         table.close();
         node.reset();
     });
@@ -92,22 +122,24 @@ TEST_CASE("an inherited node refuses every call with the reason, and the parent'
     CHECK(logged == 0);
 }
 
-TEST_CASE("an asynchronous call logs why an inherited node refuses it") {
+TEST_CASE("an asynchronous call says why an inherited node refuses it") {
     std::atomic<int> logged = 0;
     Config config = quick_config("a");
     config.log = counting_forks(logged);
     Memberlist node = Memberlist::create(config).value();
     EventStream events = node.events();
     CHECK(Child([&] {
+              const ErrorOutput output;
               node.start_rejoin(no_timeout, [](std::error_code, const JoinSummary&) {});
-              CHILD_CHECK(logged == 1);
+              CHILD_CHECK(output.blames_fork_once());
           }).succeeds());
     CHECK(Child([&] {
               while (events.try_next()) {
               }
+              const ErrorOutput output;
               std::error_code ended;
               events.start_next([&](std::error_code error, const EventRecord&) { ended = error; });
-              CHILD_CHECK(ended == Errc::shutting_down && logged == 1);
+              CHILD_CHECK(ended == Errc::shutting_down && output.blames_fork_once());
           }).succeeds());
 }
 
@@ -163,6 +195,23 @@ TEST_CASE("a fork waits for the holder of a Mutex") {
                     const std::lock_guard lock(mutex);
                 }).succeeds());
     }
+}
+
+TEST_CASE("the program's handler in the child already finds the node left behind") {
+    const Memberlist node = Memberlist::create(quick_config("a")).value();
+    bool was_ready = true;
+    in_program_in_child = [&] { was_ready = node.is_ready(); };
+    CHECK(Child([&] { CHILD_CHECK(!was_ready); }).succeeds());
+    in_program_in_child = nullptr;
+}
+
+TEST_CASE("the program's handler before a fork may wait for a thread that uses a node") {
+    const Memberlist node = Memberlist::create(quick_config("a")).value();
+    std::size_t members = 0;
+    in_program_before_fork = [&] { std::thread([&] { members = node.members().size(); }).join(); };
+    CHECK(Child([] {}).succeeds());
+    in_program_before_fork = nullptr;
+    CHECK(members == 1);
 }
 
 TEST_CASE("a Condition works in a child, although a thread of the parent waits for it") {

@@ -33,6 +33,10 @@ public:
     static constexpr io::execution::blocking_t query(io::execution::blocking_t) noexcept {
         return io::execution::blocking.never;
     }
+    io::execution::outstanding_work_t query(io::execution::outstanding_work_t) const noexcept {
+        if (work_ != nullptr) return io::execution::outstanding_work.tracked;
+        return io::execution::outstanding_work.untracked;
+    }
     StandInExecutor require(io::execution::outstanding_work_t::tracked_t) const {
         return StandInExecutor(scheduler_, work_ != nullptr ? work_ : scheduler_->track_work());
     }

@@ -80,6 +80,15 @@ TEST_CASE("a node's own thread stays until the program's operations on it have e
     CHECK(has_completed);
 }
 
+TEST_CASE("an executor that no longer tracks work does not keep the node's own thread", "[net]") {
+    OwnThread own;
+    const auto work = asio::execution::outstanding_work;
+    const asio::any_io_executor untracked =
+        asio::prefer(asio::prefer(own.executor.value(), work.tracked), work.untracked);
+    own.node.shutdown();
+    CHECK(untracked == own.executor.value());
+}
+
 TEST_CASE("a second node can run on the thread of the first", "[net]") {
     const OwnThread own;
     LoopbackNode peer("peer");
