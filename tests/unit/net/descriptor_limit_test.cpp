@@ -70,6 +70,9 @@ TEST_CASE("without a free descriptor, a connection is closed at once, and later 
     const auto listener =
         std::make_shared<Listener>(strand_of(context), std::move(sockets->listening), accepted, Logger());
     listener->start();
+    // UBSan needs a pipe when it first checks a type, so another listener shows it those of
+    // closing.
+    Listener(strand_of(context), bind_to_loopback(strand_of(context)).listening, accepted, Logger()).close();
     asio::io_context peers;
     asio::ip::tcp::socket refused(peers, address.protocol()), welcome(peers, address.protocol());
     {
