@@ -102,6 +102,7 @@ Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Ma
         (config.transport != nullptr || swim.disable_tcp_pings || swim.unreachable_first))
         config.log.warn(
             "detect_closed_ports has no effect with a transport, disable_tcp_pings or unreachable_first");
+    wait_for_parent_to_free(strand, config.bind);
     if (config.transport != nullptr) {
         auto carrier = std::make_unique<TransportCarrier>(
             std::move(config.transport), config.endpoint.streams, config.transport_packet_bytes, mailbox,

@@ -1,6 +1,10 @@
 #include "net/bound_sockets.hpp"
 
+#include <chrono>
+#include <thread>
+
 #include "base/assert.hpp"
+#include "base/fork.hpp"
 #include "net/raw_address.hpp"
 
 namespace memberlist::net {
@@ -8,6 +12,9 @@ namespace memberlist::net {
 namespace {
 
 constexpr int free_port_tries = 10;
+// A process that ends frees its memory first, and its sockets after that.
+constexpr std::chrono::seconds parent_exit_max{2};
+constexpr std::chrono::milliseconds parent_exit_pause{5};
 
 Error bind_error(const char* protocol, const SocketAddress& address, const std::error_code& reason) {
     return Error{Errc::bind_failed, std::string("cannot bind ") + protocol + " address " +
@@ -42,7 +49,21 @@ Result<BoundSockets> bind_once(const Strand& strand, const SocketAddress& wanted
     return BoundSockets{std::move(listening), std::move(udp), bound};
 }
 
+// The first call marks this process as one that has had a node.
+bool has_parent_with_node() {
+    const NoForks no_forks;
+    static const ForkDetector first_node;
+    return first_node.has_forked();
+}
+
 }  // namespace
+
+void wait_for_parent_to_free(const Strand& strand, const SocketAddress& wanted) {
+    if (!has_parent_with_node() || wanted.port == 0) return;
+    const auto end = std::chrono::steady_clock::now() + parent_exit_max;
+    while (!bind_once(strand, wanted) && std::chrono::steady_clock::now() < end)
+        std::this_thread::sleep_for(parent_exit_pause);
+}
 
 Result<BoundSockets> bind_sockets(const Strand& strand, const SocketAddress& wanted) {
     auto sockets = bind_once(strand, wanted);

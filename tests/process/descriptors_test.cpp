@@ -19,6 +19,7 @@ std::atomic<int> sockets_accepted = 0;
 std::atomic<int> inheritable_sockets = 0;
 std::atomic<int> blocking_accepts = 0;
 std::atomic<int> connections_to_abort = 0;
+std::atomic<const memberlist::test::Signal*> on_refused_bind = nullptr;
 
 }  // namespace
 
@@ -27,6 +28,13 @@ extern "C" int socket(int family, int type, int protocol) noexcept {
     ++sockets_opened;
     if ((type & SOCK_CLOEXEC) == 0) ++inheritable_sockets;
     return static_cast<int>(::syscall(SYS_socket, family, type, protocol));
+}
+
+extern "C" int bind(int socket, const sockaddr* address, socklen_t size) noexcept {
+    const auto result = static_cast<int>(::syscall(SYS_bind, socket, address, size));
+    if (result == 0) return 0;
+    if (const auto* const signal = on_refused_bind.exchange(nullptr)) signal->give();
+    return result;
 }
 
 extern "C" int accept4(int listening, sockaddr* peer, socklen_t* size, int flags) {
@@ -90,6 +98,21 @@ TEST_CASE("a connection that is aborted while it waits neither blocks a node nor
     CHECK(b->join(a.address()));
     CHECK(blocking_accepts == 0);
     CHECK(complaints == 0);
+}
+
+TEST_CASE("a child takes over the port of a parent that is still ending, as after daemon()") {
+    const auto config_of = GENERATE(&over_sockets, &over_transport);
+    Memberlist node = Memberlist::create(config_of("a")).value();
+    Config successor = config_of("successor");
+    successor.bind_port = node.bound_address().port;
+    const Signal was_refused;
+    const Child child([&] {
+        on_refused_bind = &was_refused;
+        CHILD_CHECK(Memberlist::create(successor));
+    });
+    was_refused.await();
+    node.shutdown();
+    CHECK(child.succeeds());
 }
 
 TEST_CASE("create() reports a lack of descriptors as an error, whichever one is missing") {

@@ -163,6 +163,16 @@ TEST_CASE("a child does not keep the parent's port, and its own node works") {
     CHECK(child.succeeds());
 }
 
+TEST_CASE("a child gives up on a port that its parent keeps") {
+    const Memberlist node = Memberlist::create(quick_config("a")).value();
+    Config rival = quick_config("rival");
+    rival.bind_port = node.bound_address().port;
+    CHECK(Child([&] {
+              const auto own = Memberlist::create(rival);
+              CHILD_CHECK(!own && own.error().code == Errc::bind_failed);
+          }).succeeds());
+}
+
 TEST_CASE("a child keeps a descriptor whose number was once that of a node's socket") {
     Memberlist::create(quick_config("a")).value().shutdown();
     const std::array<Signal, 8> pipes;
@@ -195,6 +205,20 @@ TEST_CASE("a fork waits for the holder of a Mutex") {
                     const std::lock_guard lock(mutex);
                 }).succeeds());
     }
+}
+
+TEST_CASE("a fork does not wait forever for the holder of a Mutex") {
+    Mutex mutex;
+    std::promise<void> holds;
+    std::promise<void> has_forked;
+    const std::jthread holder([&] {
+        const std::lock_guard lock(mutex);
+        holds.set_value();
+        has_forked.get_future().wait();
+    });
+    holds.get_future().wait();
+    CHECK(Child([] {}).succeeds());
+    has_forked.set_value();
 }
 
 TEST_CASE("the program's handler in the child already finds the node left behind") {
