@@ -40,20 +40,14 @@ bool Deliveries::has_room(const Delivery& delivery) const {
                            Quota::has_room(bytes_max_, total_.bytes + bytes, lane.bytes + bytes));
 }
 
-bool Deliveries::is_overloaded(const Delivery& request, std::optional<Duration> time_left) const {
-    using std::chrono::milliseconds;
+bool Deliveries::is_overloaded(const Delivery& request, Duration time_left) const {
     const auto lane = lanes_.find(lane_for(request));
     if (lane == lanes_.end() || is_prompt(request)) return false;
     const std::list<Delivery>& waiting = lane->second.waiting;
     const std::size_t ahead = std::min(size() - prompt_.waiting.size(), waiting.size() * lanes_.size());
     const Duration wait = pace_.per_handler() * static_cast<Duration::rep>(ahead);
     // The other half is for the handler and the way back.
-    if (time_left) return wait > *time_left / 2;
-    // Go and older releases do not say how long they wait, so we assume a second. But we take their
-    // bursts and their pools of workers, which are larger where a connection holds them back.
-    const std::size_t workers_max = request.record ? 64 : 8;
-    const bool is_standing = request.arrived - waiting.front().arrived > milliseconds(250);
-    return is_standing && ahead > workers_max && wait > milliseconds(500);
+    return wait > time_left / 2;
 }
 
 // Serving each request at its last moment would make every answer late. On a connection, an answer
@@ -93,6 +87,25 @@ std::optional<Delivery> Deliveries::take(TimePoint now) {
     auto lane = lanes_.upper_bound(last_served_);
     if (lane == lanes_.end()) lane = lanes_.begin();
     last_served_ = lane->first;
+    return take_from(lane);
+}
+
+// An answer is in the prompt lane only if it came before all of its sender's waiting messages.
+std::optional<Delivery> Deliveries::take_of(const std::string& sender) {
+    std::list<Delivery>& prompt = prompt_.waiting;
+    const auto answer = std::ranges::find_if(prompt, [&](const Delivery& any) {
+        return any.traffic == Traffic::application && any.message.sender.name == sender;
+    });
+    if (answer != prompt.end()) {
+        prompt.splice(prompt.begin(), prompt, answer);
+        return pop(prompt_);
+    }
+    const auto lane = lanes_.lower_bound({sender, Track::main});
+    if (lane == lanes_.end() || lane->first.first != sender) return std::nullopt;
+    return take_from(lane);
+}
+
+Delivery Deliveries::take_from(Lanes::iterator lane) {
     Delivery delivery = pop(lane->second);
     if (lane->second.waiting.empty()) lanes_.erase(lane);
     if (lanes_.empty()) pace_ = {};

@@ -53,7 +53,7 @@ public:
     // As with a Quota, a sender that fills the queue does not block the others.
     bool has_room(const Delivery& delivery) const;
     // Whether the request would begin too late to be worth queuing.
-    bool is_overloaded(const Delivery& request, std::optional<Duration> time_left) const;
+    bool is_overloaded(const Delivery& request, Duration time_left) const;
     // Whether a request that was taken should make way for those behind it.
     bool is_too_late(Duration time_left, Duration timeout) const;
     // What was taken goes to a handler, and is not merely refused.
@@ -62,6 +62,8 @@ public:
     }
     void add(Delivery delivery);
     std::optional<Delivery> take(TimePoint now);
+    // Out of turn, and only what is for the application.
+    std::optional<Delivery> take_of(const std::string& sender);
 
     bool holds(RecordId record) const { return records_.contains(record); }
     bool has_any_of(const std::string& sender) const { return lanes_.contains({sender, Track::main}); }
@@ -98,6 +100,7 @@ private:
 
     LaneId lane_for(const Delivery& delivery) const;
     bool is_prompt(const Delivery& delivery) const;
+    Delivery take_from(Lanes::iterator lane);
     Delivery pop(Lane& lane);
 
     const std::size_t bytes_max_;

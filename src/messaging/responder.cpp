@@ -1,5 +1,6 @@
 #include "messaging/responder.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <new>
 
@@ -12,8 +13,11 @@ bool may_tell(Verdict verdict, RequestId id) {
     return understands_verdicts(id.call) || verdict == Verdict::no_handler || verdict == Verdict::failed;
 }
 
-// For a caller that has not told us its own: the longest that one stream may take.
-Duration assumed_timeout(const Context& context) { return 3 * context.tcp_timeout; }
+// For a caller that has not told us its own. A shorter one would refuse patient callers whom we
+// could serve. It is at least the longest that one stream may take.
+Duration assumed_timeout(const Context& context) {
+    return std::max<Duration>(std::chrono::seconds(30), 3 * context.tcp_timeout);
+}
 
 }  // namespace
 
@@ -26,7 +30,8 @@ Verdict Responder::judge(const Delivery& request, const Arrival& arrival) const 
     // The handler of an earlier message may yet register one.
     const bool is_behind = request.traffic == Traffic::application && deliveries_.has_any_of(sender);
     if (!is_behind && !context_.host.handles_requests(request.message.topic)) return Verdict::no_handler;
-    if (!deliveries_.has_room(request) || deliveries_.is_overloaded(request, arrival.time_left))
+    const Duration time_left = arrival.time_left.value_or(assumed_timeout(context_));
+    if (!deliveries_.has_room(request) || deliveries_.is_overloaded(request, time_left))
         return Verdict::overloaded;
     return Verdict::accepted;
 }
@@ -34,6 +39,7 @@ Verdict Responder::judge(const Delivery& request, const Arrival& arrival) const 
 Verdict Responder::on_request(TimePoint now, Delivery request, const Arrival& arrival) {
     const RequestId id = id_of(request);
     const TopicMessage& message = request.message;
+    has_callers_ |= request.traffic == Traffic::application && message.sender.name != context_.name;
     if (is_known(now, id, message.sender, arrival)) return Verdict::accepted;
     const Verdict verdict = judge(request, arrival);
     if (verdict == Verdict::forgotten) return verdict;

@@ -38,6 +38,8 @@ public:
     std::size_t open_count() const { return open_.size(); }
     // Whether a caller that is still a member waits for an answer.
     bool owes_answers() const;
+    // Whether another member's application has ever sent us a request.
+    bool has_callers() const { return has_callers_; }
 
     void on_deadline(TimePoint now);
     TimePoint next_deadline() const {
@@ -77,6 +79,7 @@ private:
     AnswerMemory memory_{context_.limits.held_bytes / 8};  // as NodeLimits::held_bytes states
     RateLimit refusals_{refusals_per_second};
     bool is_draining_ = false;
+    bool has_callers_ = false;
 };
 
 }  // namespace memberlist::messaging
