@@ -47,6 +47,7 @@ nav:
   - Events: docs/events.md
   - Threads: docs/threads.md
   - Your process: docs/process.md
+  - Readiness: docs/readiness.md
   - Errors: docs/errors.md
   - Installing: docs/install.md
   - Compatibility and upgrades: docs/compatibility.md

@@ -69,7 +69,6 @@ Endpoint::Endpoint(EndpointConfig config, Rng rng, Entropy& entropy, core::Quest
 void Endpoint::start(TimePoint now, Actions& out) {
     swim_.start(now, effects_);
     seed_joining_.start(now);
-    readiness_.start(now);
     complete_step(now, out);
 }
 
@@ -310,6 +309,7 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     readiness_.update(now, out);  // before a join reports its success
     joins_.finish_complete(out);
     readiness_.update(now, out);  // the end of a join can make it the founder
+    if (const auto request = readiness_.take_request_for_members(now)) begin_push_pull(now, *request, out);
     swim_.pace_gossip(now);
     if (limits_.empty()) return;
     for (const Action& action : out.list()) {

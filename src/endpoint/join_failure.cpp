@@ -1,6 +1,7 @@
 #include "endpoint/join_failure.hpp"
 
 #include <algorithm>
+#include <array>
 #include <span>
 
 #include "wire/message.hpp"
@@ -26,6 +27,19 @@ bool is_message_type(std::uint8_t byte) {
 bool is_about_encryption(const Error& error) { return error.detail.find("crypt") != std::string::npos; }
 
 }  // namespace
+
+bool is_refusal(const Error& error) {
+    constexpr std::array refusals{Errc::join_refused,          Errc::remote_error,
+                                  Errc::decrypt_failed,        Errc::not_encrypted,
+                                  Errc::not_decryptable,       Errc::unsupported_encryption,
+                                  Errc::incompatible_protocol, Errc::refused_by_policy};
+    return std::ranges::any_of(refusals, [&](Errc code) { return error.code == code; });
+}
+
+bool is_hang_up(const Error& error) {
+    return error.code == Errc::stream_closed || error.code == std::errc::connection_reset ||
+           error.code == std::errc::broken_pipe;
+}
 
 Error explain_dial_failure(const Error& error, const SocketAddress& address) {
     if (error.code == Errc::limit_exceeded) return error;  // our own limit; nothing was dialed

@@ -10,6 +10,11 @@
 
 namespace memberlist::endpoint {
 
+// Whether a memberlist node has answered, but we have not joined it.
+bool is_refusal(const Error& error);
+// Whether the peer has ended the stream, as a node with another label does.
+bool is_hang_up(const Error& error);
+
 // Both explain in `error` what failed and, if the cause can be guessed, what to check.
 //
 // The dial to `address` failed.

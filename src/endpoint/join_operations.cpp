@@ -87,12 +87,22 @@ void JoinOperations::note_failures(JoinId id, const Join& join) {
 
 // Seeds that are down can take up the time of several joins.
 bool JoinOperations::makes_us_founder(const Join& join) const {
-    const auto is_ours = [](const auto& target) {
-        return target.second.error && target.second.error->code == Errc::own_address;
-    };
-    return std::ranges::any_of(join.targets, is_ours) &&
+    return std::ranges::any_of(join.targets, [](const auto& target) { return target.second.is_ours(); }) &&
            std::ranges::all_of(join.targets,
                                [&](const auto& target) { return failed_in_.contains(target.first); });
+}
+
+SeedRejections JoinOperations::rejections_of(const Join& join) {
+    SeedRejections rejections;
+    for (const auto& [address, target] : join.targets) {
+        if (!target.error) continue;
+        if (is_refusal(*target.error)) ++rejections.refusals;
+        rejections.has_hang_up |= target.progress == JoinProgress::connected && is_hang_up(*target.error);
+    }
+    const std::vector<SocketAddress>& first = join.seeds.front().addresses;
+    const auto is_ours = [&](const SocketAddress& address) { return join.targets.at(address).is_ours(); };
+    rejections.are_we_first_seed = !first.empty() && std::ranges::all_of(first, is_ours);
+    return rejections;
 }
 
 void JoinOperations::on_unresolved(JoinId id, std::size_t seed, Error error) {
@@ -335,6 +345,7 @@ void JoinOperations::report(JoinId id, Join& join, std::optional<Error> error, A
     JoinSummary summary = summary_of(join);
     // If our seeds lead only to us, there is nobody who could accept us.
     const bool is_first_node = join.plan.kind == JoinKind::alone && leads_only_to_us(summary);
+    if (join.plan.kind == JoinKind::alone) rejections_ = rejections_of(join);
     if (summary.joined > 0) failed_in_.clear();
     if (summary.joined == 0 && join.plan.kind == JoinKind::alone) note_failures(id, join);
     if (summary.joined > 0) reception_ = Reception::accepted;
@@ -395,6 +406,35 @@ Reception JoinOperations::reception() const {
         }
     }
     return is_doubted && reception_ != Reception::accepted ? Reception::doubted : reception_;
+}
+
+bool JoinOperations::has_dialed() const {
+    const auto is_dialed = [](const auto& target) { return target.second.progress != JoinProgress::waiting; };
+    return reception_ != Reception::untried || std::ranges::any_of(joins_, [&](const auto& entry) {
+               return std::ranges::any_of(entry.second.targets, is_dialed);
+           });
+}
+
+SeedRejections JoinOperations::rejections() const {
+    SeedRejections known = rejections_;
+    for (const auto& [id, join] : joins_) {
+        if (join.plan.kind == JoinKind::alone)
+            known.refusals = std::max(known.refusals, rejections_of(join).refusals);
+    }
+    return known;
+}
+
+OpenSeed JoinOperations::open_seed(const core::MemberTable& members) const {
+    OpenSeed open = OpenSeed::none;
+    for (const auto& [id, join] : joins_) {
+        if (join.plan.kind == JoinKind::requested || join.is_complete()) continue;
+        open = OpenSeed::any;
+        for (const auto& [address, target] : join.targets) {
+            const bool is_connected = target.is_open() && target.progress >= JoinProgress::connected;
+            if (is_connected && members.find_live(address) == nullptr) return OpenSeed::connected_stranger;
+        }
+    }
+    return open;
 }
 
 JoinOperations::Join* JoinOperations::find(JoinId id) {

@@ -23,6 +23,7 @@
 #include "endpoint/endpoint_config.hpp"
 #include "endpoint/join_attempt.hpp"
 #include "endpoint/join_failure.hpp"
+#include "endpoint/ready_rule.hpp"
 
 namespace memberlist::endpoint {
 
@@ -37,15 +38,6 @@ enum class JoinKind : std::uint8_t {
     /// one after the other, until one leads to a node that lists us. Ends with the event SeedsTried
     /// if that node did not list us before (Config::seed_rejoin_interval).
     seed_rejoin,
-};
-
-// What the joins so far say about our place in a cluster.
-enum class Reception : std::uint8_t {
-    untried,     ///< The first attempt with all seeds is not over.
-    unanswered,  ///< It is over, and has reached nobody.
-    founder,     ///< The same, but we are one of the seeds, and have dialed all others.
-    doubted,     ///< A node has refused us, or has answered and may yet do so.
-    accepted,    ///< A node has listed us, now or earlier.
 };
 
 struct JoinPlan {
@@ -115,6 +107,12 @@ public:
     // requested does not count if we had company before it.
     bool is_refused() const { return is_refused_; }
     Reception reception() const;
+    // Whether any join has dialed a seed, or has ended without one to dial.
+    bool has_dialed() const;
+    // Of the last `alone` join. The refusals of the current one count as soon as they are more.
+    SeedRejections rejections() const;
+    // Of the joins in the background.
+    OpenSeed open_seed(const core::MemberTable& members) const;
     // Whether the last join was a seed_rejoin that reached a node that listed us anyway, or
     // a stranger.
     bool was_rejoin_futile() const { return was_rejoin_futile_; }
@@ -131,6 +129,7 @@ private:
         std::uint8_t returns = 0;    // how often it has led back to us
         std::optional<Error> error;
         bool is_open() const { return !is_joined && !error; }
+        bool is_ours() const { return error && error->code == Errc::own_address; }
         void note(JoinProgress now) { progress = std::max(progress, now); }
     };
     struct SeedState {
@@ -159,6 +158,7 @@ private:
     void note_failures(JoinId id, const Join& join);
     bool may_lead_elsewhere(Join& join, const SocketAddress& address) const;
     bool makes_us_founder(const Join& join) const;
+    static SeedRejections rejections_of(const Join& join);
     void enqueue(Join& join, JoinAttempt attempt) const;
     SeedState* settle(JoinId id, std::size_t seed);
     static void fail_open(Join& join, const Error& error);
@@ -176,6 +176,7 @@ private:
     std::map<SocketAddress, JoinId> failed_in_;  // the last `alone` join that dialed it in vain
     std::uint64_t last_id_ = 0;
     Reception reception_ = Reception::untried;  // of the joins that are over; never `doubted`
+    SeedRejections rejections_;                 // of the last `alone` join
     bool is_refused_ = false;
     bool was_rejoin_futile_ = false;
 };

@@ -1,44 +1,95 @@
 #include "endpoint/readiness.hpp"
 
+#include "base/backoff.hpp"
+
 namespace memberlist::endpoint {
 
+namespace {
+
+// During a rollout, seeds hang up or refuse us for a moment without being at fault.
+constexpr int probe_timeouts_until_warning = 20;
+
+// Empty where the failure of the join says it all.
+std::string_view cause_and_remedy(ReadyVerdict verdict) {
+    switch (verdict) {
+        case ReadyVerdict::outvoted:
+            return "at least as many seeds refuse it as it lists members; give it the same key and label as "
+                   "its seeds, and a name of its own";
+        case ReadyVerdict::needs_member_list:
+            return "it has heard of members only by gossip, and none has listed it; check that it can reach "
+                   "them and its seeds over TCP";
+        case ReadyVerdict::may_not_found:
+            return "a seed hangs up without an answer, so it founds no cluster; give it the same label as "
+                   "its seeds, or start the first seed of the list";
+        case ReadyVerdict::ready:
+        case ReadyVerdict::not_joined:
+        case ReadyVerdict::awaits_seeds: break;
+    }
+    return {};
+}
+
+}  // namespace
+
 Readiness::Readiness(const EndpointConfig& config, const core::NodeContext& node, const JoinOperations& joins)
-    : node_(node), joins_(joins), is_ready_(config.seeds.empty()) {
+    : node_(node),
+      joins_(joins),
+      verdict_(config.seeds.empty() ? ReadyVerdict::ready : ReadyVerdict::not_joined) {
     if (config.first_wait_until_ready) await(*config.first_wait_until_ready);
 }
 
-void Readiness::start(TimePoint now) {
-    if (!is_ready_) hears_all_seeds_until_ = now + node_.config.probe_timeout;
-}
-
-bool Readiness::has_joined() const {
-    switch (joins_.reception()) {
-        case Reception::accepted:
-        case Reception::founder: return true;
-        // A seed tells us its members before it decides about us.
-        case Reception::doubted: return false;
-        // Others can join us, too. But gossip for our last run names single members, so only a
-        // push/pull counts while a seed may still bring the whole list.
-        case Reception::untried: return node_.has_company() && node_.counters.states_merged > 0;
-        case Reception::unanswered: return node_.has_company();
-    }
-    return false;
-}
-
 void Readiness::update(TimePoint now, Actions& out) {
-    if (!is_ready_) {
-        if (hears_all_seeds_until_ && now >= *hears_all_seeds_until_) hears_all_seeds_until_.reset();
-        if (!has_joined() || (hears_all_seeds_until_ && !joins_.in_background().empty())) return;
-        hears_all_seeds_until_.reset();
-        is_ready_ = true;
+    if (verdict_ != ReadyVerdict::ready) decide(now);
+    if (verdict_ == ReadyVerdict::ready) end_all(Errc::ok, out);
+}
+
+void Readiness::decide(TimePoint now) {
+    if (!first_dial_ && joins_.has_dialed()) first_dial_ = now;
+    const ReadyFacts facts{
+        .reception = joins_.reception(),
+        .members = node_.members.live_count() + (node_.self_member().is_gone() ? 1 : 0),
+        .has_member_list = node_.has_member_list,
+        .rejections = joins_.rejections(),
+        .open_seed = joins_.open_seed(node_.members),
+        .since_first_dial = first_dial_ ? std::optional(now - *first_dial_) : std::nullopt};
+    verdict_ = decide_ready(facts, node_.config.probe_timeout);
+    awaits_seeds_until_.reset();
+    if (!first_dial_) return;
+    if (verdict_ == ReadyVerdict::awaits_seeds)
+        awaits_seeds_until_ = *first_dial_ + wait_for(facts.open_seed, node_.config.probe_timeout);
+    warn_if_stuck(now - *first_dial_);
+}
+
+void Readiness::warn_if_stuck(Duration since_first_dial) {
+    const std::string_view cause = cause_and_remedy(verdict_);
+    if (cause.empty() || verdict_ == last_warning_ || node_.is_leaving) return;
+    if (since_first_dial < probe_timeouts_until_warning * node_.config.probe_timeout) return;
+    last_warning_ = verdict_;
+    node_.log.warn("this node is not ready: {cause}", {{"cause", cause}});
+}
+
+// The members are asked in turn, because gossip may name one that has failed.
+std::optional<core::StartPushPull> Readiness::take_request_for_members(TimePoint now) {
+    if (verdict_ != ReadyVerdict::needs_member_list || node_.is_leaving || now < next_request_for_members_)
+        return std::nullopt;
+    const auto live = node_.members.live();
+    std::size_t turn = requests_for_members_++ % (live.size() - 1);
+    next_request_for_members_ =
+        now + Backoff{.first = node_.config.probe_timeout}.after(requests_for_members_);
+    for (const core::MemberId id : live) {
+        if (id == node_.self || turn-- > 0) continue;
+        return core::StartPushPull{node_.members[id].address(), std::string(node_.members[id].name())};
     }
-    end_all(Errc::ok, out);
+    return std::nullopt;
 }
 
 void Readiness::end(OpId operation, Errc reason, Actions& out) {
     if (!waiting_.contains(operation)) return;
     Error error = reason;
-    if (reason == Errc::timed_out) error.detail = "timed out: this node has not joined its seeds yet";
+    if (reason == Errc::timed_out) {
+        error.detail = "timed out: this node has not joined its seeds yet";
+        if (const std::string_view cause = cause_and_remedy(verdict_); !cause.empty())
+            error.detail.append(": ").append(cause);
+    }
     out.push(Finish{.operation = operation, .error = std::move(error)});
     waiting_.erase(operation);
 }

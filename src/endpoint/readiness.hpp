@@ -1,11 +1,12 @@
-// Readiness: whether the node is still joining, and the operations that wait for the end of that.
-// A node that has become ready stays so. Go has no counterpart. Not thread-safe.
+// Readiness: acts on decide_ready(), and holds the operations that wait until the node is ready. A
+// node that has become ready stays so. Go has no counterpart. Not thread-safe.
 #pragma once
 
 #include <set>
 
 #include "core/state/node_context.hpp"
 #include "endpoint/join_operations.hpp"
+#include "endpoint/ready_rule.hpp"
 
 namespace memberlist::endpoint {
 
@@ -14,25 +15,30 @@ public:
     // `node` and `joins` outlive this object.
     Readiness(const EndpointConfig& config, const core::NodeContext& node, const JoinOperations& joins);
 
-    void start(TimePoint now);
-    std::optional<TimePoint> next_deadline() const { return hears_all_seeds_until_; }
+    std::optional<TimePoint> next_deadline() const { return awaits_seeds_until_; }
     void await(OpId operation) { waiting_.insert(operation); }
     // Ends the waits if the node is ready. Call it after the events of a step, so that the member
     // list is complete for whoever has waited.
     void update(TimePoint now, Actions& out);
+    ReadyVerdict verdict() const { return verdict_; }
+    // The exchange with which to get a member list, if it is time for one.
+    std::optional<core::StartPushPull> take_request_for_members(TimePoint now);
     // Ignores an operation that is no wait.
     void end(OpId operation, Errc reason, Actions& out);
     void end_all(Errc reason, Actions& out);
 
 private:
-    bool has_joined() const;
+    void decide(TimePoint now);
+    void warn_if_stuck(Duration since_first_dial);
 
     const core::NodeContext& node_;
     const JoinOperations& joins_;
-    bool is_ready_;
-    // The first seed to answer may be another newcomer that knows nobody. So for a moment after the
-    // start, we wait for all of them. A seed that is down must not hold us up for longer.
-    std::optional<TimePoint> hears_all_seeds_until_;
+    ReadyVerdict verdict_;
+    ReadyVerdict last_warning_ = ReadyVerdict::ready;
+    std::uint32_t requests_for_members_ = 0;
+    TimePoint next_request_for_members_ = TimePoint::min();
+    std::optional<TimePoint> first_dial_;
+    std::optional<TimePoint> awaits_seeds_until_;
     std::set<OpId> waiting_;
 };
 

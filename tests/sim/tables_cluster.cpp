@@ -1,6 +1,7 @@
 // tables_cluster FIRST LAST: for each of these seeds, lets five nodes write to a table through
 // loss, pauses, restarts with the clock set back, leaves, and partitions longer than the retention.
-// Links may be slow, and some runs open the table late or never. These rules must hold:
+// Links may be slow, and some runs open the table late or never. Each seed also draws a Layout.
+// These rules must hold:
 //
 // - What a node shows of a member is what that member had at some moment, and never an earlier
 //   moment than before. So no erased key returns, and no value goes back.
@@ -17,6 +18,7 @@
 #include <iostream>
 #include <list>
 #include <map>
+#include <span>
 
 #include "api/running_node.hpp"
 #include "memberlist/testing.hpp"
@@ -31,8 +33,20 @@ using ByMember = std::map<std::string, Entries>;
 
 std::string name_of(std::size_t place) { return "n" + std::to_string(place); }
 
-Config config_of(std::size_t place) {
-    Config config = Config::lan();
+struct Layout {
+    explicit Layout(Rng& rng)
+        : is_fast(rng.below(3) == 0),
+          has_two_zones(rng.below(2) == 0),
+          has_moving_members(rng.below(2) == 0),
+          seeds(rng.below(2) == 0 ? 5 : 2 + rng.below(2)) {}
+
+    bool is_fast;
+    bool has_two_zones;       // 40 ms apart, there and back
+    bool has_moving_members;  // they may restart at new addresses
+    std::size_t seeds;        // the first members
+};
+
+Config config_of(std::size_t place, Config config = Config::lan()) {
     config.name = name_of(place);
     config.log = nullptr;
     config.compression = CompressionMethod::none;
@@ -94,7 +108,7 @@ public:
                                                  : rng_.below(rng_.below(4) == 0 ? Duration(2s) : 60ms));
         }
         network_.heal();
-        engine().world().network().profile() = {};
+        set_links({});
         for (std::size_t i = 0; i < places_.size(); ++i) recover(i);
         network_.run_for(45s);
         note_expiries();
@@ -122,6 +136,12 @@ private:
     }
     sim::HostId host_of(const Run& run) { return engine().world().find(run.node.bound_address()); }
 
+    void set_links(sim::LinkProfile profile) {
+        engine().world().network().profile() = profile;
+        profile.delay = 20ms;
+        engine().world().network().profile_between_zones() = profile;
+    }
+
     // Brings our own account of each writer up to the present.
     void note_expiries() {
         for (Run* const run : places_) {
@@ -135,28 +155,47 @@ private:
 
     void start(std::size_t place) {
         note_expiries();
-        Config config = config_of(place);
-        config.advertise = *SocketAddress::parse("10.1.0." + std::to_string(place + 1) + ":7946");
-        config.seeds = {"n0", "n1", "n2", "n3", "n4"};
+        Config config = config_of(place, layout_.is_fast ? Config::fast() : Config::lan());
+        if (layout_.has_moving_members) {
+            config.dead_node_reclaim_time = 1s;
+            moves_.at(place) += rng_.below(2);
+        }
+        config.advertise = *SocketAddress::parse("10.1." + std::to_string(moves_.at(place)) + "." +
+                                                 std::to_string(place + 1) + ":7946");
+        for (std::size_t seed = 0; seed < layout_.seeds; ++seed) config.seeds.push_back(name_of(seed));
         config.seed_rejoin_interval = 10s;
         config.on_event = [this, place](const Event& event) {
             if (const auto* left = std::get_if<NodeLeft>(&event)) forgive_failed(place, left->node.name);
         };
         runs_.push_back({network_.create(config).value()});
         places_.at(place) = &runs_.back();
+        if (runs_.size() == 1) set_links({});
+        if (layout_.has_two_zones) engine().world().network().put_in_zone(host_of(runs_.back()), place % 2);
         if (rng_.below(4) > 0) open(runs_.back());
         begin_sync(runs_.back(), true);
     }
 
-    // Packets pass both ways, and the two are in one cluster, or the reader is about to dial it.
+    bool are_linked(const Run& one, const Run& other) {
+        const sim::Network& links = engine().world().network();
+        return one.state == Run::up && other.state == Run::up && links.passes(host_of(one), host_of(other)) &&
+               links.passes(host_of(other), host_of(one));
+    }
+    static bool lists(const Run& one, const Run& other) {
+        const auto listed = one.node.find_node(other.name);
+        return listed && listed->address == other.node.bound_address();
+    }
+
+    // Packets pass both ways. The two are in one cluster, or the reader is about to dial the writer
+    // or a seed that lists it.
     bool is_reachable(const Run& writer, const OpenSync& sync) {
         const Run& reader = *sync.reader;
-        if (writer.state != Run::up || reader.state != Run::up) return false;
-        sim::Network& links = engine().world().network();
-        const auto lists = [](const Run& one, const Run& other) { return one.node.is_alive(other.name); };
-        return links.profile().loss_ppm == 0 && links.passes(host_of(writer), host_of(reader)) &&
-               links.passes(host_of(reader), host_of(writer)) &&
-               (sync.is_at_start || (lists(writer, reader) && lists(reader, writer)));
+        if (!are_linked(writer, reader)) return false;
+        if (!sync.is_at_start) return lists(writer, reader) && lists(reader, writer);
+        // A newcomer cannot tell a seed whose connection was reset from a proxy without a node.
+        if (engine().world().network().profile().loss_ppm > 0) return false;
+        return std::ranges::any_of(std::span(places_).first(layout_.seeds), [&](const Run* seed) {
+            return seed != nullptr && seed != &reader && are_linked(*seed, reader) && lists(*seed, writer);
+        });
     }
 
     // A reader hides the entries of a member that it takes for failed, even on a stale verdict.
@@ -283,17 +322,19 @@ private:
             case 5:
                 return engine().world().network().block_link(
                     host_of(run), host_of(*places_.at(rng_.below(places_.size()))), true);
-            case 6:
-                engine().world().network().profile().stream_bytes_per_second = 20'000 + rng_.below(200'000);
-                engine().world().network().profile().is_limited_at_receiver = true;
-                return;
+            case 6: {
+                sim::LinkProfile slow = engine().world().network().profile();
+                slow.stream_bytes_per_second = 20'000 + rng_.below(200'000);
+                slow.is_limited_at_receiver = true;
+                return set_links(slow);
+            }
             default:
-                engine().world().network().profile() = {.jitter = 5ms,
-                                                        .loss_ppm = ppm(500'000),
-                                                        .duplicate_ppm = ppm(200'000),
-                                                        .reorder_ppm = ppm(200'000),
-                                                        .reorder_by = 900ms,
-                                                        .reset_ppm = ppm(20'000)};
+                set_links({.jitter = 5ms,
+                           .loss_ppm = ppm(500'000),
+                           .duplicate_ppm = ppm(200'000),
+                           .reorder_ppm = ppm(200'000),
+                           .reorder_by = 900ms,
+                           .reset_ppm = ppm(20'000)});
         }
     }
 
@@ -329,6 +370,8 @@ private:
     }
 
     Rng rng_;
+    const Layout layout_{rng_};
+    std::array<std::uint64_t, 5> moves_{};
     testing::Network network_;
     std::map<std::string, std::vector<std::size_t>> histories_;  // by member, across its runs
     std::vector<std::string> broken_;

@@ -137,6 +137,7 @@ struct NodeContext {
     MemberId self{};                // valid after start(); our own record is never removed
     std::uint32_t incarnation = 0;  // ours, as last announced
     bool is_leaving = false;
+    bool has_member_list = false;  // see TableMerge::is_from_our_cluster()
     OwnName own_name;
     Awareness awareness;
     RecentAnswers answers;

@@ -75,6 +75,7 @@ Result<bool> TableMerger::advance(TimePoint now, const SocketAddress& peer, cons
     if (!remote.user_state.empty() && context_.questions.delegate != nullptr)
         context_.questions.delegate->merge_remote_state(remote.user_state, merge.join_);
     context_.counters.count<&Stats::states_merged>();
+    context_.has_member_list |= merge.is_from_our_cluster();
     return true;
 }
 

@@ -31,6 +31,13 @@ public:
     const std::optional<OwnRecord>& own_record() const { return own_record_; }
     // Whether the peer's table holds anybody but us. Complete when the merge is.
     bool lists_others() const { return lists_others_; }
+    // Whether the peer lists us as a member, or has joined us. Then its table is all that there is
+    // to know of a cluster that we belong to. Complete when the merge is.
+    bool is_from_our_cluster() const {
+        const bool has_joined_us = join_ && role_ == StreamRole::accepted;
+        if (!lists_others_ || (own_record_ && !own_record_->is_here)) return false;
+        return has_joined_us || (own_record_ && own_record_->is_live());
+    }
     // Whether any entry changed a member or made us refute. Complete when the merge is.
     bool had_news() const { return had_news_; }
     // In a join, the member at the other end of the stream. If it dialed us, this is a guess: the

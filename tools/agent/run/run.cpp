@@ -184,6 +184,9 @@ ExitCode run_agent(Options options) {
         options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);
     auto controlled = node->start();
     if (!controlled) return refuse(controlled.error(), options);
+    process.readiness.require([list = controlled->list] {
+        return std::string(list.is_ready() ? "" : "the node has not joined its seeds yet; its log says why");
+    });
     const auto control = open_control(options, *controlled);
     const auto http = control ? open_http(options, *controlled) : control.error();
     if (!http) {

@@ -1,0 +1,78 @@
+// The cases of decide_ready().
+#include "endpoint/ready_rule.hpp"
+
+#include "support/catch.hpp"
+
+namespace memberlist::endpoint::ready_rule_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Case {
+    const char* name;
+    ReadyFacts facts;
+    ReadyVerdict verdict;
+};
+
+TEST_CASE("a node is ready once it has a member list, or may found the cluster", "[ready]") {
+    using enum Reception;
+    using enum ReadyVerdict;
+    constexpr Duration probe_timeout = 1s;
+    const Case cases[] = {
+        {"nothing has happened yet", {}, not_joined},
+        {"the seeds are down", {.reception = unanswered}, not_joined},
+        {"a join has succeeded", {.reception = accepted, .members = 2}, ready},
+        {"the seed that it joined has left since", {.reception = accepted}, ready},
+        {"a seed has tried the others in vain", {.reception = founder}, ready},
+        {"a member has joined it", {.reception = unanswered, .members = 2, .has_member_list = true}, ready},
+        {"the member that joined it has left",
+         {.reception = unanswered, .has_member_list = true},
+         not_joined},
+        {"a seed may yet refuse it",
+         {.reception = doubted, .members = 5, .has_member_list = true},
+         not_joined},
+
+        {"gossip has named a member", {.reception = unanswered, .members = 2}, needs_member_list},
+        {"gossip has named a member to a seed", {.reception = founder, .members = 2}, needs_member_list},
+
+        {"another seed may still answer",
+         {.reception = accepted, .members = 2, .open_seed = OpenSeed::any, .since_first_dial = 999ms},
+         awaits_seeds},
+        {"another seed seems to be down",
+         {.reception = accepted, .members = 2, .open_seed = OpenSeed::any, .since_first_dial = 1s},
+         ready},
+        {"an unlisted seed has accepted the connection",
+         {.reception = accepted, .open_seed = OpenSeed::connected_stranger, .since_first_dial = 3'999ms},
+         awaits_seeds},
+        {"that seed is too slow",
+         {.reception = accepted, .open_seed = OpenSeed::connected_stranger, .since_first_dial = 4s},
+         ready},
+        {"a member has joined it while its seeds are looked up",
+         {.members = 2, .has_member_list = true, .open_seed = OpenSeed::any},
+         awaits_seeds},
+
+        {"a seed has the wrong key", {.reception = founder, .rejections = {.refusals = 1}}, outvoted},
+        {"the first seed has the wrong key",
+         {.reception = founder, .rejections = {.refusals = 1, .are_we_first_seed = true}},
+         outvoted},
+        {"two of four seeds have it",
+         {.reception = accepted, .members = 2, .rejections = {.refusals = 2}},
+         outvoted},
+        {"another seed has it", {.reception = accepted, .members = 2, .rejections = {.refusals = 1}}, ready},
+
+        {"a seed hangs up", {.reception = founder, .rejections = {.has_hang_up = true}}, may_not_found},
+        {"a seed hangs up on the first one",
+         {.reception = founder, .rejections = {.has_hang_up = true, .are_we_first_seed = true}},
+         ready},
+        {"one seed hangs up, and another accepts it",
+         {.reception = accepted, .members = 2, .rejections = {.has_hang_up = true}},
+         ready},
+    };
+    for (const Case& row : cases) {
+        INFO(row.name);
+        CHECK(decide_ready(row.facts, probe_timeout) == row.verdict);
+    }
+}
+
+}  // namespace
+}  // namespace memberlist::endpoint::ready_rule_test
