@@ -131,11 +131,11 @@ public:
     // Waits, for at most `timeout` (zero: no limit), until the node is ready. Before that, it is
     // joining: it may list only itself, and would then own every key (Members::owners()).
     // - A node without Config::seeds is ready at once.
-    // - A node with seeds is ready once it shares a cluster with any other member, no matter who
-    //   has joined whom. A cluster that refuses the node does not count. During its first
-    //   Config::probe_timeout, the node also waits for the answers of its other seeds.
+    // - A node with seeds is ready once it has a member's list: it has joined a member, has been
+    //   joined by one, or is in the list of one. For a moment, it also waits for its other seeds.
     // - A node that is among its own seeds founds the cluster, and is ready, once it has tried all
     //   the others in vain.
+    // - Seeds that refuse the node or hang up may keep it waiting; see docs/readiness.md.
     //
     // It then stays ready, even if it loses all other members or leaves. Errors:
     // - `timed_out`: the node keeps trying. SeedsTried and the log say what is wrong with the
@@ -177,6 +177,10 @@ public:
     // confirms it, gossip is enough. Returns early once no other member is live. If another node
     // has taken this node's name, this node leaves without announcing it: the announcement carries
     // only the name, so the members would believe that the other node left.
+    //
+    // A node that has served requests finally waits half a second, or Config::probe_timeout if that
+    // is shorter, within `timeout`. It refuses the requests that were under way, so that their
+    // callers can ask another member.
     //
     // A node that has left sends no messages on topics, so send the last ones before you call
     // leave(). The node keeps running and answering the others: call shutdown() to stop it, or
@@ -284,7 +288,8 @@ public:
     // - `limit_exceeded`: too many requests are open (Config::limits.open_calls), or the member
     //   is overloaded. The request was not handled.
     // - `unhandled_topic`: the member has no handler for requests on this topic.
-    // - `unknown_node`: the member is leaving, and has not handled the request. Ask another.
+    // - `unknown_node`: the member is leaving or gone, and has not handled the request. Ask
+    //   another.
     // - `remote_error`: the handler called TopicRequest::fail(), threw, or its reply was refused.
     // - `no_response`: the member has failed, left or restarted, or has dropped the request.
     // - `timed_out`, or an error of the stream.

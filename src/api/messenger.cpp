@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "api/endpoint_wire.hpp"
 #include "api/open_request.hpp"
@@ -218,6 +219,19 @@ void Messenger::take_turn() try {
     wake();
 } catch (const std::bad_alloc&) {
     has_turn_ = false;
+}
+
+// Programs discard what they keep for a member when it leaves. But the node answers no pings
+// meanwhile, so all leaves within one probe_timeout share a fifth of that time.
+void Messenger::deliver_last_of(const std::string& member) try {
+    TimePoint now = engine().now();
+    if (now >= time_for_leavers_.renewed)
+        time_for_leavers_ = {context_.probe_timeout / 5, now + context_.probe_timeout};
+    while (time_for_leavers_.left > Duration::zero() && core_.receiver().deliver_next_of(now, member)) {
+        const TimePoint began = std::exchange(now, engine().now());
+        time_for_leavers_.left -= now - began;
+    }
+} catch (const std::bad_alloc&) {  // the rest follows the event
 }
 
 // The timer is never postponed: under load, that would cost more than an early turn now and then.

@@ -68,6 +68,8 @@ public:
     // --- for the engine's thread ---
     // Call it after each input to core(), so that the next turn is taken in time.
     void wake();
+    // Calls the handlers for what has come from a member whose leave is about to be reported.
+    void deliver_last_of(const std::string& member);
     void on_kept(endpoint::KeptReport& report);
     // An operation has ended that is not the application's.
     void on_finish(const endpoint::Finish& finish);
@@ -124,6 +126,10 @@ private:
     bool is_behind_ = false;  // the handlers have used up the last one
     OpId timer_{};
     TimePoint timer_due_ = TimePoint::max();
+    struct {
+        Duration left{};
+        TimePoint renewed = TimePoint::min();
+    } time_for_leavers_;
 };
 
 }  // namespace memberlist::api

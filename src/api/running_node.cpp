@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "api/engine_config.hpp"
-#include "base/deadline.hpp"
 #include "base/table_rows.hpp"
 #include "memberlist/memberlist.hpp"
 #include "os/process.hpp"
@@ -149,7 +148,7 @@ void RunningNode::cancel(OpId id) {
         if (refused || !operations_.contains(id)) return;
         if (messenger_.core().cancel(id)) return messenger_.wake();
         if (tables_.cancel_sync(id)) return complete({.operation = id, .error = Errc::operation_canceled});
-        if (leaves_.contains(id)) announce_leaves();
+        if (leaves_.is_draining(id)) announce_leaves();
         engine_->step(
             [&](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.cancel(now, id, out); });
     });
@@ -157,25 +156,8 @@ void RunningNode::cancel(OpId id) {
 
 OpId RunningNode::leave(OpId id, Duration timeout, Done done) {
     if (id == OpId{}) id = reserve();
-    return open(id, std::move(done), [this, id, timeout, called = engine_->now()]() -> Result<void> {
-        if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
-        const auto deadline = leaves_[id] = deadline_after(called, timeout);
-        messenger_.core().begin_drain(engine_->now(),
-                                      called + (deadline ? timeout / 2 : application_.tcp_timeout));
-        if (messenger_.core().is_drained(called)) announce_leaves();
-        return {};
-    });
-}
-
-void RunningNode::announce_leaves() {
-    if (leaves_.empty()) return;
-    attempt([&] { return messenger_.core().end_drain(engine_->now()), Result<void>(); });
-    for (const auto& leave : std::exchange(leaves_, {})) {
-        engine_->step([&](Endpoint& endpoint, TimePoint now, Actions& out) {
-            const Duration rest = leave.second ? std::max(*leave.second - now, Duration(1)) : no_timeout;
-            endpoint.begin(now, leave.first, endpoint::Leave{rest}, out);
-        });
-    }
+    return open(id, std::move(done),
+                [this, id, timeout, called = engine_->now()] { return leaves_.begin(id, called, timeout); });
 }
 
 OpId RunningNode::set_metadata(OpId id, Bytes metadata, Duration timeout, Done done) {
@@ -291,6 +273,7 @@ void RunningNode::on_event(Event event, const core::MemberTable& members) {
         }
         counters_.count<&Stats::user_messages_received>();
     }
+    if (const auto* left = std::get_if<NodeLeft>(&event)) messenger_.deliver_last_of(left->node.name);
     EventRecord record{++last_event_, std::move(event)};
     view_.apply(record, members);  // which counts it
     metrics_.count(metric_of<&Stats::events>);
@@ -353,6 +336,7 @@ Stats RunningNode::stats() const {
 }
 
 void RunningNode::on_finish(endpoint::Finish finish) {
+    if (leaves_.continues_after(finish)) return;
     if (!operations_.contains(finish.operation)) return messenger_.on_finish(finish);
     complete(std::move(finish));
 }

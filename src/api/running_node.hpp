@@ -13,6 +13,7 @@
 
 #include "api/engine_factory.hpp"
 #include "api/event_queue.hpp"
+#include "api/leaves.hpp"
 #include "api/messenger.hpp"
 #include "api/node_delegate.hpp"
 #include "api/open_tables.hpp"
@@ -71,8 +72,8 @@ public:
     void shutdown();
     bool is_ready() const { return is_ready_; }
     bool is_shut_down() const { return is_shut_down_; }
-    // Fails if a fork has left the node's thread in the parent. The first failure is also logged,
-    // because a completion gets no detail.
+    // Fails if a fork has left the node's thread in the parent. The first failure also goes to
+    // standard error, because a completion gets no detail.
     Result<void> check_process() const;
     // The same, and fails with `shutting_down` after shutdown().
     Result<void> check_running() const;
@@ -85,7 +86,7 @@ public:
     // Ignores an operation that is not open.
     void complete(endpoint::Finish finish);
     // Ends the drain that leave() has begun, if any. Only from a posted command.
-    void announce_leaves();
+    void announce_leaves() { leaves_.announce(); }
     void wake_gossip_if_needed();
     const Metrics& metrics() const { return metrics_; }
     const Logger& log() const { return log_; }
@@ -121,8 +122,7 @@ private:
     const std::function<bool(TimePoint, BytesView)> on_user_packet_ =
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
-    // The leaves that wait for the drain, with their deadlines; engine's thread only.
-    std::map<OpId, std::optional<TimePoint>> leaves_;
+    Leaves leaves_{*this, application_};
     std::uint64_t last_event_ = 0;            // engine's thread only
     TimePoint next_poll_ = TimePoint::min();  // engine's thread only
     bool is_gossip_asleep_ = false;           // engine's thread only

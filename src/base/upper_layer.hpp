@@ -56,7 +56,7 @@ MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
 
 // Whether a fork has left the node's thread in the parent.
 MEMBERLIST_API bool is_left_behind(const Memberlist& node);
-// The same as an error, for a call of the application. The first one is also logged.
+// The same as an error, for a call of the application. The first one goes to standard error, too.
 MEMBERLIST_API Result<void> check_process(const Memberlist& node);
 
 // Calls `report` on the node's thread, where a MetricsSink expects its calls, unless the node has

@@ -105,16 +105,24 @@ void Calls::on_outcome(const Outcome& outcome) {
         end(outcome.operation, error_of(outcome.verdict, call.member.name));
     } else if (outcome.error.code && !call.is_repeated) {
         if (call.traffic == Traffic::application) context_.counters.count<&Stats::posts_failed>();
-        // The caller of a small request does not expect the errors of a stream, and to any caller,
-        // `limit_exceeded` means that the request was not handled.
-        const std::error_code& code = outcome.error.code;
-        const bool is_of_stream = code.category() != error_category() || code == Errc::stream_closed;
-        const bool would_mislead = (is_of_stream && !call.request.empty()) ||
-                                   (code == Errc::limit_exceeded && outcome.stage != Stage::unsent);
-        end(outcome.operation, would_mislead ? about_member(Errc::no_response, call.member.name,
-                                                            " was not reached: " + outcome.error.message())
-                                             : outcome.error);
+        end(outcome.operation, error_for_caller(call, outcome));
     }
+}
+
+// `unknown_node` and `limit_exceeded` tell the caller that the request was not handled, so that it
+// may ask another member.
+Error Calls::error_for_caller(const Call& call, const Outcome& failure) {
+    const bool is_unsent = failure.stage == Stage::unsent;
+    if (is_unsent && call.has_member_left)
+        return about_member(Errc::unknown_node, call.member.name,
+                            " failed or left before the request was sent");
+    // The caller of a small request does not expect the errors of a stream.
+    const std::error_code& code = failure.error.code;
+    const bool is_of_stream = code.category() != error_category() || code == Errc::stream_closed;
+    const bool would_mislead =
+        (is_of_stream && !call.request.empty()) || (code == Errc::limit_exceeded && !is_unsent);
+    if (!would_mislead) return failure.error;
+    return about_member(Errc::no_response, call.member.name, " was not reached: " + failure.error.message());
 }
 
 // An answer that comes late or twice is no fault.

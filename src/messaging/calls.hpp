@@ -54,6 +54,7 @@ private:
         TimerId timer{};
     };
 
+    static Error error_for_caller(const Call& call, const Outcome& failure);
     std::vector<OpId> calls_to(const std::string& member) const;
     void schedule(OpId operation, Call& call, TimePoint time);
     void check(TimePoint now, OpId operation, Call& call);

@@ -84,8 +84,7 @@ Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envel
     return verdict;
 }
 
-bool Receiver::deliver_next(TimePoint now) {
-    auto next = deliveries_.take(now);
+bool Receiver::deliver(TimePoint now, std::optional<Delivery> next) {
     if (!next) return false;
     if (next->part.is_answer()) {
         calls_.on_answer(now, next->part, std::move(next->message));

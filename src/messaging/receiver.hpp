@@ -31,7 +31,11 @@ public:
     // May take the payload. Returns nullopt if the sender is unknown.
     std::optional<Verdict> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {});
     // Calls one handler or completion. Returns false if none was waiting.
-    bool deliver_next(TimePoint now);
+    bool deliver_next(TimePoint now) { return deliver(now, deliveries_.take(now)); }
+    // The same for what has come from this sender.
+    bool deliver_next_of(TimePoint now, const std::string& sender) {
+        return deliver(now, deliveries_.take_of(sender));
+    }
     void on_joined(TimePoint now, const std::string& member);
     void on_gone(TimePoint now, const NodeLeft& event);
     void expire(TimePoint now);
@@ -52,6 +56,7 @@ private:
 
     std::deque<Departed>::iterator find_departed(std::string_view member);
     void forget(const std::deque<Departed>::iterator& departed);
+    bool deliver(TimePoint now, std::optional<Delivery> next);
     Verdict enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
                     const Arrival& arrival);
 

@@ -19,8 +19,8 @@ struct BoundSockets {
 Result<BoundSockets> bind_sockets(const Strand& strand, const SocketAddress& wanted);
 
 // daemon() returns in the child while the parent is still ending, and its node still has the port.
-// So the child of a process that has had a node waits until it can bind `wanted`, for two seconds at
-// most. Call this before each node binds, whatever its transport.
+// So the child of a process that has had a node waits until it can bind `wanted`, for two seconds
+// at most. Call this before each node binds, whatever its transport.
 void wait_for_parent_to_free(const Strand& strand, const SocketAddress& wanted);
 
 }  // namespace memberlist::net

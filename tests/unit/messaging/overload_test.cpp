@@ -34,6 +34,22 @@ TEST_CASE("packets do not wait behind their sender's batch") {
         CHECK(queue.take({}).value().part.role == role);
 }
 
+TEST_CASE("what one sender has sent can be taken out of turn, in its order") {
+    Deliveries queue(1'000);
+    Delivery background = from("c");
+    background.traffic = Traffic::background;
+    queue.add(std::move(background));
+    for (const auto role : {CallPart::reply, CallPart::none, CallPart::request}) {
+        for (const char* const sender : {"b", "c", "d"}) queue.add(from(sender, role));
+    }
+    for (const auto role : {CallPart::reply, CallPart::none, CallPart::request}) {
+        const Delivery next = queue.take_of("c").value();
+        CHECK((next.message.sender.name == "c" && next.part.role == role));
+    }
+    CHECK_FALSE(queue.take_of("c"));
+    CHECK(queue.size() == 7);
+}
+
 TEST_CASE("slow handlers need more of a request's time for its way back") {
     Deliveries queue(1'000);
     queue.add(from("b"));
@@ -179,6 +195,38 @@ TEST_CASE_METHOD(Bench, "a request at its last moment makes way, and so do those
     CHECK(host.requests.empty());
 }
 
+TEST_CASE_METHOD(Bench, "a pool of workers that tell no timeout is served, although each waits for seconds") {
+    std::uint64_t call = 0;
+    for (int worker = 0; worker < 100; ++worker) receive_request(call += 2, std::nullopt);
+    for (int answered = 0; answered < 500; ++answered) {
+        node.deliver_next(now);
+        now += 30ms;
+        receive_request(call += 2, std::nullopt);
+    }
+    CHECK((host.requests.size() == 500 && stats().requests_refused == 0));
+}
+
+TEST_CASE_METHOD(Bench, "only a request that was never sent ends with unknown_node when its member is gone") {
+    const auto ask = [&](std::uint64_t operation) {
+        REQUIRE(node.request(now, {.to = member("b"),
+                                   .message = envelope({CallPart::stream_request, 1}),
+                                   .mode = SendMode::stream,
+                                   .kind = Kind::request,
+                                   .deadline = now + 1min,
+                                   .operation = OpId{operation}}));
+    };
+    ask(1);
+    greet();
+    ask(2);
+    take_turn();
+    NodeLeft event{member("b")};
+    event.graceful = GENERATE(true, false);
+    node.on_gone(now, event);
+    now += 1s;
+    take_turn();
+    CHECK(host.finished == std::vector<std::error_code>{Errc::unknown_node, Errc::no_response});
+}
+
 TEST_CASE_METHOD(Bench, "at twice the capacity, the excess is refused at once, and never handled") {
     const auto timeout = GENERATE(std::optional<Duration>(2s), std::optional<Duration>());
     std::map<std::uint64_t, TimePoint> accepted;
@@ -192,9 +240,10 @@ TEST_CASE_METHOD(Bench, "at twice the capacity, the excess is refused at once, a
         node.deliver_next(now);
         now += 10ms;
         REQUIRE(host.requests.size() == call / 4);
-        REQUIRE(now - accepted.at(host.requests.back().call) <= timeout.value_or(1s) / 2 + 20ms);
+        REQUIRE(now - accepted.at(host.requests.back().call) <= timeout.value_or(30s) / 2 + 20ms);
     }
     take_turn();
+    REQUIRE(refused != 0);
     receive_request(refused, timeout);
     take_turn();
     CHECK(host.requests.size() == accepted.size());

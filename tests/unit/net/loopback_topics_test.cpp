@@ -2,6 +2,7 @@
 #include <future>
 
 #include "messaging/topic_envelope.hpp"
+#include "unit/net/hand_clock.hpp"
 #include "unit/net/loopback_node.hpp"
 
 using namespace memberlist;
@@ -205,4 +206,43 @@ TEST_CASE("a topic handler may hold its own node until shutdown releases it", "[
         witness.reset();
         CHECK(held.expired());
     }
+}
+
+TEST_CASE("a member's last messages are handled before its leave, unless that takes too long", "[net]") {
+    const bool is_slow = GENERATE(false, true);
+    const auto clock = std::make_shared<HandClock>();
+    std::string order;  // on the receiver's thread until its shutdown
+    std::promise<void> has_all;
+    const auto note = [&](char what) {
+        order += what;
+        if (order.size() == 6) has_all.set_value();
+    };
+    Config config = quick_config("receiver");
+    config.clock = clock;
+    config.on_event = [&](const Event& event) {
+        if (std::holds_alternative<NodeLeft>(event)) note('L');
+    };
+    config.on_message["result"] = [&, handler_time = config.probe_timeout / 8](Memberlist& node,
+                                                                               const TopicMessage&) {
+        if (is_slow) clock->jump_to(clock->now() + handler_time);
+        note(node.snapshot().find("worker") ? 'm' : 'x');
+    };
+    Memberlist receiver = Memberlist::create(config).value();
+    Config silent = quick_config("worker");
+    silent.gossip_interval = silent.push_pull_interval = patience;
+    LoopbackNode worker(silent);
+    REQUIRE(worker->join(receiver.bound_address().to_string()));
+
+    // The receiver is busy until the messages and the leave wait in its socket.
+    std::promise<void> is_busy;
+    receiver.defer([&](std::error_code) {
+        is_busy.set_value();
+        worker.events().wait_for_kind<NodeLeft>([](const NodeLeft&) { return true; });
+    });
+    is_busy.get_future().wait();
+    for (int i = 0; i < 5; ++i) REQUIRE(worker->post("receiver", "result", "x", SendMode::packet));
+    worker->start_leave(no_timeout, [](std::error_code) {});
+    CHECK(has_all.get_future().wait_for(patience) == std::future_status::ready);
+    receiver.shutdown();
+    CHECK(order == (is_slow ? "mmLxxx" : "mmmmmL"));
 }
