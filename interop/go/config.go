@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"bytes"
+	"net"
 	"sync"
 
 	"github.com/hashicorp/memberlist"
@@ -14,7 +16,7 @@ type completion struct {
 }
 
 // completions holds those of the running nodes. A program may create several nodes from one
-// configuration, and the second must not get the port or the keyring of the first.
+// configuration or from copies of it, and the second must not get the port or the keyring of the first.
 var completions sync.Map // the keys have the type *completion
 
 // asGiven returns a copy of a configuration without what running nodes have written into it.
@@ -22,20 +24,36 @@ func asGiven(config *memberlist.Config) memberlist.Config {
 	given := *config
 	for key := range completions.Range {
 		c := key.(*completion)
-		if c.config != config {
-			continue
-		}
-		if given.BindPort == c.after.BindPort {
+		// Any other configuration may name the node's port or keyring on purpose, and keeps them.
+		isReused := c.config == config || c.collidesWith(config)
+		if isReused && config.BindPort == c.after.BindPort {
 			given.BindPort = c.before.BindPort
 		}
-		if given.AdvertisePort == c.after.AdvertisePort {
+		if isReused && config.AdvertisePort == c.after.AdvertisePort {
 			given.AdvertisePort = c.before.AdvertisePort
 		}
-		if given.Keyring == c.after.Keyring {
+		// memberlist would make that key the primary one of the running node, too.
+		hasOtherKey := len(config.SecretKey) > 0 && !bytes.Equal(config.SecretKey, c.after.SecretKey)
+		if (isReused || hasOtherKey) && config.Keyring == c.after.Keyring {
 			given.Keyring = c.before.Keyring
 		}
 	}
 	return given
+}
+
+// collidesWith reports whether a configuration is a copy of ours that would bind the port that was
+// picked for the running node. A copy has that port in both fields.
+func (c *completion) collidesWith(config *memberlist.Config) bool {
+	picked := c.after.BindPort
+	isCopy := c.before.BindPort != picked && config.BindPort == picked && config.AdvertisePort == picked
+	sharesHost := config.BindAddr == c.after.BindAddr || meansAllHosts(config.BindAddr) || meansAllHosts(c.after.BindAddr)
+	return isCopy && sharesHost && config.Transport == nil
+}
+
+// meansAllHosts reports whether memberlist listens on all addresses with this BindAddr.
+func meansAllHosts(bindAddr string) bool {
+	ip := net.ParseIP(bindAddr)
+	return ip == nil || ip.IsUnspecified()
 }
 
 // publish writes only the fields that change, because other goroutines may be reading the rest.

@@ -97,8 +97,9 @@ type member struct {
 
 // Create starts a node, as [memberlist.Create] does, and writes the same into config: BindPort and
 // AdvertisePort if it picks the port, and the Keyring that it makes of SecretKey. The node keeps
-// a copy, so later changes of config do not affect it. The Delegate and Events may be nil. They get
-// all their usual calls, except for user messages that have an envelope.
+// a copy, so later changes of config do not affect it. A further node from config, or from a copy of
+// it with the same BindAddr, gets a port and a Keyring of its own. The Delegate and Events may be nil.
+// They get all their usual calls, except for user messages that have an envelope.
 // Topics, requests and tables need a name of 1 to 512 bytes.
 func Create(config *memberlist.Config, options Options) (*Node, error) {
 	for topic := range options.OnRequest {
