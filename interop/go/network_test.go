@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -152,6 +153,32 @@ func (w *network) isolate(name string) {
 
 func (w *network) lose(percent int) {
 	w.drop(func(_, _ string, packet []byte) bool { return packet != nil && rand.N(100) < percent })
+}
+
+// logLines is a log that keeps its lines.
+type logLines struct {
+	mu    sync.Mutex
+	lines []string
+}
+
+func (l *logLines) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lines = append(l.lines, strings.TrimSpace(string(line)))
+	return len(line), nil
+}
+
+func (l *logLines) linesWith(text string) []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(l.lines), func(line string) bool { return !strings.Contains(line, text) })
+}
+
+// listenTo returns what a node logs from now on.
+func (w *network) listenTo(n *Node) *logLines {
+	log := &logLines{}
+	n.logger.SetOutput(io.MultiWriter(n.logger.Writer(), log))
+	return log
 }
 
 func (w *network) ok(err error) { w.Helper(); w.fails(err, nil) }

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -120,6 +121,8 @@ func newTable(n *Node, name string) *Table {
 	t.beginCatchingUp()
 	return t
 }
+
+func (t *Table) name() string { return strings.TrimPrefix(t.topic, tablePrefix) }
 
 func (n *Node) tableOf(topic string) *Table {
 	n.mu.Lock()

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -77,6 +76,5 @@ func (t *Table) takeWarning() string {
 		return ""
 	}
 	t.hasWarned = true
-	return fmt.Sprintf("Table %q cannot catch up: %s. Tables need UDP and TCP in both directions",
-		strings.TrimPrefix(t.topic, tablePrefix), reason)
+	return fmt.Sprintf("Table %q cannot catch up: %s. Tables need UDP and TCP in both directions", t.name(), reason)
 }

@@ -21,7 +21,7 @@ const (
 // that has no other member, and is not in [Node.Join], is in sync at once.
 //
 // It fails with the context's error, [ErrShutdown], or [ErrLimit] if members are [Table.Missing].
-// After a deadline, the error wraps the context's, and names whom the sync waited for.
+// After a deadline, the log names whom the sync waited for.
 func (t *Table) Sync(ctx context.Context) error {
 	ctx, cancel := t.node.untilShutdown(ctx)
 	defer cancel()
@@ -35,14 +35,17 @@ func (t *Table) Sync(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	t.mu.Lock()
-	defer t.mu.Unlock()
 	delete(t.syncs, s)
 	if s.stage != ended {
+		obstacle := t.describeWait(s)
+		t.mu.Unlock()
+		// Programs compare the error with ==, so it cannot carry the obstacle.
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return fmt.Errorf("%w: %s", context.Cause(ctx), t.describeWait(s))
+			t.node.logger.Printf("[WARN] cluster: Sync of table %q has timed out: %s", t.name(), obstacle)
 		}
 		return context.Cause(ctx)
 	}
+	defer t.mu.Unlock()
 	if names := t.missing(); len(names) > 0 {
 		return fmt.Errorf("%w: TableBytes leaves no room for the entries of %q", ErrLimit, names)
 	}

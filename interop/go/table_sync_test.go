@@ -43,13 +43,13 @@ func (w *network) publisher(value string, names ...string) (a *Table, others []*
 	return a, others
 }
 
-// waits expects a sync to expire with an error that ends in this text.
+// waits expects a sync to expire with the context's own error, and to log a line that ends in this text.
 func (w *network) waits(table *Table, text string) {
 	w.Helper()
-	err := table.Sync(w.within(time.Minute))
-	w.fails(err, context.DeadlineExceeded)
-	if !strings.HasSuffix(err.Error(), text) {
-		w.Fatalf("%q does not end in %q", err, text)
+	log := w.listenTo(table.node)
+	expect(w, []error{table.Sync(w.within(time.Minute))}, context.DeadlineExceeded)
+	if lines := log.linesWith(`Sync of table "t" has timed out`); len(lines) != 1 || !strings.HasSuffix(lines[0], text) {
+		w.Fatalf("%q is not one line that ends in %q", lines, text)
 	}
 }
 
