@@ -62,7 +62,7 @@ type Node struct {
 	suspects    unlistedSuspects
 
 	streams, handlers, tableHandlers semaphore
-	introductions                    semaphore
+	introductions, closingStreams    semaphore
 	heldBytes                        atomic.Int64
 	received, malformed              atomic.Uint64
 
@@ -116,7 +116,8 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 		packetBytes: config.UDPBufferSize - packetOverheadBytes - len(config.Label),
 		created:     make(chan struct{}), joined: make(signal, 1),
 		streams: make(semaphore, maxStreams), introductions: make(semaphore, maxIntroductions),
-		handlers: make(semaphore, maxHandlers), tableHandlers: make(semaphore, maxHandlers),
+		closingStreams: make(semaphore, maxClosingStreams),
+		handlers:       make(semaphore, maxHandlers), tableHandlers: make(semaphore, maxHandlers),
 		members: map[string]*member{}, former: map[string]*member{},
 		calls: map[callID]chan envelope{}, tables: map[string]*Table{},
 		gossip: gossip{number: uint64(time.Now().UnixMicro()), newest: map[broadcastKey]keyState{}},

@@ -17,6 +17,9 @@ import (
 const (
 	maxStreams          = 256
 	maxStreamsPerMember = 16
+	// These are written, and wait for their receivers to close them. A frozen member takes a quarter.
+	maxClosingStreams          = 256
+	maxClosingStreamsPerMember = 64
 	// A member gets one larger payload at a time, so it can take only a quarter of maxHeldBytes.
 	largePayloadBytes = 800 << 10
 	// A stream fails if this much takes longer than TCPTimeout.
@@ -27,11 +30,15 @@ const (
 // members share, so a frozen member delays only its own messages.
 type lane struct {
 	streams, largeStreams semaphore
+	closingStreams        semaphore
 	bytes                 atomic.Int64 // of the payloads whose callers wait
 }
 
 func newLane() *lane {
-	return &lane{streams: make(semaphore, maxStreamsPerMember), largeStreams: make(semaphore, 1)}
+	return &lane{
+		streams: make(semaphore, maxStreamsPerMember), largeStreams: make(semaphore, 1),
+		closingStreams: make(semaphore, maxClosingStreamsPerMember),
+	}
 }
 
 func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address, e envelope) error {
@@ -55,7 +62,7 @@ func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address,
 	// A transport's dial cannot be canceled, so a stream keeps its places when its caller gives up.
 	done := make(chan error, 1)
 	go func() {
-		err := n.writeStream(to, message)
+		err := n.writeStream(l, to, message)
 		n.release(message)
 		releaseAll(places)
 		done <- err
@@ -84,42 +91,88 @@ func acquireAll(ctx context.Context, places []semaphore) bool {
 	return true
 }
 
+func tryAcquireAll(places []semaphore) bool {
+	for i, place := range places {
+		if !place.tryAcquire() {
+			releaseAll(places[:i])
+			return false
+		}
+	}
+	return true
+}
+
 func releaseAll(places []semaphore) {
 	for _, place := range places {
 		place.release()
 	}
 }
 
-func (n *Node) writeStream(to memberlist.Address, message []byte) error {
+func (n *Node) writeStream(l *lane, to memberlist.Address, message []byte) error {
 	// This comes before the dial, because the receiver's timeout begins with the connection.
 	data, err := encodeStream(&n.config, message)
 	if err != nil {
 		return err
 	}
-	conn, err := n.dial(to)
+	s, err := n.openStream(to, data)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	defer context.AfterFunc(n.ctx, func() { conn.Close() })()
+	// The side that closes first keeps its port for a minute, and the receiver needs only one port
+	// for all streams. It closes once it has read the message.
+	places := []semaphore{l.closingStreams, n.closingStreams}
+	switch {
+	case n.isLeaving.Load(): // the news of our leave must not overtake a reply
+		s.closeAfterReceiver()
+	case tryAcquireAll(places):
+		go func() {
+			defer releaseAll(places)
+			s.closeAfterReceiver()
+		}()
+	default: // a port costs less than holding up further messages
+		s.close()
+	}
+	return nil
+}
+
+// stream is a connection that we have dialed. It closes when the node shuts down.
+type stream struct {
+	conn           net.Conn
+	forgetShutdown func() bool
+}
+
+// openStream dials, and writes the label and the data. The receiver then has TCPTimeout to react.
+func (n *Node) openStream(to memberlist.Address, data []byte) (*stream, error) {
+	conn, err := n.dial(to)
+	if err != nil {
+		return nil, err
+	}
+	s := &stream{conn: conn, forgetShutdown: context.AfterFunc(n.ctx, func() { conn.Close() })}
 	// A transport without deadlines can still send.
 	extendDeadline := func() { _ = conn.SetDeadline(time.Now().Add(n.config.TCPTimeout)) }
 	extendDeadline()
 	if err := memberlist.AddLabelHeaderToStream(conn, n.config.Label); err != nil {
-		return err
+		s.close()
+		return nil, err
 	}
 	metrics.IncrCounterWithLabels([]string{"memberlist", "tcp", "sent"}, float32(len(data)), n.config.MetricLabels)
 	for piece := range slices.Chunk(data, progressBytes) {
 		if _, err := conn.Write(piece); err != nil {
-			return err
+			s.close()
+			return nil, err
 		}
 		extendDeadline()
 	}
-	if n.isLeaving.Load() {
-		// The news of our leave must not overtake a reply. The receiver closes once it has read it.
-		_, _ = conn.Read(make([]byte, 1))
-	}
-	return nil
+	return s, nil
+}
+
+func (s *stream) close() {
+	s.forgetShutdown()
+	s.conn.Close()
+}
+
+func (s *stream) closeAfterReceiver() {
+	_, _ = s.conn.Read(make([]byte, 1))
+	s.close()
 }
 
 func (n *Node) dial(to memberlist.Address) (net.Conn, error) {

@@ -4,7 +4,10 @@ import (
 	"crypto/rand"
 	"net"
 	"os"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -74,5 +77,71 @@ func TestRepliesToAnUnreachableCallerDoNotBlockOtherCallers(t *testing.T) {
 		w.ok(<-w.askForWork(c, "a", ""))
 		_, err := c.RequestReliable(ctx, "b", "work", nil)
 		w.fails(err, ErrStream)
+	})
+}
+
+// keptConn is a stream whose receiver takes all bytes, and closes only when the test says so.
+type keptConn struct {
+	net.Conn
+	open *atomic.Int32
+	once sync.Once
+}
+
+func (c *keptConn) Write(data []byte) (int, error) { return len(data), nil }
+
+func (c *keptConn) Close() error {
+	c.once.Do(func() { c.open.Add(-1) })
+	return c.Conn.Close()
+}
+
+// keepStreams returns the receivers' ends of all streams, and how many their senders have not closed.
+func (w *network) keepStreams() (receivers chan net.Conn, open *atomic.Int32) {
+	receivers, open = make(chan net.Conn, 1024), &atomic.Int32{}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.shape = func(_ string, conn net.Conn) net.Conn {
+		conn.Close()
+		near, far := net.Pipe()
+		receivers <- far
+		open.Add(1)
+		return &keptConn{Conn: near, open: open}
+	}
+	return receivers, open
+}
+
+func TestTheReceiverClosesAStreamFirstWithoutDelayingItsSender(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("b", quiet)
+		a := w.start("a", Options{}, quiet)
+		receivers, open := w.keepStreams()
+		for range 2 * maxClosingStreams { // each gives its place back
+			began := time.Now()
+			w.ok(a.Send(w.Context(), "b", "t", []byte(large)))
+			expect(w, []time.Duration{time.Since(began)}, 0)
+			synctest.Wait()
+			expect(w, []int32{open.Load()}, 1)
+			w.ok((<-receivers).Close())
+			synctest.Wait()
+			expect(w, []int32{open.Load()}, 0)
+		}
+	})
+}
+
+func TestStreamsThatNoReceiverClosesAreBoundedInNumberAndTime(t *testing.T) {
+	simulate(t, func(w *network) {
+		const names = "bcdef"
+		w.plain(names, quiet)
+		a := w.start("a", Options{}, quiet)
+		_, open := w.keepStreams()
+		for i, name := range names {
+			for range maxClosingStreamsPerMember + 1 {
+				w.ok(a.Send(w.Context(), string(name), "t", []byte(large)))
+			}
+			synctest.Wait()
+			expect(w, []int{int(open.Load())}, min((i+1)*maxClosingStreamsPerMember, maxClosingStreams))
+		}
+		time.Sleep(a.config.TCPTimeout)
+		synctest.Wait()
+		expect(w, []int{int(open.Load()), len(a.closingStreams), len(a.members["f"].lane.closingStreams)}, 0, 0, 0)
 	})
 }
