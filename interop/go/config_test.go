@@ -88,3 +88,16 @@ func TestACopyKeepsWhatItCanShareWithTheRunningNode(t *testing.T) {
 		})
 	}
 }
+
+func TestAFailedCreateGivesItsPortBack(t *testing.T) {
+	config := loopbackConfig("a")
+	if err := createOnLoopback(t, config).Shutdown(); err != nil {
+		t.Fatal(err)
+	}
+	config.SecretKey = []byte("too short")
+	if _, err := Create(config, Options{}); err == nil {
+		t.Fatal("the key was accepted")
+	}
+	config.SecretKey = nil
+	createOnLoopback(t, config)
+}

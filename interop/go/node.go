@@ -12,6 +12,8 @@ import (
 	"io"
 	"log"
 	"maps"
+	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"sync"
@@ -52,6 +54,9 @@ type Node struct {
 
 	config      memberlist.Config // with the application's delegates
 	completion  *completion
+	transport   *transport
+	bindPort    uint16 // also if it was picked
+	lookUp      func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	options     Options
 	logger      *log.Logger
 	packetBytes int // the largest envelope that fits a packet
@@ -66,8 +71,9 @@ type Node struct {
 	heldBytes                        atomic.Int64
 	received, malformed              atomic.Uint64
 
-	wasListed  atomic.Bool // the other side of a join had a live member of our name
-	outbidOnce sync.Once
+	wasListed          atomic.Bool // the other side of a join had a live member of our name
+	outbidOnce         sync.Once
+	listsWithNameTaken atomic.Uint64 // counts the joins whose other side had our name at another address
 
 	isLeaving atomic.Bool  // set under mu, so that no work begins afterwards
 	openWork  atomic.Int64 // the handlers, requests and sends that Leave waits for
@@ -81,7 +87,8 @@ type Node struct {
 	refusals rateLimit
 	gossip   gossip
 	tables   map[string]*Table // by topic
-	joins    int               // open calls of Join that began without another member
+	joins    int               // calls of Join that began without another member, and seedings, that syncs wait for
+	seedings []*seeding
 }
 
 // member lasts from one join of a node until the next.
@@ -112,7 +119,7 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	}
 	options.OnRequest = maps.Clone(options.OnRequest)
 	n := &Node{
-		config: asGiven(config), options: options, logger: config.Logger,
+		config: asGiven(config), options: options, logger: config.Logger, lookUp: net.DefaultResolver.LookupNetIP,
 		packetBytes: config.UDPBufferSize - packetOverheadBytes - len(config.Label),
 		created:     make(chan struct{}), joined: make(signal, 1),
 		streams: make(semaphore, maxStreams), introductions: make(semaphore, maxIntroductions),
@@ -137,8 +144,7 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 		// One logger for both, because LogOutput need not be safe for concurrent use.
 		wrapped.Logger, wrapped.LogOutput = n.logger, nil
 	}
-	var err error
-	if n.Memberlist, err = memberlist.Create(&wrapped); err != nil {
+	if err := n.startMemberlist(&wrapped); err != nil {
 		n.cancel()
 		return nil, err
 	}
@@ -149,33 +155,64 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	return n, nil
 }
 
-// Join joins a cluster, as [memberlist.Memberlist.Join] does. If the node has no other member yet,
-// [Table.Sync] waits until the call returns. If it fails, the node is still a cluster of its own.
+func (n *Node) startMemberlist(config *memberlist.Config) (err error) {
+	if n.transport, err = newTransport(config, n.logger); err != nil {
+		return err
+	}
+	config.Transport, n.bindPort = n.transport, uint16(config.BindPort)
+	n.Memberlist, err = memberlist.Create(config)
+	if err != nil && n.config.Transport == nil {
+		n.transport.discard()
+	}
+	return err
+}
+
+// Join tries each seed once, as [memberlist.Memberlist.Join] does; [Node.JoinUntilReady] keeps trying.
+// If the node has no other member yet, [Table.Sync] waits until the call returns. If it fails, the
+// node is still a cluster of its own.
+//
+// Join also succeeds if a seed lists this node's name at another address, and therefore ignores it.
+// A node that had no other member then goes on as JoinUntilReady does, and Sync waits for that.
 //
 // The first time that a seed lists this node's name already, as after a quick restart, Join also
 // calls UpdateNode.
 func (n *Node) Join(seeds []string) (int, error) {
-	if n.NumMembers() <= 1 {
+	wasAlone := n.NumMembers() <= 1
+	if wasAlone {
 		n.countJoins(+1)
 		defer n.countJoins(-1)
 	}
-	joined, err := n.Memberlist.Join(seeds)
-	if err == nil && n.wasListed.Load() && !n.isLeaving.Load() {
-		n.outbidOnce.Do(n.outbidEarlierRun)
+	joined, isNameTaken, err := n.exchangeLists(seeds)
+	if err != nil {
+		return joined, err
 	}
-	return joined, err
+	n.outbidEarlierRun()
+	if wasAlone && isNameTaken && n.canRetrySeeds() {
+		valid, _ := n.parseSeeds(seeds) // Join has skipped the others, too
+		n.startSeeding(valid)
+	}
+	return joined, nil
 }
 
-// outbidEarlierRun raises our incarnation. Every run starts at 1, so a seed that has yet to hear of
-// the last run's leave would apply it to this one. Nobody gossips to a member that has left, so we
-// might not refute that until the next push/pull.
+// outbidEarlierRun raises our incarnation, once, if a join has shown that our name was listed. Every
+// run starts at 1, so a seed that has yet to hear of the last run's leave would apply it to this one.
+// Nobody gossips to a member that has left, so we might not refute that until the next push/pull.
 func (n *Node) outbidEarlierRun() {
-	_ = n.UpdateNode(time.Nanosecond) // times out, but the news stays queued
+	if n.wasListed.Load() && !n.isLeaving.Load() {
+		n.outbidOnce.Do(func() {
+			_ = n.UpdateNode(time.Nanosecond) // times out, but the news stays queued
+		})
+	}
 }
 
 func (n *Node) countJoins(change int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.addJoins(change)
+}
+
+// addJoins needs n.mu.
+func (n *Node) addJoins(change int) {
 	n.joins += change
 	for _, t := range n.tables {
 		t.onJoining(n.joins > 0)

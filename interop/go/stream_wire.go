@@ -16,9 +16,11 @@ import (
 )
 
 const (
+	streamPushPull   = 6
 	streamUser       = 8
 	streamCompressed = 9
 	streamEncrypted  = 10
+	streamFailure    = 13
 
 	encryptionPadded   = 0 // of protocol version 1
 	encryptionUnpadded = 1

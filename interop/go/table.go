@@ -68,7 +68,7 @@ type Table struct {
 
 	syncs        map[*tableSync]struct{} // including ownSync
 	ownSync      *tableSync              // begun by the table itself; nil once it is caught up
-	isJoining    bool                    // see Node.Join
+	isJoining    bool                    // see Node.joins
 	hasMetMember bool
 	hasWarned    bool // that the table cannot catch up, and it has not recovered since
 	search       search

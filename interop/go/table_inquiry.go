@@ -146,7 +146,7 @@ func (n *Node) introduce(name string) bool {
 	if !strings.Contains(name, "/") {
 		seed = name + "/" + seed // for RequireNodeNames; memberlist ends the name at the first slash
 	}
-	if _, err := n.Memberlist.Join([]string{seed}); err != nil {
+	if _, isNameTaken, err := n.exchangeLists([]string{seed}); err != nil || isNameTaken {
 		return false
 	}
 	n.mu.Lock()

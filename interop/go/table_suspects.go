@@ -55,8 +55,8 @@ func (d *delegate) NotifyMerge(peers []*memberlist.Node) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, p := range peers {
-		if p.Name == config.Name && p.State == memberlist.StateAlive {
-			n.wasListed.Store(true)
+		if p.Name == config.Name {
+			n.noteOwnRecord(p)
 		}
 		if p.State == memberlist.StateSuspect && n.members[p.Name] == nil && n.former[p.Name] == nil {
 			n.suspects.add(p.Name, until)

@@ -18,7 +18,7 @@ const (
 // Sync waits until this node has joined, has compared its entries with each holder, and has pulled
 // what it lacked. It skips a silent member after three ProbeTimeouts, but only if a holder that is
 // caught up has answered. Otherwise it waits until that member answers, fails or leaves. A node
-// that has no other member, and is not in [Node.Join], is in sync at once.
+// that has no other member, and is not joining, is in sync at once. See [Node.JoinUntilReady].
 //
 // It fails with the context's error, [ErrShutdown], or [ErrLimit] if members are [Table.Missing].
 // After a deadline, the log names whom the sync waited for.
@@ -229,11 +229,19 @@ func (t *Table) describeWait(s *tableSync) string {
 	return "the sync has not ended"
 }
 
-// someNames quotes the first few names, which come from the network, and counts the rest.
 func someNames(peers []*peer) string {
 	var names []string
 	for _, p := range peers {
-		names = append(names, strconv.Quote(p.name))
+		names = append(names, p.name)
+	}
+	return someOf(names)
+}
+
+// someOf quotes the first few texts, which may come from the network, and counts the rest.
+func someOf(texts []string) string {
+	var names []string
+	for _, text := range texts {
+		names = append(names, strconv.Quote(text))
 	}
 	slices.Sort(names)
 	if rest := len(names) - maxNamesInText; rest > 0 {

@@ -36,8 +36,10 @@ read -ra edit < <(sed -n 's/^go mod edit //p' "$module/README.md")
 expect "Go finds the module's tag" 0 "memberlist.git/interop/go v0.99.0$" cat "$dir/app/go.mod"
 
 echo '{"web": "10.0.0.8:80"}' >"$dir/entries"
-start go-1 "$go_peer" --name go-1 --bind 127.0.0.1:0 --events json --table services --table-file "$dir/entries"
+key=MDEyMzQ1Njc4OWFiY2RlZg==
+start go-1 "$go_peer" --name go-1 --bind 127.0.0.1:0 --label my-service --encrypt "$key" --events json \
+    --table services --table-file "$dir/entries"
 await go-1 '"event":"entry"'
-shown=$("$dir/app/app" app "${address[go-1]}")
+shown=$(CLUSTER_KEY=$key "$dir/app/app" app "${address[go-1]}")
 report "the program shows both entries" "$([[ "$shown" == $'app 10.0.0.7:8080\ngo-1 10.0.0.8:80' ]] || echo "got '$shown'")"
 conclude
