@@ -99,6 +99,7 @@ type member struct {
 	joinedAt, goneAt time.Time
 
 	listsUs     bool // we have exchanged member lists with it
+	prefaces    prefaceSupport
 	knowsTables bool // it has sent something on the topic of any table, if only a failure
 }
 
@@ -295,8 +296,12 @@ func (d *delegate) NotifyMsg(message []byte) {
 	}
 	n := d.node
 	<-n.created
+	e, ok := decodeEnvelope(message)
+	if ok && e.isPreface() {
+		return
+	}
 	n.received.Add(1)
-	if e, ok := decodeEnvelope(message); !ok {
+	if !ok {
 		n.malformed.Add(1)
 	} else if n.ctx.Err() == nil {
 		n.receive(e)

@@ -32,21 +32,16 @@ func encodeStream(config *memberlist.Config, message []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	data = append(data, message...)
-	if config.EnableCompression {
-		compressed, err := compressStream(data)
-		if err != nil {
-			return nil, err
-		}
-		// LZW adds over a third to random bytes, and receivers refuse over 20 MiB of ciphertext.
-		if len(compressed) < len(data) {
-			data = compressed
-		}
+	return frameStream(config, append(data, message...))
+}
+
+// frameStream compresses and encrypts one of memberlist's messages, as the configuration says.
+func frameStream(config *memberlist.Config, data []byte) ([]byte, error) {
+	data, err := compress(config, data)
+	if err != nil || !encrypts(config) {
+		return data, err
 	}
-	if config.EncryptionEnabled() && config.GossipVerifyOutgoing {
-		return encryptStream(config, data)
-	}
-	return data, nil
+	return encrypt(config, data, func(size int) []byte { return be.AppendUint32([]byte{streamEncrypted}, uint32(size)) })
 }
 
 func pack(messageType byte, fields any) ([]byte, error) {
@@ -55,20 +50,34 @@ func pack(messageType byte, fields any) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-func compressStream(data []byte) ([]byte, error) {
+// compress is the same for streams and packets.
+func compress(config *memberlist.Config, data []byte) ([]byte, error) {
+	if !config.EnableCompression {
+		return data, nil
+	}
 	var out bytes.Buffer
 	writer := lzw.NewWriter(&out, lzw.LSB, 8)
 	_, err := writer.Write(data)
 	if err = errors.Join(err, writer.Close()); err != nil {
 		return nil, err
 	}
-	return pack(streamCompressed, struct {
+	compressed, err := pack(streamCompressed, struct {
 		Algo uint8 // 0 is LZW
 		Buf  []byte
 	}{Buf: out.Bytes()})
+	// LZW adds over a third to random bytes, and receivers refuse over 20 MiB of ciphertext.
+	if len(compressed) >= len(data) {
+		return data, err
+	}
+	return compressed, err
 }
 
-func encryptStream(config *memberlist.Config, data []byte) ([]byte, error) {
+func encrypts(config *memberlist.Config) bool {
+	return config.EncryptionEnabled() && config.GossipVerifyOutgoing
+}
+
+// encrypt puts a head before the ciphertext, and authenticates it with the label. A packet has none.
+func encrypt(config *memberlist.Config, data []byte, headOf func(size int) []byte) ([]byte, error) {
 	block, err := aes.NewCipher(config.Keyring.GetPrimaryKey())
 	if err != nil {
 		return nil, err
@@ -82,7 +91,7 @@ func encryptStream(config *memberlist.Config, data []byte) ([]byte, error) {
 		padding := aes.BlockSize - len(data)%aes.BlockSize
 		version, data = encryptionPadded, append(data, bytes.Repeat([]byte{byte(padding)}, padding)...)
 	}
-	head := be.AppendUint32([]byte{streamEncrypted}, uint32(1+len(data)+gcm.Overhead()))
+	head := headOf(1 + len(data) + gcm.Overhead())
 	authenticated := slices.Concat(head, []byte(config.Label))
 	return gcm.Seal(append(head, version), nil, data, authenticated), nil
 }

@@ -87,7 +87,7 @@ func (n *Node) send(ctx context.Context, name string, e envelope, onStream bool)
 
 	e.sender = n.config.Name
 	if !onStream && len(e.payload) <= n.packetRoom(e.topic) {
-		return n.SendBestEffort(&to, e.encode())
+		return n.sendInPacket(ctx, m, &to, e)
 	}
 	return n.sendOnStream(ctx, m.lane, to.FullAddress(), e)
 }
