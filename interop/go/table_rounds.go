@@ -70,10 +70,14 @@ func (t *Table) hasPassed(when time.Time) bool {
 	if !time.Now().Before(when) {
 		return true
 	}
+	t.stepBy(when)
+	return false
+}
+
+func (t *Table) stepBy(when time.Time) {
 	if t.alarm.IsZero() || when.Before(t.alarm) {
 		t.alarm = when
 	}
-	return false
 }
 
 // answerTimeout is the time after which a compare has failed, and a pull turns to other holders.

@@ -86,35 +86,27 @@ func (t *Table) addSync() *tableSync {
 	return s
 }
 
-// waitsFor decides whether a sync waits for a member, by the numbered rules of "Syncing".
-func (t *Table) waitsFor(s *tableSync, p *peer) bool {
-	oldAt := s.beganAt.Add(t.answerTimeout())
-	switch {
-	case p.isReturning: // its map stays hidden until it answers a pull, whatever a compare shows
-		return true
-	case p.compares.answeredAt > s.since, p.standing == refusing, p.standing == ignoring: // 1
-		return false
-	case p.standing != holder && p.joinedAt.After(oldAt): // 2
-		return false
-	case !t.hasSettledAnswer(s): // 3
-		return true
-	case p.standing == unnamed: // 4
-		return !t.hasPassed(p.awaitedUntil)
-	case p.compares.gaveUpAt > s.since && t.hasPassed(oldAt): // 5
-		return false
-	default: // 6
-		return true
-	}
-}
-
 func (t *Table) hasSettledAnswer(s *tableSync) bool { return t.settledAt > s.since }
 
+// awaitedMembers also has run take another step when time alone may change the result.
 func (t *Table) awaitedMembers(s *tableSync) []*peer {
-	return t.peers(func(p *peer) bool { return t.waitsFor(s, p) })
+	now, current := time.Now(), poll{begun: s.since, skipsFrom: s.beganAt.Add(t.answerTimeout())}
+	return t.peers(func(p *peer) bool {
+		if needOf(p, current, t.settledAt, now) == needNothing {
+			return false
+		}
+		for _, when := range []time.Time{current.skipsFrom, p.awaitedUntil} {
+			if now.Before(when) {
+				t.stepBy(when)
+			}
+		}
+		return true
+	})
 }
 
+// awaitedMaps includes the hidden maps of members that have returned, because a pull of them is due.
 func (t *Table) awaitedMaps(s *tableSync) []*peer {
-	return t.peers(func(p *peer) bool { return p.isWantedBy(s.comparedAt) })
+	return t.peers(func(p *peer) bool { return p.isWantedBy(s.comparedAt) || p.isReturning })
 }
 
 // advanceSync takes a sync through as many stages as it can pass now.
@@ -222,7 +214,7 @@ func (t *Table) describeWait(s *tableSync) string {
 	if members := append(t.awaitedMembers(s), t.awaitedSuspects(s)...); s.stage == comparing && len(members) > 0 {
 		return "the sync waits for the answers of " + someNames(members)
 	}
-	writers := t.peers(func(p *peer) bool { return p.isWantedBy(s.comparedAt) || p.failedPulls > 0 })
+	writers := t.peers(func(p *peer) bool { return p.isWantedBy(s.comparedAt) || p.isReturning || p.failedPulls > 0 })
 	if len(writers) > 0 {
 		return "the sync waits for the entries of " + someNames(writers)
 	}

@@ -17,6 +17,8 @@ if(tests_one_thread)
     endforeach()
     # The simulator provides clusters of endpoints.
     target_link_libraries(unit_endpoint PRIVATE memberlist_sim)
+    target_compile_definitions(unit_tables PRIVATE
+        MEMBERLIST_SYNC_NEEDS="${PROJECT_SOURCE_DIR}/interop/go/testdata/sync_needs.txt")
 endif()
 
 if(TARGET memberlist_serf)
