@@ -16,7 +16,8 @@ type completion struct {
 }
 
 // completions holds those of the running nodes. A program may create several nodes from one
-// configuration or from copies of it, and the second must not get the port or the keyring of the first.
+// configuration or from copies of it, and the second must not get the port or the keyring of the
+// first.
 var completions sync.Map // the keys have the type *completion
 
 // asGiven returns a copy of a configuration without what running nodes have written into it.

@@ -55,7 +55,8 @@ func (n *Node) prefaceOf(message []byte, addressee string, timeLeft time.Duratio
 	return envelope{kind: kindReply, topic: prefaceTopic, sender: n.config.Name, number: uint64(len(message)), payload: payload}
 }
 
-// isPreface is for the receiver. memberlist hands it a preface apart from its request, so it drops it.
+// isPreface is for the receiver. memberlist hands it a preface apart from its request, so it drops
+// it.
 func (e envelope) isPreface() bool {
 	// An application may use the topic, but the numbers of its requests are random.
 	return e.kind == kindReply && e.topic == prefaceTopic && e.number < 1<<16
@@ -72,8 +73,8 @@ func (n *Node) mayReadPrefaces(m *member) bool {
 	return m.prefaces == prefacesPresumed
 }
 
-// askForGreeting does not decode the greeting. Only release 0.3 greets without reading prefaces, and
-// they cost it little.
+// askForGreeting does not decode the greeting. Only release 0.3 greets without reading prefaces,
+// and they cost it little.
 func (n *Node) askForGreeting(m *member, to memberlist.Address) {
 	if !n.streams.acquire(n.ctx) {
 		return

@@ -73,7 +73,7 @@ type Node struct {
 
 	wasListed          atomic.Bool // the other side of a join had a live member of our name
 	outbidOnce         sync.Once
-	listsWithNameTaken atomic.Uint64 // counts the joins whose other side had our name at another address
+	listsWithNameTaken atomic.Uint64 // joins whose other side had our name at another address
 
 	isLeaving atomic.Bool  // set under mu, so that no work begins afterwards
 	openWork  atomic.Int64 // the handlers, requests and sends that Leave waits for
@@ -87,7 +87,7 @@ type Node struct {
 	refusals rateLimit
 	gossip   gossip
 	tables   map[string]*Table // by topic
-	joins    int               // calls of Join that began without another member, and seedings, that syncs wait for
+	joins    int               // unready seedings, and calls of Join that began without a member
 	seedings []*seeding
 }
 
@@ -104,11 +104,11 @@ type member struct {
 }
 
 // Create starts a node, as [memberlist.Create] does, and writes the same into config: BindPort and
-// AdvertisePort if it picks the port, and the Keyring that it makes of SecretKey. The node keeps
-// a copy, so later changes of config do not affect it. A further node from config, or from a copy of
-// it with the same BindAddr, gets a port and a Keyring of its own. The Delegate and Events may be nil.
-// They get all their usual calls, except for user messages that have an envelope.
-// Topics, requests and tables need a name of 1 to 512 bytes.
+// AdvertisePort if it picks the port, and the Keyring that it makes of SecretKey. The node keeps a
+// copy, so later changes of config do not affect it. A further node from config, or from a copy of
+// it with the same BindAddr, gets a port and a Keyring of its own. The Delegate and Events may be
+// nil. They get all their usual calls, except for user messages that have an envelope. Topics,
+// requests and tables need a name of 1 to 512 bytes.
 func Create(config *memberlist.Config, options Options) (*Node, error) {
 	for topic := range options.OnRequest {
 		if err := checkTopic(topic); err != nil {
@@ -168,9 +168,9 @@ func (n *Node) startMemberlist(config *memberlist.Config) (err error) {
 	return err
 }
 
-// Join tries each seed once, as [memberlist.Memberlist.Join] does; [Node.JoinUntilReady] keeps trying.
-// If the node has no other member yet, [Table.Sync] waits until the call returns. If it fails, the
-// node is still a cluster of its own.
+// Join tries each seed once, as [memberlist.Memberlist.Join] does; [Node.JoinUntilReady] keeps
+// trying. If the node has no other member yet, [Table.Sync] waits until the call returns. If it
+// fails, the node is still a cluster of its own.
 //
 // Join also succeeds if a seed lists this node's name at another address, and therefore ignores it.
 // A node that had no other member then goes on as JoinUntilReady does, and Sync waits for that.
@@ -195,9 +195,10 @@ func (n *Node) Join(seeds []string) (int, error) {
 	return joined, nil
 }
 
-// outbidEarlierRun raises our incarnation, once, if a join has shown that our name was listed. Every
-// run starts at 1, so a seed that has yet to hear of the last run's leave would apply it to this one.
-// Nobody gossips to a member that has left, so we might not refute that until the next push/pull.
+// outbidEarlierRun raises our incarnation, once, if a join has shown that our name was listed.
+// Every run starts at 1, so a seed that has yet to hear of the last run's leave would apply it to
+// this one. Nobody gossips to a member that has left, so we might not refute that until the next
+// push/pull.
 func (n *Node) outbidEarlierRun() {
 	if n.wasListed.Load() && !n.isLeaving.Load() {
 		n.outbidOnce.Do(func() {

@@ -11,7 +11,8 @@ import (
 
 // UseOwnCluster prepares a configuration for a cluster of your own, as Config::own_cluster does in
 // C++. It sets Label and SecretKey. It also sets DeadNodeReclaimTime to a second, unless config has
-// one, so that a member that has crashed may return at another address. The key has 16, 24 or 32 bytes.
+// one, so that a member that has crashed may return at another address. The key has 16, 24 or 32
+// bytes.
 //
 // It fails with [ErrInvalid], and then changes nothing.
 func UseOwnCluster(config *memberlist.Config, label string, key []byte) error {

@@ -1,5 +1,5 @@
-// Two user messages in one packet, as ingestPacket in memberlist's net.go expects them. memberlist's
-// SendBestEffort takes only one.
+// Two user messages in one packet, as ingestPacket in memberlist's net.go expects them.
+// memberlist's SendBestEffort takes only one.
 
 package cluster
 

@@ -81,7 +81,8 @@ func decideReadiness(f readinessFacts) readiness {
 		return nameIsTaken
 	case f.count(joinRefused) >= f.members:
 		return outvoted
-	case hasCompany && slices.ContainsFunc(f.seeds, f.isAwaited): // the first to answer may be a newcomer, too
+	// The first seed to answer may be a newcomer, too.
+	case hasCompany && slices.ContainsFunc(f.seeds, f.isAwaited):
 		return awaitsSeeds
 	case hasCompany && (f.count(joinSucceeded) > 0 || f.askedMember == joinSucceeded):
 		return ready

@@ -25,8 +25,8 @@ type callID struct {
 // Request sends a request to one member and waits for the reply. A lost packet is not repeated, so
 // give the context a deadline. If the request fits a packet, a C++ member learns that deadline, and
 // drops or refuses what it cannot answer in time. It fails as [Node.Send] does, and with
-// [ErrNoHandler], [ErrFailed], or [ErrNoMember] if the member fails or leaves meanwhile. [ErrLeaving],
-// [ErrOverloaded] and [ErrNoResponse] tell some cases of ErrFailed apart.
+// [ErrNoHandler], [ErrFailed], or [ErrNoMember] if the member fails or leaves meanwhile.
+// [ErrLeaving], [ErrOverloaded] and [ErrNoResponse] tell some cases of ErrFailed apart.
 func (n *Node) Request(ctx context.Context, member, topic string, payload []byte) ([]byte, error) {
 	if err := checkTopic(topic); err != nil {
 		return nil, err

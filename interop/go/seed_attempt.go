@@ -16,7 +16,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// seedName is a seed in one of the forms of memberlist's Join: "host", "host:port" or "name/host:port".
+// seedName is a seed in one of the forms of memberlist's Join: "host", "host:port" or
+// "name/host:port".
 type seedName struct {
 	member, host string
 	port         uint16
@@ -85,7 +86,8 @@ func (n *Node) isOwnAddress(address string) bool {
 	})
 }
 
-// tryJoin exchanges member lists with one address. It reports joinPending when it dials, and then joinConnected.
+// tryJoin exchanges member lists with one address. It reports joinPending when it dials, and then
+// joinConnected.
 func (n *Node) tryJoin(to memberlist.Address, report func(joinOutcome)) joinOutcome {
 	if n.isOwnAddress(to.Addr) {
 		return joinReachedUs

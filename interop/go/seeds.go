@@ -30,8 +30,8 @@ const readinessChecksPerProbeTimeout = 10
 // [Node.Join]. Give all members the same ones. Without seeds, the node is ready at once.
 //
 // The context bounds only the wait. The node keeps trying until it is ready, leaves or shuts down,
-// and [Table.Sync] waits meanwhile. A node that stays unready logs the cause and the remedy. One that
-// has founded a cluster keeps trying until it meets a member.
+// and [Table.Sync] waits meanwhile. A node that stays unready logs the cause and the remedy. One
+// that has founded a cluster keeps trying until it meets a member.
 //
 // It fails with [ErrInvalid], [ErrShutdown], or the context's error.
 func (n *Node) JoinUntilReady(ctx context.Context, seeds []string) error {
@@ -75,7 +75,8 @@ func (n *Node) parseSeeds(texts []string) (seeds []seedName, failures error) {
 	return seeds, failures
 }
 
-// seeding tries one list of seeds. Each seed has a goroutine, so that one that is down delays no other.
+// seeding tries one list of seeds. Each seed has a goroutine, so that one that is down delays no
+// other.
 type seeding struct {
 	node    *Node
 	seeds   []seedName
@@ -88,7 +89,8 @@ type seeding struct {
 	firstDial   *time.Time // nil before it
 }
 
-// startSeeding returns the seeding of that list if there is one, so that repeated calls add no work.
+// startSeeding returns the seeding of that list if there is one, so that repeated calls add no
+// work.
 func (n *Node) startSeeding(seeds []seedName) *seeding {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -164,8 +166,9 @@ func (s *seeding) warn(facts readinessFacts) {
 	}
 }
 
-// repeat makes attempts with growing pauses, until the node is ready and has a member. A founder goes
-// on, because another seed may have founded a cluster while the two could not reach each other.
+// repeat makes attempts with growing pauses, until the node is ready and has a member. A founder
+// goes on, because another seed may have founded a cluster while the two could not reach each
+// other.
 func (s *seeding) repeat(attempt func()) {
 	n := s.node
 	isOver := func() bool { return n.ctx.Err() != nil || n.isLeaving.Load() || (s.isReady() && n.NumMembers() > 1) }
@@ -185,7 +188,8 @@ func (s *seeding) repeat(attempt func()) {
 	}
 }
 
-// trySeed tries all addresses of a seed at once. Each keeps its last outcome until it has a new one.
+// trySeed tries all addresses of a seed at once. Each keeps its last outcome until it has a new
+// one.
 func (s *seeding) trySeed(index int) {
 	targets := s.node.resolve(s.seeds[index])
 	s.change(func() { s.replaceAddresses(index, targets) })

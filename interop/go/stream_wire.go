@@ -76,7 +76,8 @@ func encrypts(config *memberlist.Config) bool {
 	return config.EncryptionEnabled() && config.GossipVerifyOutgoing
 }
 
-// encrypt puts a head before the ciphertext, and authenticates it with the label. A packet has none.
+// encrypt puts a head before the ciphertext, and authenticates it with the label. A packet has
+// none.
 func encrypt(config *memberlist.Config, data []byte, headOf func(size int) []byte) ([]byte, error) {
 	block, err := aes.NewCipher(config.Keyring.GetPrimaryKey())
 	if err != nil {

@@ -94,7 +94,8 @@ func (c *keptConn) Close() error {
 	return c.Conn.Close()
 }
 
-// keepStreams returns the receivers' ends of all streams, and how many their senders have not closed.
+// keepStreams returns the receivers' ends of all streams, and how many their senders have not
+// closed.
 func (w *network) keepStreams() (receivers chan net.Conn, open *atomic.Int32) {
 	receivers, open = make(chan net.Conn, 1024), &atomic.Int32{}
 	w.mu.Lock()

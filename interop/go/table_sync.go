@@ -104,7 +104,8 @@ func (t *Table) awaitedMembers(s *tableSync) []*peer {
 	})
 }
 
-// awaitedMaps includes the hidden maps of members that have returned, because a pull of them is due.
+// awaitedMaps includes the hidden maps of members that have returned, because a pull of them is
+// due.
 func (t *Table) awaitedMaps(s *tableSync) []*peer {
 	return t.peers(func(p *peer) bool { return p.isWantedBy(s.comparedAt) || p.isReturning })
 }

@@ -43,7 +43,8 @@ func (w *network) publisher(value string, names ...string) (a *Table, others []*
 	return a, others
 }
 
-// waits expects a sync to expire with the context's own error, and to log a line that ends in this text.
+// waits expects a sync to expire with the context's own error, and to log a line that ends in this
+// text.
 func (w *network) waits(table *Table, text string) {
 	w.Helper()
 	log := w.listenTo(table.node)

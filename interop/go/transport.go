@@ -61,7 +61,8 @@ func listen(config *memberlist.Config, logger *log.Logger) (*memberlist.NetTrans
 	}
 }
 
-// discard closes sockets that no memberlist reads. Their Shutdown waits until what has arrived is taken.
+// discard closes sockets that no memberlist reads. Their Shutdown waits until what has arrived is
+// taken.
 func (t *transport) discard() {
 	closed := make(chan error)
 	go func() { closed <- t.Shutdown() }()
