@@ -151,3 +151,11 @@ func TestAnApplicationMayUseTheTopicOfPrefaces(t *testing.T) {
 		w.ok(err)
 	})
 }
+
+func TestOnlyAMemberThatReadsChecksumsGetsOne(t *testing.T) {
+	for protocol, opening := range map[uint8]byte{4: 7, 5: 12} {
+		packet, err := encodeCompound(&memberlist.Config{}, &memberlist.Node{PMax: protocol}, nil, nil)
+		expect(t, []error{err}, nil)
+		expect(t, packet[:1], opening)
+	}
+}

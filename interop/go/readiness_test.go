@@ -50,6 +50,7 @@ func TestTheRuleOfReadiness(t *testing.T) {
 
 		{name: "a hang-up forbids founding", seeds: seeds{hungUp, us}, members: 1, expected: doubtsLabel},
 		{name: "the first seed founds despite a hang-up", seeds: seeds{us, hungUp}, members: 1, expected: ready},
+		{name: "no other seed does, although the first is down", seeds: seeds{down, hungUp, us}, members: 1, expected: doubtsLabel},
 		{name: "a hang-up does not undo a join", seeds: seeds{hungUp, joined}, members: 2, expected: ready},
 
 		{name: "a seed has our name elsewhere", seeds: seeds{joined, taken}, members: 9, expected: nameIsTaken},

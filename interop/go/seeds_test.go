@@ -300,3 +300,46 @@ func TestANodeKnowsTheAddressesThatItListensOn(t *testing.T) {
 		expect[any](t, []any{row, n.isOwnAddress(row.address)}, row, row.expected)
 	}
 }
+
+func TestJoinUntilReadyAnnouncesAgainAfterAQuickRestart(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.start("a", Options{}, quiet)
+		w.ok(w.start("b", Options{}, quiet).Shutdown())
+		var d announcer
+		w.becomesReady(w.create("b", Options{}, quiet, func(c *memberlist.Config) { c.Delegate = &d }), seeds("a"))
+		expect(w, []int64{d.count.Load()}, 2)
+	})
+}
+
+func TestARefusalCountsWhileItsSeedIsTriedAgain(t *testing.T) {
+	s := &seeding{addresses: [][]seedFacts{{{address: "a", outcome: joinRefused}, {address: "gone", outcome: joinRefused}}}}
+	s.replaceAddresses(0, []memberlist.Address{{Addr: "new"}, {Addr: "a"}})
+	for i := range s.addresses[0] {
+		s.noteProgress(&s.addresses[0][i], joinConnected)
+	}
+	expect(t, s.addresses[0], seedFacts{"new", joinConnected, true, false}, seedFacts{"a", joinRefused, true, false})
+}
+
+func TestAMemberThatJoinsANamesakeKeepsSyncing(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.ok(w.open(w.start("a", Options{})).Set("k", "v"))
+		m := w.start("m", Options{})
+		w.create("n", Options{}, named("m"))
+		w.joinOnly(m, "n")
+		w.ok(w.open(m).Sync(w.within(m.config.ProbeTimeout)))
+	})
+}
+
+func TestAFounderTriesItsSeedsLessAndLessOften(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("b", ownCluster("other", 1))
+		w.becomesReady(w.create("a", Options{}, ownCluster("jobs", 1)), seeds("ab"))
+		time.Sleep(time.Minute)
+		var dials atomic.Int32
+		w.drop(func(_, _ string, _ []byte) bool { dials.Add(1); return false })
+		time.Sleep(10 * time.Minute)
+		if count := dials.Load(); count < 19 || count > 27 {
+			w.Fatalf("%d dials, expected one in every 22.5 to 30 seconds", count)
+		}
+	})
+}

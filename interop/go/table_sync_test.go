@@ -331,3 +331,15 @@ func TestSyncHasWhatAReturnedMemberWroteDuringItsConfirmation(t *testing.T) {
 		b.onEvent(func() { expect(w, []uint64{b.members["a"].version}, 2) })
 	})
 }
+
+func TestSyncWaitsForTheHiddenMapOfAReturnedMemberThatHasAnswered(t *testing.T) {
+	simulate(t, func(w *network) {
+		table := newTable(w.create("b", Options{}), "t") // nothing runs it, so no pull has begun
+		s := table.ownSync
+		table.beginComparing(s)
+		table.members["a"] = &peer{writer: writer{name: "a"}, isReturning: true, compares: compareHistory{answeredAt: table.now()}}
+		table.advanceSync(s)
+		expect(w, []string{table.describeWait(s)}, `the sync waits for the entries of "a"`)
+		expect(w, []syncStage{s.stage}, pulling)
+	})
+}
