@@ -9,6 +9,7 @@ const (
 	// After this many transmissions, other members carry a broadcast on without its sender.
 	transmitsBeforeLeaving = 3
 	drainPollInterval      = 5 * time.Millisecond
+	longestRoundTrip       = 500 * time.Millisecond
 )
 
 // Leave finishes the node's work, and then tells the cluster as [memberlist.Memberlist.Leave] does.
@@ -17,19 +18,37 @@ const (
 // and sends, and its queued broadcasts get half of the timeout, or TCPTimeout if the timeout is 0.
 // It logs what it gives up. A handler should call Leave in a new goroutine, or it waits for itself.
 //
+// A node that has served requests then stays for half a second, or ProbeTimeout if that is shorter,
+// within the timeout. It refuses the requests that were under way.
+//
 // It fails with [ErrShutdown], or if the news of the leave has not gone out within the timeout.
 func (n *Node) Leave(timeout time.Duration) error {
+	began, rest := time.Now(), timeout
 	if timeout <= 0 {
 		n.drain(n.config.TCPTimeout)
 	} else {
-		began := time.Now()
 		n.drain(timeout / 2)
-		timeout -= min(time.Since(began), timeout/2)
+		rest -= min(time.Since(began), timeout/2)
 	}
 	if n.ctx.Err() != nil {
 		return ErrShutdown // memberlist would panic
 	}
-	return n.Memberlist.Leave(timeout)
+	if err := n.Memberlist.Leave(rest); err != nil {
+		return err
+	}
+	// If the process ends while a request is under way, its caller cannot tell whether it was
+	// handled.
+	if n.hasCallers.Load() && n.NumMembers() > 0 {
+		stay := min(n.config.ProbeTimeout, longestRoundTrip)
+		if timeout > 0 {
+			stay = min(stay, timeout-time.Since(began))
+		}
+		select {
+		case <-n.ctx.Done():
+		case <-time.After(stay):
+		}
+	}
+	return nil
 }
 
 // beginWork has Leave wait for endWork. It returns false if the node is leaving already, so that a

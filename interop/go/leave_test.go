@@ -58,6 +58,25 @@ func TestLeaveWaitsForOpenRequestsAndRefusesNewOnes(t *testing.T) {
 	}
 }
 
+func TestLeaveStaysForRequestsUnderWayOnlyIfTheNodeHasCallers(t *testing.T) {
+	const ample, short = time.Minute, 450 * time.Millisecond
+	timeOfLeave := func(hasCaller bool, timeout time.Duration) (took time.Duration) {
+		simulate(t, func(w *network) {
+			gossipsQuickly := func(config *memberlist.Config) { config.GossipInterval = 10 * time.Millisecond }
+			a, b := w.start("a", Options{}), w.start("b", answersAfter(0), gossipsQuickly)
+			if hasCaller {
+				w.ok(<-w.askForWork(a, "b", ""))
+			}
+			began := time.Now()
+			w.ok(b.Leave(timeout))
+			took = time.Since(began)
+		})
+		return took
+	}
+	expect(t, []bool{timeOfLeave(false, ample) < short, timeOfLeave(true, ample) >= longestRoundTrip}, true, true)
+	expect(t, []time.Duration{timeOfLeave(true, short)}, short)
+}
+
 func TestLeaveGivesUpAfterHalfOfItsTimeout(t *testing.T) {
 	simulate(t, func(w *network) {
 		a, b := w.start("a", Options{}), w.start("b", answersAfter(15*time.Second))

@@ -75,8 +75,9 @@ type Node struct {
 	outbidOnce         sync.Once
 	listsWithNameTaken atomic.Uint64 // joins whose other side had our name at another address
 
-	isLeaving atomic.Bool  // set under mu, so that no work begins afterwards
-	openWork  atomic.Int64 // the handlers, requests and sends that Leave waits for
+	hasCallers atomic.Bool  // another member has sent a request to one of our handlers
+	isLeaving  atomic.Bool  // set under mu, so that no work begins afterwards
+	openWork   atomic.Int64 // the handlers, requests and sends that Leave waits for
 
 	// mu guards the fields below. The order of locks is memberlist's, this one, a table's.
 	mu       sync.Mutex

@@ -133,6 +133,9 @@ func (n *Node) onRequest(e envelope) {
 	case handler == nil:
 		n.refuse(e, verdictNoHandler, "")
 	case n.beginWork():
+		if e.sender != n.config.Name {
+			n.hasCallers.Store(true)
+		}
 		n.startHandler(handler, e, n.handlers, n.endWork)
 	case e.knowsAllVerdicts():
 		n.refuse(e, verdictLeaving, "")
