@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -9,6 +10,8 @@
 #include <cerrno>
 
 #include "memberlist/transports.hpp"
+#include "net/own_context.hpp"
+#include "net/strand.hpp"
 #include "process/child.hpp"
 #include "unit/net/loopback_node.hpp"
 
@@ -71,6 +74,15 @@ Config over_transport(const std::string& name) {
     return config;
 }
 
+int open_sockets() {
+    int count = 0;
+    for (int descriptor = 0; descriptor < 1'024; ++descriptor) {
+        struct stat status {};
+        if (::fstat(descriptor, &status) == 0 && S_ISSOCK(status.st_mode)) ++count;
+    }
+    return count;
+}
+
 TEST_CASE("every socket is created with close-on-exec") {
     const auto config_of = GENERATE(&over_sockets, &over_transport);
     sockets_opened = sockets_accepted = inheritable_sockets = 0;
@@ -113,6 +125,29 @@ TEST_CASE("a child takes over the port of a parent that is still ending, as afte
     was_refused.await();
     node.shutdown();
     CHECK(child.succeeds());
+}
+
+TEST_CASE("a child keeps none of the parent's connections open") {
+    const auto config_of = GENERATE(&over_sockets, &over_transport);
+    const int before = open_sockets();
+    LoopbackNode a(config_of("a"));
+    LoopbackNode b(config_of("b"));
+    REQUIRE(b->join(a.address()));
+    a->on_message("topic", [](const TopicMessage&) {});
+    REQUIRE(b->send("a", "topic", "text", SendMode::stream));  // its connection lasts
+    CHECK(Child([&] { CHILD_CHECK(open_sockets() == before); }).succeeds());
+}
+
+TEST_CASE("a child keeps a descriptor that has the number of a closed socket that still exists") {
+    const net::OwnContext context;
+    const net::Strand strand(context.make_reactor(), net::Strand::Thread::ours);
+    std::error_code error;
+    net::Socket socket = strand.open(AF_INET, net::Socket::Kind::datagrams, error);
+    const int number = socket.handle();
+    socket.close();
+    REQUIRE(::dup2(STDERR_FILENO, number) == number);
+    CHECK(Child([&] { CHILD_CHECK(::close(number) == 0); }).succeeds());
+    ::close(number);
 }
 
 TEST_CASE("create() reports a lack of descriptors as an error, whichever one is missing") {

@@ -1,6 +1,9 @@
 // What the members of a service see while they are replaced one by one.
 #include <map>
+#include <set>
 
+#include "api/running_node.hpp"
+#include "testing/virtual_engine.hpp"
 #include "unit/testing/virtual_cluster.hpp"
 
 namespace memberlist::test::rollout_test {
@@ -30,8 +33,10 @@ struct Service {
         config.name = name_of(place);
         config.advertise = SocketAddress::parse(address_of(place)).value();
         config.seeds = seed_addresses;
-        config.log = [this](const LogRecord& record) {
-            if (render(record).starts_with("this node is not ready")) warnings.push_back(render(record));
+        config.log = [this, place](const LogRecord& record) {
+            const std::string line = render(record);
+            if (line.starts_with("this node is not ready")) warnings.push_back(line);
+            if (line.starts_with("Push/Pull with")) failed_exchanges[place].push_back(line);
         };
         config.on_request["job"] = [](const TopicRequest& request) { std::ignore = request.reply("done"); };
         return nodes.insert_or_assign(place, network.create(config).value()).first->second;
@@ -50,6 +55,7 @@ struct Service {
 
     std::vector<std::string> seed_addresses;
     std::vector<std::string> warnings;
+    std::map<int, std::vector<std::string>> failed_exchanges;  // by place
     testing::Network network;
     std::map<int, Memberlist> nodes;
 };
@@ -105,6 +111,32 @@ TEST_CASE("a node that only gossip has reached asks for the member list", "[read
     CHECK(node.wait_until_ready(2s));
     REQUIRE(table.sync(10s));
     CHECK(table.snapshot().size() == 6);
+}
+
+TEST_CASE("a node that gets no member list asks the members in turn, and ever less often", "[ready]") {
+    Service service(1, 8, 1);
+    service.nodes.at(0).shutdown();
+    service.network.run_for(20s);
+    Memberlist& node = service.start(3);
+    auto& engine = dynamic_cast<testing::VirtualEngine&>(api::RunningNode::of(node).engine());
+    engine.world().network().profile().dial_refused_ppm = 1'000'000;
+    for (const int place : {1, 2, 4, 5, 6, 7})
+        service.nodes.at(place).start_set_metadata(to_bytes("load=7"), 5s, [](std::error_code) {});
+    CHECK_FALSE(node.wait_until_ready(15s));
+    const std::vector<std::string>& failures = service.failed_exchanges[3];
+    CHECK(std::set(failures.begin(), failures.end()).size() >= 3);
+    CHECK(failures.size() <= 8);
+    REQUIRE(service.warnings.size() == 1);
+    CHECK_THAT(service.warnings.front(), Contains("only by gossip"));
+}
+
+TEST_CASE("a newcomer waits one probe_timeout for a distant seed that it lists already", "[ready]") {
+    Service service(1, 2, 2);
+    const TimePoint start = service.network.now();
+    Memberlist& node = service.start(2);
+    service.set_delay(1, 200ms);
+    REQUIRE(node.wait_until_ready(5s));
+    CHECK(service.network.now() - start == Config::lan().probe_timeout);
 }
 
 TEST_CASE("two newcomers wait for a distant seed that has accepted their connections", "[ready][tables]") {
