@@ -22,7 +22,7 @@ std::atomic<int> sockets_accepted = 0;
 std::atomic<int> inheritable_sockets = 0;
 std::atomic<int> blocking_accepts = 0;
 std::atomic<int> connections_to_abort = 0;
-std::atomic<const memberlist::test::Signal*> on_refused_bind = nullptr;
+std::atomic<const std::function<void()>*> on_refused_bind = nullptr;
 
 }  // namespace
 
@@ -36,7 +36,7 @@ extern "C" int socket(int family, int type, int protocol) noexcept {
 extern "C" int bind(int socket, const sockaddr* address, socklen_t size) noexcept {
     const auto result = static_cast<int>(::syscall(SYS_bind, socket, address, size));
     if (result == 0) return 0;
-    if (const auto* const signal = on_refused_bind.exchange(nullptr)) signal->give();
+    if (const auto* const call = on_refused_bind.exchange(nullptr)) (*call)();
     return result;
 }
 
@@ -118,12 +118,19 @@ TEST_CASE("a child takes over the port of a parent that is still ending, as afte
     Config successor = config_of("successor");
     successor.bind_port = node.bound_address().port;
     const Signal was_refused;
+    const Signal has_stopped;
+    // The refused call returns only when the port is free, so a slow parent fails nothing.
+    const std::function<void()> let_parent_stop = [&] {
+        was_refused.give();
+        has_stopped.await();
+    };
     const Child child([&] {
-        on_refused_bind = &was_refused;
+        on_refused_bind = &let_parent_stop;
         CHILD_CHECK(Memberlist::create(successor));
     });
     was_refused.await();
     node.shutdown();
+    has_stopped.give();
     CHECK(child.succeeds());
 }
 

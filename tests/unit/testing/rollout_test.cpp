@@ -177,6 +177,19 @@ TEST_CASE("a request to a member that leaves is answered, or may be sent to anot
     for (const auto& [error, count] : ended) FAIL_CHECK(count << " requests: " << error.message());
 }
 
+TEST_CASE("a distant request that is under way when the leave has been told is refused") {
+    Service service(GENERATE(range(1U, 4U)), 4, 1);
+    Memberlist& leaver = service.nodes.at(0);
+    Memberlist& caller = service.nodes.at(3);
+    REQUIRE(caller.request("n0", "job", "", 1s));
+    service.network.run_for(2s);  // or the drain would repeat that answer first
+    service.set_delay(3, 240ms);
+    leaver.start_leave(20s, [&](std::error_code) { leaver.shutdown(); });
+    service.network.run_for(230ms);
+    REQUIRE(caller.is_alive("n0"));
+    CHECK(caller.request("n0", "job", "", 5s).error().code == Errc::unknown_node);
+}
+
 TEST_CASE("only a leave that may meet requests waits for them, and only within its timeout") {
     const auto time_of_leave = [](bool has_caller, Duration timeout) {
         Service service(1, 3, 1);
