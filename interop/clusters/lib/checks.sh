@@ -122,25 +122,32 @@ somebody_saw() {
         $3 == what && $4 == subject && index(members, " " $2 " ") { found = 1 } END { exit !found }' "$dir/rows"
 }
 
-# No message between nodes was lost or arrived twice. Each listener heard every round of a sender
-# from the first that it heard to one of the last. Odd rounds are packets, even rounds are streams.
+# No message between nodes was lost or arrived twice. Each listener heard every round of a sender,
+# from the first that it heard to the latest that anybody had heard when this check began.
+#
+# The nodes go on sending, and their files are read one after the other. So a round counts as lost
+# only if it is still missing when a stream would have timed out.
 check_no_message_was_lost() {
-    local report
+    local gives_up_at=$((EPOCHSECONDS + 10))
     read_events
-    report=$(awk -F'\t' '
-        $3 ~ /^message-/ { pair = $4 " to " $2 " by " substr($3, 9); ++count; ++heard[pair, $6]
-              if (heard[pair, $6] > 1) print $4 " to " $2 ": #" $6 " came twice"
-              if (!(pair in first) || $6 + 0 < first[pair]) first[pair] = $6 + 0
-              if ($6 + 0 > last[pair]) last[pair] = $6 + 0
-              if ($6 + 0 > latest[$4]) latest[$4] = $6 + 0 }
-        END { for (pair in first) {
-                  for (i = first[pair]; i <= last[pair]; i += 2)
-                      if (!((pair, i) in heard)) print pair ": #" i " is missing"
-                  split(pair, part, " ")
-                  if (last[pair] < latest[part[1]] - 3)
-                      print pair ": nothing after #" last[pair] " of " latest[part[1]]
-              }
-              print "counted " count + 0 }' "$dir/rows")
-    [[ "$report" == "counted "* ]] || give_up "messages were lost: $(head -n 3 <<<"$report" | xargs)"
-    echo "          none of ${report#counted } messages was lost"
+    cp "$dir/rows" "$dir/rows-to-cover"
+    wait_until "the messages under way have had time to arrive" has_no_losses_or_has_come "$gives_up_at"
+    [[ -z "$(losses)" ]] || give_up "messages were lost: $(losses | head -n 3 | xargs)"
+    echo "          none of $(cut -f 3 "$dir/rows-to-cover" | grep -c '^message-') messages was lost"
+}
+
+has_no_losses_or_has_come() { [[ -z "$(losses)" ]] || has_come "$1"; }
+
+# losses: one line for each. Odd rounds are packets, even rounds are streams.
+losses() {
+    awk -F'\t' '
+        $3 !~ /^message-/ { next }
+        FILENAME == ARGV[1] { if ($6 + 0 > latest[$4]) latest[$4] = $6 + 0; next }
+        { pair = $4 " to " $2 " by " substr($3, 9); sender[pair] = $4
+          if (++heard[pair, $6] > 1) print pair ": #" $6 " came twice"
+          if (!(pair in first) || $6 + 0 < first[pair]) first[pair] = $6 + 0 }
+        END { for (pair in first)
+                  for (i = first[pair]; i <= latest[sender[pair]]; i += 2)
+                      if (!((pair, i) in heard)) print pair ": #" i " is missing" }' \
+        "$dir/rows-to-cover" "$dir/rows"
 }
