@@ -15,9 +15,10 @@ public:
             endpoint_.state().log.warn("a user message to {to} was dropped: {error}",
                                        {{"to", to.address}, {"error", sent.error()}});
     }
-    OpId send_single(const Node& to, Bytes message) override {
+    OpId send_single(const Node& to, Bytes message, std::optional<TimePoint> wanted_until) override {
         const OpId single = node_.reserve();
-        endpoint_.begin(now_, single, endpoint::SendReliable{to, std::move(message), no_timeout}, out_);
+        endpoint_.begin(now_, single,
+                        endpoint::SendReliable{to, std::move(message), no_timeout, wanted_until}, out_);
         return single;
     }
     void cancel_single(OpId single) override { endpoint_.cancel(now_, single, out_); }

@@ -40,6 +40,8 @@ struct WriteStream {
 // Close once everything written has gone out; the shell then reports on_stream_closed.
 struct FinishStream {
     StreamId id;
+    // After this time, the shell may discard the bytes that it has taken and not delivered.
+    std::optional<Duration> wanted_for{};
 };
 
 // Close at once. The endpoint has forgotten the stream: report nothing more about it.

@@ -96,8 +96,8 @@ Result<void> SendReliable::start(OperationContext& context, OpId id) {
         !fits)
         return fits;
     context.swim.counters().count<&Stats::user_messages_sent>();
-    context.streams.open(context.now, to.address, to.name, std::make_unique<Delivery>(id, std::move(payload)),
-                         context.out);
+    context.streams.open(context.now, to.address, to.name,
+                         std::make_unique<Delivery>(id, std::move(payload), wanted_until), context.out);
     return {};
 }
 

@@ -103,6 +103,8 @@ struct SendReliable {
     Node to;
     Bytes payload;
     Duration timeout{};
+    // What has not arrived by then is discarded, even after the operation has ended.
+    std::optional<TimePoint> wanted_until{};
 
     // Takes the payload.
     Result<void> start(OperationContext& context, OpId id);

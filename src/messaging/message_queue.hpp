@@ -52,6 +52,11 @@ struct Outgoing {
             return std::nullopt;
         return deadline - now;
     }
+    // When its receiver stops waiting for it, if it has told us.
+    std::optional<TimePoint> wanted_until() const {
+        if (kind != Kind::answer || is_deadline_assumed || deadline == TimePoint::max()) return std::nullopt;
+        return deadline;
+    }
 };
 
 struct Outcome {

@@ -12,7 +12,7 @@ bool Singles::send(TimePoint now, Wire& wire) {
         last_ = ticket;
         message.stage = Stage::sent;
         message.mode = SendMode::stream;  // its bytes are gone, so it can take no other path
-        const OpId single = wire.send_single(message.to, std::move(message.message));
+        const OpId single = wire.send_single(message.to, std::move(message.message), message.wanted_until());
         commons_.singles.emplace(single, message.to.name);
         open_.emplace(single, ticket);
         stalls_at_ = now + 2 * commons_.context.probe_timeout;

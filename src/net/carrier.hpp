@@ -65,7 +65,7 @@ public:
     // No effect on a stream that has ended.
     virtual void dial(StreamId id, const SocketAddress& to) = 0;
     virtual void write(StreamId id, Bytes data) = 0;
-    virtual void finish(StreamId id) = 0;
+    virtual void finish(StreamId id, std::optional<Duration> wanted_for) = 0;
     virtual void abort(StreamId id) = 0;
 
     // Goes on with the streams that need not wait any longer. Returns whether others still wait.

@@ -26,6 +26,7 @@ struct LingeringSockets::Entry : std::enable_shared_from_this<Entry> {
         has_nothing ? wait() : close();
     }
     void on_time_over(std::error_code) { socket.close(); }
+    void on_unwanted(std::error_code) { socket.close_with_reset(); }
     void close() {
         socket.close();
         timer->cancel();
@@ -35,15 +36,19 @@ struct LingeringSockets::Entry : std::enable_shared_from_this<Entry> {
     std::unique_ptr<Timer> timer;
 };
 
-void LingeringSockets::add(Socket socket) {
+void LingeringSockets::add(Socket socket, std::optional<SteadyTime> wanted_until) {
     std::erase_if(entries_, Entry::is_closed);
     try {
         const auto entry = std::make_shared<Entry>();
         entry->socket = std::move(socket);
         entry->timer = strand_.make_timer();
         entries_.push_back(entry);
-        entry->timer->wait_until(std::chrono::steady_clock::now() + time_max_,
-                                 calling<&Entry::on_time_over>(entry), nullptr);
+        if (wanted_until) {
+            entry->timer->wait_until(*wanted_until, calling<&Entry::on_unwanted>(entry), nullptr);
+        } else {
+            entry->timer->wait_until(std::chrono::steady_clock::now() + time_max_,
+                                     calling<&Entry::on_time_over>(entry), nullptr);
+        }
         entry->wait();
     } catch (const std::bad_alloc&) {
         return;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "memberlist/time.hpp"
@@ -18,12 +19,18 @@ namespace memberlist::net {
 
 class LingeringSockets {
 public:
+    using SteadyTime = std::chrono::steady_clock::time_point;
+
     LingeringSockets(Strand strand, std::size_t count_max, Duration time_max)
         : strand_(std::move(strand)), count_max_(count_max), time_max_(time_max) {}
 
     // At the limit, the oldest socket is closed. Without memory, this one does not wait for
     // its receiver.
-    void add(Socket socket);
+    //
+    // With `wanted_until`, the socket lingers until then instead, and is reset. The system takes
+    // far more bytes than a slow link carries, and would keep the link busy with replies that
+    // nobody waits for.
+    void add(Socket socket, std::optional<SteadyTime> wanted_until = std::nullopt);
     void close_all();
 
 private:

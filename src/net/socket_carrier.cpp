@@ -68,8 +68,8 @@ void SocketCarrier::write(StreamId id, Bytes data) {
     with_stream(id, [&](auto& stream) { stream.write(std::move(data)); });
 }
 
-void SocketCarrier::finish(StreamId id) {
-    with_stream(id, [](auto& stream) { stream.finish(); });
+void SocketCarrier::finish(StreamId id, std::optional<Duration> wanted_for) {
+    with_stream(id, [&](auto& stream) { stream.finish(wanted_for); });
 }
 
 void SocketCarrier::abort(StreamId id) {

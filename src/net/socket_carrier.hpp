@@ -27,7 +27,7 @@ public:
               Counters& counters) override;
     void dial(StreamId id, const SocketAddress& to) override;
     void write(StreamId id, Bytes data) override;
-    void finish(StreamId id) override;
+    void finish(StreamId id, std::optional<Duration> wanted_for) override;
     void abort(StreamId id) override;
     bool resume() override;
     void stop_accepting() override;

@@ -149,7 +149,7 @@ void StepLoop::perform(endpoint::Action& action) {
                    },
                    [&](endpoint::Connect& connect) { carrier_->dial(connect.id, connect.to); },
                    [&](endpoint::WriteStream& write) { carrier_->write(write.id, std::move(write.data)); },
-                   [&](endpoint::FinishStream& end) { carrier_->finish(end.id); },
+                   [&](endpoint::FinishStream& end) { carrier_->finish(end.id, end.wanted_for); },
                    [&](endpoint::AbortStream& end) { carrier_->abort(end.id); },
                    [&](endpoint::ResolveSeed& asked) { resolve(asked); },
                    [&](endpoint::ForgetSeeds& forgotten) { resolver_.forget(forgotten.join); },

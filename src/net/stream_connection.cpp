@@ -99,8 +99,9 @@ void StreamConnection::on_written(const std::error_code& error) {
     if (is_finishing_) close({});
 }
 
-void StreamConnection::finish() {
+void StreamConnection::finish(std::optional<Duration> wanted_for) {
     is_finishing_ = true;
+    if (wanted_for) wanted_until_ = std::chrono::steady_clock::now() + *wanted_for;
     if (unsent_.empty()) close_soon({});
 }
 
@@ -114,7 +115,7 @@ void StreamConnection::close(const std::error_code& reason) {
     if (!reason && is_one_way_ && socket_.is_open()) {
         is_closed_ = true;
         socket_.cancel();
-        lingering_.add(std::move(socket_));
+        lingering_.add(std::move(socket_), wanted_until_);
     } else {
         if (!reason) os::end_writing(socket_.handle());
         abort();

@@ -43,8 +43,8 @@ public:
     void wait_for_data();
     void write(Bytes data);
     // Sends all data written so far, then closes and reports it. The socket of a one-way stream
-    // lingers, which does not delay the report.
-    void finish();
+    // lingers, which does not delay the report. See FinishStream for `wanted_for`.
+    void finish(std::optional<Duration> wanted_for = std::nullopt);
     // Closes at once; nothing more is reported.
     void abort();
     // Call before abort(), so that the peer cannot write any more.
@@ -74,6 +74,7 @@ private:
     bool is_finishing_ = false;  // incoming data is ignored
     bool is_one_way_ = false;    // we have dialed, and the peer has sent nothing
     bool is_closed_ = false;
+    std::optional<LingeringSockets::SteadyTime> wanted_until_;
 };
 
 }  // namespace memberlist::net

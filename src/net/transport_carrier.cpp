@@ -98,7 +98,8 @@ void TransportCarrier::write(StreamId id, Bytes data) {
     with_stream(id, [&](TransportStream& stream) { stream.write(std::move(data)); });
 }
 
-void TransportCarrier::finish(StreamId id) {
+// A transport has no way to take back what it was given.
+void TransportCarrier::finish(StreamId id, std::optional<Duration> /*wanted_for*/) {
     with_stream(id, [](TransportStream& stream) { stream.finish(); });
 }
 

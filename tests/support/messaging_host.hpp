@@ -31,7 +31,8 @@ struct MessagingHost : messaging::Host, messaging::Wire {
         last_preface = to_bytes(preface);
         last_packet = to_bytes(message);
     }
-    OpId send_single(const Node&, Bytes) override {
+    OpId send_single(const Node&, Bytes, std::optional<TimePoint> wanted_until) override {
+        last_wanted_until = wanted_until;
         ++singles;
         return OpId{++streams};
     }
@@ -48,6 +49,7 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     std::size_t packets = 0;
     std::size_t closed = 0;
     std::size_t singles = 0;
+    std::optional<TimePoint> last_wanted_until;
     Bytes last_frame;
     Bytes last_preface;
     Bytes last_packet;

@@ -46,6 +46,8 @@ public:
     // Until when it has to be over, from the dial on. Absent: the stream timeout for the dial, then
     // twice that for the exchange.
     virtual std::optional<TimePoint> deadline() const { return std::nullopt; }
+    // When the peer stops waiting for what we send, if that is known.
+    virtual std::optional<TimePoint> wanted_until() const { return std::nullopt; }
 
     // Whether we begin a push/pull on the stream. The driver counts and times these.
     virtual bool begins_push_pull() const { return false; }

@@ -8,8 +8,10 @@ namespace memberlist::endpoint {
 
 class Delivery final : public Conversation {
 public:
-    Delivery(OpId operation, Bytes payload) : operation_(operation), payload_(std::move(payload)) {}
+    Delivery(OpId operation, Bytes payload, std::optional<TimePoint> wanted_until)
+        : operation_(operation), payload_(std::move(payload)), wanted_until_(wanted_until) {}
 
+    std::optional<TimePoint> wanted_until() const override { return wanted_until_; }
     Result<Next> open(StreamHandle& stream) override;
     Result<Next> on_message(StreamHandle& stream, const wire::StreamMessage& message) override;
     void on_sent(StreamHandle& stream) override;
@@ -20,6 +22,7 @@ public:
 private:
     const OpId operation_;
     const Bytes payload_;
+    const std::optional<TimePoint> wanted_until_;
 };
 
 }  // namespace memberlist::endpoint

@@ -22,6 +22,11 @@ frame::FrameConfig for_kept_streams(frame::FrameConfig config) {
     return config;
 }
 
+FinishStream finish_of(TimePoint now, StreamId id, const Session& session) {
+    const auto wanted_until = session.conversation->wanted_until();
+    return {id, wanted_until ? std::optional(*wanted_until - now) : std::nullopt};
+}
+
 // How long `bytes` take on the slowest link that a kept stream supports: 128 kbit/s.
 Duration slowest_transfer_time(std::size_t bytes) {
     return std::chrono::nanoseconds(62'500) * static_cast<Duration::rep>(bytes);
@@ -296,7 +301,7 @@ void StreamDriver::proceed(TimePoint now, StreamId id, Session& session, const R
         case Next::flush: session.state = SessionState::flushing; break;
     }
     // The session lives on until the shell has written the rest, or its deadline passes.
-    if (!session.outgoing && !session.closed) out.push(FinishStream{id});
+    if (!session.outgoing && !session.closed) out.push(finish_of(now, id, session));
 }
 
 // Does the next slice of what we send, and writes it once it is complete. Returns false if it is
@@ -318,7 +323,7 @@ bool StreamDriver::write(TimePoint now, StreamId id, Session& session, Actions& 
     swim_.state().metrics.count("memberlist.tcp.sent", framed.size() - label_bytes);
     out.push(WriteStream{id, std::move(framed)});
     if (session.state == SessionState::over || session.state == SessionState::flushing)
-        out.push(FinishStream{id});
+        out.push(finish_of(now, id, session));
     // The peer has its time to read the answer, however long that took us.
     const StreamLimits& limits = config_.streams;
     if (session.is_accepted())

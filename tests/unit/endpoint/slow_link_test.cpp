@@ -83,5 +83,19 @@ TEST_CASE("a large frame on a kept stream gets time for its size") {
     CHECK(node.aborted() == 1);
 }
 
+TEST_CASE_METHOD(SlowLink, "the shell learns for how long a single message is still wanted") {
+    const bool is_told = GENERATE(false, true);
+    Node to;
+    to.name = "n1";
+    to.address = SocketAddress::parse("10.0.0.2:7946").value();
+    const auto wanted_until = is_told ? std::optional(now + 2s) : std::nullopt;
+    endpoint.begin(now, OpId{1}, SendReliable{to, Bytes(10), {}, wanted_until}, out);
+    wait(500ms);
+    endpoint.on_stream_connected(now, asked<Connect>().at(0).id, out);
+    finish_work();
+    CHECK(asked<FinishStream>().at(0).wanted_for ==
+          (is_told ? std::optional<Duration>(1500ms) : std::nullopt));
+}
+
 }  // namespace
 }  // namespace memberlist::endpoint::slow_link_test

@@ -56,6 +56,26 @@ TEST_CASE_METHOD(Bench, "a member lacks connections if it answers between hang-u
     CHECK(host.singles == 1);
 }
 
+TEST_CASE_METHOD(Bench, "a single stream is wanted until the deadline that its caller has told") {
+    send(message);
+    hang_up();
+    end_ping(Errc::ok);
+    hang_up();
+    REQUIRE(host.singles == 1);
+    CHECK_FALSE(host.last_wanted_until);
+
+    const auto timeout = GENERATE(std::optional<Duration>(2s), std::optional<Duration>());
+    const TimePoint asked = now;
+    receive_request(1, timeout);
+    take_turn();
+    Outgoing reply{member("b"), message, SendMode::stream, Kind::answer};
+    reply.share = context.stream_quota.take("b", message.size());
+    node.responder().answer(now, host.requests.at(0), std::move(reply));
+    take_turn();
+    REQUIRE(host.singles == 2);
+    CHECK(host.last_wanted_until == (timeout ? std::optional(asked + *timeout) : std::nullopt));
+}
+
 TEST_CASE_METHOD(Bench, "only a member that has shown that it reads prefaces gets them") {
     const bool is_extended = GENERATE(false, true);
     const auto ask = [&](OpId id) {

@@ -16,7 +16,8 @@ using namespace std::chrono_literals;
 
 struct Receiver {
     // Returns the receiver's end of a new connection, whose other end lingers.
-    tcp::socket connect(LingeringSockets& lingering) {
+    tcp::socket connect(LingeringSockets& lingering,
+                        std::optional<LingeringSockets::SteadyTime> wanted_until = std::nullopt) {
         std::error_code error;
         Socket dialed = strand.open(AF_INET, Socket::Kind::stream, error);
         REQUIRE_FALSE(error);
@@ -27,7 +28,7 @@ struct Receiver {
         io.restart();
         while (!*is_connected) io.run_one();
         io.restart();
-        lingering.add(std::move(dialed));
+        lingering.add(std::move(dialed), wanted_until);
         return acceptor.accept();
     }
 
@@ -80,6 +81,27 @@ TEST_CASE("lingering sockets are bounded in number and in time") {
     CHECK_FALSE(has_ended(newer));
     receiver.io.run();
     CHECK(ends(newer));
+}
+
+TEST_CASE("the socket of a reply lingers until its caller's deadline, and is then reset") {
+    Receiver receiver;
+    LingeringSockets lingering(receiver.strand, 2, 0s);
+    const auto now = std::chrono::steady_clock::now();
+    tcp::socket wanted = receiver.connect(lingering, now + 1h);
+    tcp::socket unwanted = receiver.connect(lingering, now + 20ms);
+    unwanted.non_blocking(true);
+    std::error_code end;
+    CHECK(test::eventually([&] {
+        receiver.io.poll();
+        std::array<char, 1> byte{};
+        unwanted.read_some(asio::buffer(byte), end);
+        return end != asio::error::would_block;
+    }));
+    CHECK(end == asio::error::connection_reset);
+    CHECK_FALSE(has_ended(wanted));
+    lingering.close_all();
+    receiver.io.run();
+    CHECK(ends(wanted));
 }
 
 TEST_CASE("send_reliable is done before its stream is closed") {
