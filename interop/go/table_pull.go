@@ -17,13 +17,14 @@ const (
 
 // want is the wish to pull one writer's map.
 type want struct {
-	source       *peer
-	run, version uint64 // what a section has shown; run is 0 if only a confirmation is wanted
-	since        uint64
-	isNews       bool
-	size         int    // of the whole map
-	queuedAt     uint64 // its place among those that wait for the link, on Table.clock
-	namedRun     uint64 // by the pull
+	source          *peer
+	run, version    uint64 // what a section has shown; run is 0 if only a confirmation is wanted
+	since           uint64
+	isNews          bool
+	size            int    // of the whole map
+	queuedAt        uint64 // its place among those that wait for the link, on Table.clock
+	namedRun        uint64 // by the pull
+	isRunFromWriter bool   // the writer itself has named run
 }
 
 func (w *want) isMet(p *peer) bool {
@@ -38,6 +39,12 @@ func (p *peer) addWant(w want) {
 	if old := p.want; old != nil {
 		w.since, w.isNews = min(w.since, old.since), w.isNews || old.isNews
 		w.queuedAt = min(w.queuedAt, old.queuedAt)
+		w.isRunFromWriter = w.isRunFromWriter || (old.isRunFromWriter && old.run == w.run)
+		// Runs have no order. A holder that was cut off may still name one that has ended.
+		if old.isRunFromWriter && !w.isRunFromWriter && w.run != 0 {
+			old.since, old.isNews = w.since, w.isNews
+			return
+		}
 		if old.run == w.run && old.version > w.version {
 			w.version, w.size = old.version, old.size
 		}
@@ -48,6 +55,7 @@ func (p *peer) addWant(w want) {
 func (t *Table) wantSection(from origin, p *peer, s section) {
 	w := want{source: from.sender, run: s.run, version: s.version, since: t.now(), isNews: from.isNews}
 	w.size, w.queuedAt = s.size, w.since
+	w.isRunFromWriter = from.sender == p
 	if pulled := from.pulled[p]; pulled != nil {
 		w.since, w.isNews = pulled.since, pulled.isNews
 	}

@@ -24,12 +24,19 @@ Duration time_for(std::size_t bytes, Duration per_byte) {
 }  // namespace
 
 void Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
+    wish.is_run_from_writer |= wish.source == writer && wish.run != 0;
     const auto [found, is_new] = waiting_.try_emplace(std::string(writer), wish);
     Wish& known = found->second;
     wish.ticket = known.ticket = std::min(known.ticket, wish.ticket);
     wish.is_news = known.is_news = known.is_news || wish.is_news;
+    if (wish.run == known.run)
+        wish.is_run_from_writer = known.is_run_from_writer =
+            known.is_run_from_writer || wish.is_run_from_writer;
     if (is_new || has_stalled(now, wish.source)) return;
-    const bool promises_more = known.run != 0 && (wish.run != known.run || wish.version > known.version);
+    // Runs have no order. A holder that was cut off may still name one that has ended.
+    const bool is_overruled = known.is_run_from_writer && !wish.is_run_from_writer && wish.run != 0;
+    const bool promises_more =
+        known.run != 0 && !is_overruled && (wish.run != known.run || wish.version > known.version);
     if (promises_more || has_stalled(now, known.source)) known = std::move(wish);
 }
 

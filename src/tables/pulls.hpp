@@ -20,7 +20,8 @@ public:
         bool is_news = false;  // we pass on what it brings
         Ticket ticket = 0;
         std::size_t map_bytes = 0;
-        std::uint64_t pulled_run = 0;  // what the pull has named
+        std::uint64_t pulled_run = 0;     // what the pull has named
+        bool is_run_from_writer = false;  // the writer itself has named `run`
     };
     using Wishes = std::map<std::string, Wish, std::less<>>;  // by writer
 

@@ -67,6 +67,30 @@ TEST_CASE("large maps are pulled a megabyte at a time, the oldest wish first") {
     }
 }
 
+TEST_CASE("a holder's word about another run does not displace the writer's own") {
+    Reader reader;
+    const auto hear = [&](const char* source, std::uint64_t run, std::uint64_t version) {
+        reader.pulls.add(reader.now, "w", {.source = source, .run = run, .version = version});
+    };
+    hear("a", 7, 5);
+    SECTION("the writer has not spoken") {
+        hear("c", 3, 9);
+        CHECK(reader.asked() == "c");
+    }
+    SECTION("the writer has named the first run") {
+        hear("w", 7, 5);
+        hear("b", 7, 6);
+        hear("c", 3, 9);
+        CHECK(reader.asked() == "b");
+    }
+    SECTION("the writer restarts") {
+        hear("w", 7, 5);
+        hear("w", 8, 1);
+        hear("c", 7, 9);
+        CHECK(reader.asked() == "w");
+    }
+}
+
 TEST_CASE("a change counts with its likely size, not with that of its map") {
     Reader reader;
     for (int key = 100; key < 200; ++key)
