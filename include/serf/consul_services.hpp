@@ -46,6 +46,10 @@ struct ConsulService {
     std::optional<ConsulHealth> health = {};
     std::string address = {};    ///< An IP address or a host name. Empty: the node's address.
     ConsulWeights weights = {};  ///< Relative to the other instances.
+    /// Set this to promise a call of set_health() at least this often, from the registration on.
+    /// Otherwise, the service turns critical until the next call. It gives the service a check,
+    /// which begins as `critical` unless `health` is set.
+    std::optional<Duration> health_ttl = {};
 };
 
 /// Which of the servers that gossip lists are asked if ConsulApi::address fails. They are dialed
@@ -79,7 +83,7 @@ struct ConsulApi {
     bool verifies_server = true;
     /// Who else is asked after an error, a timeout, or a status of 429 or 5xx.
     ConsulFailover failover = ConsulFailover::verified;
-    /// Larger answers are refused. A watch gets all instances of its service in one answer.
+    /// Larger answers are refused, before or after decompression. A watch gets all instances of its service in one answer.
     std::size_t answer_bytes_max = std::size_t{16} << 20;
 };
 
@@ -102,17 +106,25 @@ public:
     /// Sets the health of the services with this name, or of the one with the id "NAME:PORT". A
     /// service without a check gets one. Consul shows the first 4,096 bytes of `note` as the
     /// check's output. It does not block: the last value is written in the background, if it is a
-    /// change. Thread-safe. Errors:
+    /// change. Each call renews the service's `health_ttl`. Thread-safe. Errors:
     /// - `invalid_argument`: there is no such service.
     virtual Result<void> set_health([[maybe_unused]] std::string_view name,
                                     [[maybe_unused]] ConsulHealth health,
                                     [[maybe_unused]] std::string_view note = {}) {
         return Errc::invalid_argument;
     }
-    /// Waits until Consul lists all services, and has what set_health() was given before this call,
-    /// or a later value. Use it before you stop serving. Thread-safe. Errors:
+    /// Waits until Consul lists all services, and has what set_health() and update() were given
+    /// before this call, or a later value. Use it before you stop serving. `Duration::max()` means
+    /// no limit, and `no_timeout` that it does not wait. Thread-safe. Errors:
     /// - `timed_out`: the detail says what is in the way. The registration goes on trying.
     virtual Result<void> wait_until_synced([[maybe_unused]] Duration timeout) const { return status(); }
+    /// Gives the service with this name and port new tags, metadata, weights and address. It stays
+    /// listed, and keeps its health and `health_ttl`. It does not block: the last value is written
+    /// in the background, if it is a change. Thread-safe. Errors:
+    /// - `invalid_argument`: there is no such service, or the detail names the field.
+    virtual Result<void> update([[maybe_unused]] const ConsulService& service) {
+        return Errc::invalid_argument;
+    }
 };
 
 /// Registers `services` in the background, once Consul lists `node`, and again whenever they are

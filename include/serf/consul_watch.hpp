@@ -31,9 +31,9 @@ struct ConsulInstance {
 struct ConsulInstances {
     /// Sorted by node and id. Never null.
     std::shared_ptr<const std::vector<ConsulInstance>> list = std::make_shared<std::vector<ConsulInstance>>();
-    /// The time since a server last confirmed the list, which it does about twice a minute.
+    /// The time since a leader last confirmed the list, which it does about twice a minute.
     Duration age{};
-    /// Fails while the list cannot be renewed, and says why.
+    /// Fails while no leader confirms the list, and says why.
     Result<void> status = {};
 
     auto begin() const { return list->begin(); }       ///< The first instance.
@@ -50,8 +50,11 @@ struct ConsulQuery {
     std::string tag = {};  ///< Only instances with this tag. Empty: all.
     /// Leaves out instances with a warning, which Consul's DNS offers by default.
     bool only_passing = false;
-    /// Gets the first list and each one that differs, on the watch's thread. May be null.
+    /// Gets the first list, the first confirmed one, and each one that differs, on the watch's
+    /// thread. May be null.
     std::function<void(const ConsulInstances&)> on_change = {};
+    /// Another datacenter, to which our servers pass the queries on. Empty: the node's own.
+    std::string datacenter = {};
 };
 
 /// Follows a service for as long as it exists, with a thread and a connection of its own. It holds
@@ -59,15 +62,17 @@ struct ConsulQuery {
 class ConsulWatch {
 public:
     virtual ~ConsulWatch() = default;
-    /// Returns the last list, also during an outage. Does not block. An error means that the
-    /// instances are not known yet, and says why.
+    /// Returns the last list, also during an outage. If the servers have had no leader since the
+    /// watch began, that is one server's copy. Does not block. An error means that the instances are
+    /// not known yet, and says why.
     virtual Result<ConsulInstances> instances() const = 0;
-    /// Waits for the first list. Errors:
+    /// Waits for the first list that a leader confirms. `Duration::max()` means no limit, and
+    /// `no_timeout` that it does not wait. Errors:
     /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
     virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
 };
 
-/// Starts to watch a service of the node's datacenter. The token needs service:read on the service,
+/// Starts to watch a service. The token needs service:read on the service,
 /// and node:read on its nodes. Failures are retried and go to `log`, which may be null. Errors:
 /// - `invalid_argument`: `node` is not from consul_config(), or the detail names the field or file.
 Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery query,

@@ -3,8 +3,9 @@
 #
 # Runs Consul servers and our nodes on loopback, and checks what the servers say about the nodes and
 # their services (docs/consul.md). With three servers, it also replaces C++ instances under a C++
-# caller, and measures how soon a change of health arrives. Takes five minutes. Not part of the
-# matrix, because it takes eight minutes of processor time to build Consul.
+# caller, lets the servers lose their quorum, and measures how soon a change of health arrives. Takes
+# seven minutes. Not part of the matrix, because it takes eight minutes of processor time to build
+# Consul.
 #
 #   --consul FILE  the program (default: build/consul, or else the one in $PATH)
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
@@ -35,5 +36,6 @@ is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan 
 [[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent consul_program
 command -v dig >/dev/null || skip "there is no dig; Debian's package is called dnsutils"
 tests/interop/serf/consul_services.py "$bin" "$consul" || exit 1
+tests/interop/serf/consul_changes.py "$bin" "$consul" || exit 1
 tests/interop/serf/consul_rollout.py "$bin" "$consul" || exit 1
 exec tests/interop/serf/consul.py --bin "$bin" --consul "$consul" "${arguments[@]}"

@@ -10,4 +10,4 @@ target_link_libraries(memberlist_consul
         $<BUILD_INTERFACE:memberlist_private_asio> $<BUILD_INTERFACE:memberlist_warnings>)
 target_compile_options(memberlist_consul PRIVATE ${coroutine_options})
 # Boost's Asio is kept apart from standalone Asio.
-set_source_files_properties(http_text.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(gzip.cpp http_text.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -13,9 +13,13 @@ using Json = nlohmann::json;
 bool is_word_letter(char c);
 std::string url_encoded(std::string_view text);
 std::string in_quotes(std::string_view text);
+std::string comma_separated(std::span<const std::string> texts);
 
 // "/v1/PATH", with the datacenter and the partition of a node that has `tags`.
 std::string target_of(const std::string& path, const serf::Tags& tags);
+
+// Appended to a target. Without it, servers with `discovery_max_stale` answer from their own copy.
+inline constexpr const char* from_leader = "&leader";
 
 // The body of an answer with the status 200. `permission` is what the token needs for the call.
 Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission);

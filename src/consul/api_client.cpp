@@ -122,8 +122,10 @@ Result<HttpAnswer> ApiClient::ask_at(const Destination& to, const HttpRequest& r
 
 Result<HttpAnswer> ApiClient::exchange(const HttpRequest& request, WhyGiveUp why_give_up) {
     constexpr unsigned too_many_requests = 429;
-    auto answer = connection_.exchange(settings_.encode(request), answer_timeout + request.blocks_for,
-                                       settings_.answer_bytes_max(), why_give_up);
+    AnswerReader reader(settings_.answer_bytes_max());
+    auto answer = connection_.exchange(settings_.encode(request), answer_timeout + request.blocks_for, reader,
+                                       why_give_up);
+    if (answer) answer = decompressed(std::move(*answer), settings_.answer_bytes_max());
     if (!answer && answer.error().code == std::errc::timed_out) last_failed_ = connected_to_;
     if (!answer || answer->status == 200) return answer;
     const std::string& token = settings_.token();

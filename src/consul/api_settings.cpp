@@ -83,7 +83,8 @@ FailoverRules ApiSettings::rules(std::string datacenter) const {
 }
 
 std::string ApiSettings::encode(const HttpRequest& request) const {
-    HttpFields fields{{"Host", authority_}, {"Content-Type", "application/json"}};
+    HttpFields fields{
+        {"Host", authority_}, {"Content-Type", "application/json"}, {"Accept-Encoding", "gzip"}};
     if (!token_.empty()) fields["X-Consul-Token"] = token_;
     if (std::string login = api_.basic_auth; !login.empty()) {
         if (login.find(':') == login.npos) login += ':';  // a user without a password

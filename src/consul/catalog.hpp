@@ -1,27 +1,15 @@
-// Brings the services of one node in Consul's catalog in line with a list, without I/O or a clock.
-// Consul's agents do this by RPC (agent/local/state.go).
+// Catalog: brings the services of one node in Consul's catalog in line with a list, without I/O or
+// a clock. Consul's agents do this by RPC (agent/local/state.go).
+//
+// The work comes in passes. A pass is a series of calls, and each answer may add further ones.
+// Not thread-safe.
 #pragma once
 
-#include <span>
+#include <deque>
 
-#include "base/function_ref.hpp"
-#include "consul/http_text.hpp"
-#include "consul/services.hpp"
+#include "consul/catalog_calls.hpp"
 
 namespace memberlist::consul {
-
-using Services = std::span<const WantedService>;
-using Ask = FunctionRef<Result<HttpAnswer>(const HttpRequest&)>;
-
-// A check of our node, as Consul last listed it.
-struct ListedCheck {
-    std::string service_id;  ///< Empty if it checks the node.
-    std::string service_name;
-    serf::ConsulHealth health = serf::ConsulHealth::critical;
-    std::string output;
-    std::uint64_t modify_index = 0;
-};
-using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
 
 class Catalog {
 public:
@@ -30,23 +18,50 @@ public:
 
     explicit Catalog(Foreign foreign = Foreign::keep) : foreign_(foreign) {}
 
-    // If nothing has to change, it takes one request, or two if there are checks. `self` has the
-    // tags of consul_config(). After an error with one service, the others are still tried.
-    // `unknown_node`: the node is not listed yet.
-    Result<void> sync(const serf::Member& self, Services services, Ask ask);
-    // After a successful sync(): writes each changed check with a single request. Returns false if
-    // that was not enough, so that sync() must follow.
-    bool write_health(const serf::Member& self, Services services, Ask ask);
+    // A pass that compares everything. If nothing has to change, it takes one call, or two if there
+    // are checks. After an error with one service, the others are still tried.
+    void begin_sync(const serf::Member& self, std::vector<WantedService> services);
+    // After a successful sync: a pass that writes each changed check with a single call. If it
+    // fails, a sync must follow.
+    void begin_health_writes(const serf::Member& self, std::vector<WantedService> services);
 
-    // The ids of the foreign entries that the last sync() has kept.
+    // Null once the pass is over.
+    const CatalogCall* next_call() const { return calls_.empty() ? nullptr : &calls_.front(); }
+    void on_answer(const Result<Json>& answer);
+    // The first error of the pass. `unknown_node`: the node is not listed yet.
+    Result<void> result() const { return result_ ? address_status_ : result_; }
+
+    // The ids of the foreign entries that the last sync has kept.
     const std::vector<std::string>& kept_foreign() const { return kept_foreign_; }
 
 private:
-    class Sync;
+    void begin(const serf::Member& self, std::vector<WantedService> services);
+    void on_services(const Json& answer);
+    void on_checks(const Result<Json>& answer);
+    void on_checks_after_adding(const Result<Json>& answer);
+    void on_replaced(const std::string& check_id, const Result<Json>& answer);
+    void note(Result<void> outcome);
+    Result<void> take_checks(const Result<Json>& answer);
+
+    const WantedService* find_wanted(const std::string& id) const;
+    bool has_wanted_health(const WantedService& wanted) const;
+    std::vector<WantedService> outdated();
+    void remove_unwanted_services();
+    void remove_unwanted_checks();
+    void dispose_of(CatalogCall removal, bool is_our_entry);
 
     Foreign foreign_;
     ListedChecks checks_;
     std::vector<std::string> kept_foreign_;
+
+    // Of the current pass.
+    CatalogCalls make_;
+    std::vector<WantedService> wanted_;
+    std::vector<WantedService> added_;
+    Json listed_services_;
+    std::deque<CatalogCall> calls_;
+    Result<void> result_;
+    Result<void> address_status_;
 };
 
 }  // namespace memberlist::consul

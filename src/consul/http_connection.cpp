@@ -92,9 +92,8 @@ std::error_code HttpConnection::open(const SocketAddress& to, std::shared_ptr<tr
 }
 
 Result<HttpAnswer> HttpConnection::exchange(const std::string& request, Duration timeout,
-                                            std::size_t answer_bytes_max, WhyGiveUp why_give_up) {
+                                            AnswerReader& reader, WhyGiveUp why_give_up) {
     std::shared_ptr<transports::Link> link = std::move(link_);
-    AnswerReader reader(answer_bytes_max);
     Result<std::optional<HttpAnswer>> read = std::optional<HttpAnswer>();
     link->expire_after(timeout);
     if (const auto error = run(*io_, *link, converse(*link, request, reader, read), why_give_up))

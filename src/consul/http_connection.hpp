@@ -30,7 +30,7 @@ public:
     std::error_code open(const SocketAddress& to, std::shared_ptr<transports::Tls> tls,
                          WhyGiveUp why_give_up);
     // Needs an open connection, and closes it unless it can take another request.
-    Result<HttpAnswer> exchange(const std::string& request, Duration timeout, std::size_t answer_bytes_max,
+    Result<HttpAnswer> exchange(const std::string& request, Duration timeout, AnswerReader& reader,
                                 WhyGiveUp why_give_up);
     bool is_open() const { return link_ != nullptr; }
     void close() { link_.reset(); }

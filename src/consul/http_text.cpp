@@ -5,7 +5,9 @@
 #include <boost/beast/http/write.hpp>
 #include <charconv>
 #include <sstream>
+#include <utility>
 
+#include "consul/gzip.hpp"
 #include "files/saved_text.hpp"
 #include "memberlist/text.hpp"
 
@@ -15,19 +17,51 @@ namespace http = boost::beast::http;
 
 namespace {
 
-HttpAnswer answer_of(http::response<http::string_body>& message) {
-    HttpAnswer answer{.status = message.result_int(), .body = std::move(message.body())};
-    const auto text = message["X-Consul-Index"];
+std::optional<std::uint64_t> number_in(const std::string& text) {
     const char* const end = text.data() + text.size();
-    std::uint64_t index = 0;
-    if (const auto read = std::from_chars(text.data(), end, index); read.ec == std::errc() && read.ptr == end)
-        answer.index = index;
-    answer.is_filtered = message["X-Consul-Results-Filtered-By-ACLs"] == "true";
-    answer.location = std::string(message[http::field::location]);
-    return answer;
+    std::uint64_t number = 0;
+    const auto read = std::from_chars(text.data(), end, number);
+    return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
+}
+
+HttpAnswer answer_of(const HttpHead& head, std::string body) {
+    // A server that has never had a leader gives Go's longest duration.
+    constexpr std::uint64_t year_ms = std::uint64_t{365} * 24 * 3'600 * 1'000;
+    const std::uint64_t contact_ms =
+        std::min(number_in(head.field("x-consul-lastcontact")).value_or(0), year_ms);
+    return {.status = head.status,
+            .body = std::move(body),
+            .index = number_in(head.field("x-consul-index")),
+            .is_filtered = head.field("x-consul-results-filtered-by-acls") == "true",
+            .location = head.field("location"),
+            .since_leader = std::chrono::milliseconds(contact_ms),
+            .is_compressed = head.field("content-encoding") == "gzip"};
+}
+
+// A head that Beast accepts, with only what tells it where the body and the connection end.
+std::string framing_of(const HttpHead& head) {
+    std::string text =
+        (head.is_version_1_0 ? "HTTP/1.0 " : "HTTP/1.1 ") + std::to_string(head.status) + " -\r\n";
+    for (const std::string name : {"connection", "content-length", "transfer-encoding"}) {
+        if (head.fields.contains(name)) text += name + ": " + head.field(name) + "\r\n";
+    }
+    return text + "\r\n";
+}
+
+Error too_large(std::size_t bytes_max) {
+    return {Errc::limit_exceeded,
+            "the answer has more than " + std::to_string(bytes_max) + " bytes (ConsulApi::answer_bytes_max)"};
 }
 
 }  // namespace
+
+Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max) {
+    if (!std::exchange(answer.is_compressed, false)) return answer;
+    auto text = gunzip(answer.body, bytes_max);
+    if (!text) return text.error().code == Errc::limit_exceeded ? too_large(bytes_max) : text.error();
+    answer.body = std::move(*text);
+    return answer;
+}
 
 std::string status_text(const HttpAnswer& answer) {
     return std::to_string(answer.status) + " (" +
@@ -58,21 +92,28 @@ AnswerReader::~AnswerReader() = default;
 
 bool AnswerReader::can_take_another() const { return parser_->beast.keep_alive() && unread_.empty(); }
 
+std::optional<HttpAnswer> AnswerReader::head() const {
+    return head_.is_done() ? std::optional(answer_of(head_.head(), {})) : std::nullopt;
+}
+
 Result<std::optional<HttpAnswer>> AnswerReader::feed(BytesView bytes) {
     auto& parser = parser_->beast;
     fed_bytes_ += bytes.size();
-    unread_ += as_text(bytes);
+    std::string_view text = as_text(bytes);
+    if (!head_.is_done()) {
+        if (const auto read = head_.feed(text); !read) return read.error();
+        if (head_.is_done()) unread_ = framing_of(head_.head());
+    }
+    unread_ += text;
     boost::beast::error_code error;
     while (!error && !unread_.empty() && !parser.is_done())
         unread_.erase(0, parser.put(boost::asio::buffer(unread_), error));
     if (bytes.empty() && parser.is_header_done()) parser.put_eof(error);
-    if (error == http::error::body_limit || fed_bytes_ > bytes_max_)
-        return Error{Errc::limit_exceeded, "the answer has more than " + std::to_string(bytes_max_) +
-                                               " bytes (ConsulApi::answer_bytes_max)"};
-    if (!error && parser.is_done()) return std::optional(answer_of(parser.get()));
+    if (error == http::error::body_limit || fed_bytes_ > bytes_max_) return too_large(bytes_max_);
+    if (!error && parser.is_done())
+        return std::optional(answer_of(head_.head(), std::move(parser.get().body())));
     if (bytes.empty()) return Error{Errc::stream_closed, "the connection ended before the answer did"};
-    if (error && error != http::error::need_more)
-        return Error{Errc::malformed_message, "the answer is not HTTP"};
+    if (error && error != http::error::need_more) return not_http();
     return std::optional<HttpAnswer>();
 }
 

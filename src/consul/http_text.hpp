@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "consul/http_head.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
@@ -25,8 +26,13 @@ struct HttpAnswer {
     std::optional<std::uint64_t> index = {};  ///< X-Consul-Index.
     /// Consul 1.11 and later say if the token hides some results.
     bool is_filtered = false;
-    std::string location = {};  ///< Where a redirect leads.
+    std::string location = {};   ///< Where a redirect leads.
+    Duration since_leader{};     ///< X-Consul-LastContact: since the server has heard from a leader.
+    bool is_compressed = false;  ///< The body is gzip.
 };
+
+// Errors: `limit_exceeded` if the body grows beyond `bytes_max`, and `malformed_message`.
+Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max);
 
 // The status and the start of the body, for an error.
 std::string status_text(const HttpAnswer& answer);
@@ -47,10 +53,14 @@ public:
     Result<std::optional<HttpAnswer>> feed(BytesView bytes);
     // After the answer: whether its connection can carry another request.
     bool can_take_another() const;
+    // The answer without its body, once its head has come.
+    std::optional<HttpAnswer> head() const;
 
 private:
     struct Parser;
-    const std::unique_ptr<Parser> parser_;
+
+    HeadReader head_;
+    const std::unique_ptr<Parser> parser_;  // of the body
     const std::size_t bytes_max_;
     std::string unread_;
     std::size_t fed_bytes_ = 0;

@@ -1,77 +1,52 @@
 #include "consul/lookup.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <iterator>
 
 #include "base/backoff.hpp"
-#include "consul/api_calls.hpp"
+#include "consul/failover.hpp"
+#include "consul/instance_list.hpp"
 
 namespace memberlist::consul {
 
 namespace {
 
 // Shorter than Consul's five minutes, because only an answer shows that the connection works.
-constexpr std::chrono::seconds query_wait{30};
+// Consul adds up to a sixteenth, and 1.22.4 cuts off an answer that takes 30 s.
+constexpr std::chrono::seconds query_wait{25};
 // A token bucket: a few changes in a row arrive at once, and constant change is polled.
 constexpr int query_burst = 8;
 constexpr std::chrono::milliseconds query_interval{500};
 constexpr Backoff query_retries{.first = std::chrono::milliseconds(250), .longest = std::chrono::seconds(5)};
 
-// Go writes an empty list or map as null.
-bool holds_texts(const Json& value, Json::value_t type) {
-    return value.is_null() ||
-           (value.type() == type &&
-            std::all_of(value.begin(), value.end(), [](const Json& one) { return one.is_string(); }));
+// Our own servers pass a query for another datacenter on.
+serf::Tags in_datacenter(serf::Tags tags, const std::string& datacenter) {
+    if (!datacenter.empty()) tags["dc"] = in_lower_case(datacenter);
+    return tags;
 }
 
-std::optional<std::uint16_t> small_number(const Json& object, const std::string& name,
-                                          std::uint16_t if_absent) {
-    if (!object.contains(name)) return if_absent;
-    const auto number = number_field(object, name);
-    if (!number || *number > 65'535) return std::nullopt;
-    return static_cast<std::uint16_t>(*number);
-}
-
-std::optional<serf::ConsulInstance> instance_of(const Json& entry) {
-    const Json& service = field(entry, "Service");
-    const Json& checks = field(entry, "Checks");
-    const Json& tags = field(service, "Tags");
-    const Json& meta = field(service, "Meta");
-    serf::ConsulInstance instance;
-    instance.node = text_field(field(entry, "Node"), "Node");
-    instance.id = text_field(service, "ID");
-    instance.address = text_field(service, "Address");
-    if (instance.address.empty()) instance.address = text_field(field(entry, "Node"), "Address");
-    for (const Json& check : checks) instance.health = std::max(instance.health, health_of(check));
-    const auto port = small_number(service, "Port", 0);
-    const auto weight = small_number(
-        field(service, "Weights"), instance.health == serf::ConsulHealth::passing ? "Passing" : "Warning", 1);
-    if (instance.node.empty() || instance.id.empty() || !port || !weight || !checks.is_array() ||
-        !holds_texts(tags, Json::value_t::array) || !holds_texts(meta, Json::value_t::object))
-        return std::nullopt;
-    instance.port = *port;
-    instance.weight = *weight;
-    if (!tags.is_null()) tags.get_to(instance.tags);
-    if (!meta.is_null()) meta.get_to(instance.meta);
-    return instance;
+// A server without a leader holds the query for a while, and then answers 500.
+bool may_lack_leader(const Error& error) {
+    return error.code == Errc::remote_error || error.code == std::errc::timed_out;
 }
 
 }  // namespace
 
 Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
-    : target_(target_of("health/service/" + url_encoded(query.name), tags) +
+    : target_(target_of("health/service/" + url_encoded(query.name), in_datacenter(tags, query.datacenter)) +
               (query.tag.empty() ? "" : "&tag=" + url_encoded(query.tag))),
       permission_("service:read on " + in_quotes(query.name) + " and node:read on its nodes"),
       worst_offered_(query.only_passing ? serf::ConsulHealth::passing : serf::ConsulHealth::warning) {}
 
 HttpRequest Lookup::request() const {
-    if (!index_) return {target_};
-    return {.target = target_ + "&index=" + std::to_string(*index_) +
+    if (query_.kind == Query::Kind::stale) return {target_ + "&stale"};
+    if (query_.kind == Query::Kind::to_leader) return {target_ + from_leader};
+    return {.target = target_ + from_leader + "&index=" + std::to_string(query_.index) +
                       "&wait=" + std::to_string(query_wait.count()) + 's',
             .blocks_for = query_wait};
 }
 
-Result<Lookup::List> Lookup::read(const Result<HttpAnswer>& answer) const {
+Result<InstanceList> Lookup::read(const Result<HttpAnswer>& answer) const {
     const auto entries = json_of(answer, permission_);
     if (!entries) return entries.error();
     if (!entries->is_array() || !answer->index)
@@ -79,41 +54,69 @@ Result<Lookup::List> Lookup::read(const Result<HttpAnswer>& answer) const {
     // Once we have seen an instance, the token is right, and an empty list means that it has gone.
     if (entries->empty() && answer->is_filtered && !has_seen_instance_)
         return Error{Errc::refused_by_policy, "Consul hides all instances; the token needs " + permission_};
-    List list;
-    for (const Json& entry : *entries) {
-        auto instance = instance_of(entry);
-        if (!instance) return Error{Errc::malformed_message, "the answer has a malformed instance"};
-        if (instance->health <= worst_offered_) list.push_back(std::move(*instance));
-    }
-    std::ranges::sort(list, {}, [](const auto& any) { return std::tie(any.node, any.id); });
-    return list;
+    return read_instances(*entries, worst_offered_);
 }
 
-bool Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answer) {
+Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answer) {
     auto list = read(answer);
-    if (!list) {
-        status_ = list.error();
-        index_.reset();  // so that we learn at once when the outage is over
-        due_ = now + query_retries.after(++failures_);
-        return false;
+    // The index 0 would never block.
+    const std::uint64_t index = list ? std::max<std::uint64_t>(answer->index.value_or(0), 1) : 0;
+    Outcome outcome{
+        judge(query_, list ? std::optional(Listing{index, list->offered.empty()}) : std::nullopt)};
+    switch (outcome.judgment) {
+        case Judgment::publish:
+            publish(std::move(*list), Knowledge::confirmed, outcome);
+            confirmed_ = now;
+            status_ = {};
+            failures_ = 0;
+            ask_soon(now, {Query::Kind::blocking, index});
+            break;
+        case Judgment::publish_unconfirmed:
+            publish(std::move(*list), Knowledge::unconfirmed, outcome);
+            confirmed_ = now - answer->since_leader;
+            retry_leader(now);
+            break;
+        case Judgment::ask_again: ask_soon(now, {Query::Kind::to_leader}); break;
+        case Judgment::fail_over:
+            // After a stale query, the status still says why the leader has not answered.
+            query_.kind == Query::Kind::stale ? retry_leader(now) : on_failure(now, list.error());
     }
-    status_ = {};
-    failures_ = 0;
-    has_seen_instance_ = has_seen_instance_ || !list->empty();
-    confirmed_ = now;
+    return outcome;
+}
+
+void Lookup::publish(InstanceList list, Knowledge knowledge, Outcome& outcome) {
+    std::ranges::set_difference(list.skipped, skipped_, std::back_inserter(outcome.newly_skipped));
+    skipped_ = std::move(list.skipped);
+    has_seen_instance_ = has_seen_instance_ || !list.offered.empty();
+    outcome.is_news = knowledge != knowledge_ || list.offered != *published_.list;
+    knowledge_ = knowledge;
+    if (outcome.is_news)
+        published_.list = std::make_shared<const std::vector<serf::ConsulInstance>>(std::move(list.offered));
+}
+
+void Lookup::ask_soon(TimePoint now, Query query) {
+    query_ = query;
     bucket_full_ = std::max(bucket_full_, now) + query_interval;
     due_ = bucket_full_ - query_burst * query_interval;
-    // The index 0 would never block. One that goes back, as after a restored snapshot, starts anew.
-    const std::uint64_t index = std::max<std::uint64_t>(answer->index.value_or(0), 1);
-    index_ = index < index_.value_or(0) ? std::nullopt : std::optional(index);
-    if (list_ != nullptr && *list_ == *list) return false;
-    list_ = std::make_shared<const List>(std::move(*list));
-    return true;
+}
+
+// A list that we have is at least as recent as the copy of a server that is cut off.
+void Lookup::on_failure(TimePoint now, const Error& error) {
+    status_ = error;
+    if (knowledge_ != Knowledge::none || !may_lack_leader(error)) return retry_leader(now);
+    query_ = {Query::Kind::stale};
+    due_ = now;
+}
+
+// The query does not block, so we learn at once when the outage is over.
+void Lookup::retry_leader(TimePoint now) {
+    query_ = {Query::Kind::to_leader};
+    due_ = now + query_retries.after(++failures_);
 }
 
 Result<serf::ConsulInstances> Lookup::instances(TimePoint now) const {
-    if (list_ == nullptr) return status_.error();
-    return serf::ConsulInstances{.list = list_, .age = now - confirmed_, .status = status_};
+    if (knowledge_ == Knowledge::none) return status_.error();
+    return serf::ConsulInstances{.list = published_.list, .age = now - confirmed_, .status = status_};
 }
 
 }  // namespace memberlist::consul

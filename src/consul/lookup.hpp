@@ -1,44 +1,59 @@
-// Lookup: follows the healthy instances of one service with blocking queries, without I/O or a
-// clock. The rules for the index and the rate are those of Consul's page "Blocking Queries".
-//
-// Queries go to the leader, which is Consul's default: a stale answer of a server that is catching
-// up could say "none".
+// Lookup: follows the healthy instances of one service, without I/O or a clock. judge() decides
+// what each answer is worth. The rules for the index and the rate are those of Consul's page
+// "Blocking Queries".
 #pragma once
 
+#include <set>
+
 #include "consul/http_text.hpp"
+#include "consul/lookup_rule.hpp"
 #include "serf/consul_watch.hpp"
 
 namespace memberlist::consul {
 
+struct InstanceList;
+
 class Lookup {
 public:
+    struct Outcome {
+        Judgment judgment = Judgment::fail_over;
+        bool is_news = false;  ///< The list differs, or is confirmed for the first time.
+        std::vector<std::string> newly_skipped = {};  ///< See InstanceList::skipped.
+    };
+
     // `tags` are those of our node.
     Lookup(const serf::ConsulQuery& query, const serf::Tags& tags);
 
     // The next request, and the earliest time for it.
     HttpRequest request() const;
     TimePoint due() const { return due_; }
-    // Returns whether the list is new or differs. An answer that is not wholly valid changes only
-    // the status.
-    bool on_answer(TimePoint now, const Result<HttpAnswer>& answer);
+    Outcome on_answer(TimePoint now, const Result<HttpAnswer>& answer);
 
     // An error until the first list has come.
     Result<serf::ConsulInstances> instances(TimePoint now) const;
     const Result<void>& status() const { return status_; }
+    // Whether a leader has ever vouched for a list.
+    bool is_confirmed() const { return knowledge_ == Knowledge::confirmed; }
 
 private:
-    using List = std::vector<serf::ConsulInstance>;
+    enum class Knowledge : std::uint8_t { none, unconfirmed, confirmed };
 
-    Result<List> read(const Result<HttpAnswer>& answer) const;
+    Result<InstanceList> read(const Result<HttpAnswer>& answer) const;
+    void publish(InstanceList list, Knowledge knowledge, Outcome& outcome);
+    void ask_soon(TimePoint now, Query query);
+    void on_failure(TimePoint now, const Error& error);
+    void retry_leader(TimePoint now);
 
     std::string target_;
     std::string permission_;
     serf::ConsulHealth worst_offered_;
-    std::shared_ptr<const List> list_;  // null: not known yet
+    Knowledge knowledge_ = Knowledge::none;
+    serf::ConsulInstances published_;
+    std::set<std::string> skipped_;
     bool has_seen_instance_ = false;
     TimePoint confirmed_{};
     Result<void> status_ = Error{Errc::no_response, "Consul has not answered yet"};
-    std::optional<std::uint64_t> index_;  // without one, the next query does not block
+    Query query_;
     std::size_t failures_ = 0;
     TimePoint due_{};
     TimePoint bucket_full_{};  // when the rate limit allows a whole burst again

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "consul/api_calls.hpp"
 #include "memberlist/text.hpp"
@@ -25,7 +26,17 @@ bool is_dotted_name(std::string_view text, std::size_t bytes_max) {
 
 bool is_service_address(const std::string& text) {
     const auto ip = IpAddress::parse(text);
-    return ip ? !ip->is_unspecified() : is_dotted_name(text, 253);
+    return ip ? !ip->is_unspecified() : is_dotted_name(text, 253) && may_be_host(text);
+}
+
+std::optional<TimePoint> expiry_of(TimePoint now, const ConsulService& service) {
+    if (!service.health_ttl) return std::nullopt;
+    return now +
+           std::min<Duration>(*service.health_ttl, std::chrono::years(10));  // the sum must not overflow
+}
+
+Error no_such_service(std::string_view name) {
+    return {Errc::invalid_argument, "this node has no service " + in_quotes(name)};
 }
 
 // Consul: agent/structs/structs.go validateMetaPair.
@@ -36,6 +47,8 @@ std::string fault_of(const ConsulService& service) {
     if (!service.address.empty() && !is_service_address(service.address))
         return "needs an IP address or a host name without a port, not " + in_quotes(service.address);
     if (service.weights.passing == 0) return "needs a weight of at least 1 while it is passing";
+    if (service.health_ttl && *service.health_ttl <= Duration::zero())
+        return "needs a positive health_ttl, or none";
     if (!std::ranges::all_of(service.tags, is_utf8)) return "has a tag that is not UTF-8";
     if (service.meta.size() > 63) return "has more than 63 pairs of metadata";
     for (const auto& [key, value] : service.meta) {
@@ -51,6 +64,25 @@ std::string fault_of(const ConsulService& service) {
 
 std::string id_of(const ConsulService& service) { return service.name + ':' + std::to_string(service.port); }
 
+WantedService wanted_from(TimePoint now, ConsulService service) {
+    // As with Consul's checks that have a time to live, nothing is known before the first report.
+    if (service.health_ttl && !service.health) service.health = serf::ConsulHealth::critical;
+    const auto expires = expiry_of(now, service);
+    return {.service = std::move(service), .expires = expires};
+}
+
+// A name that ends in a number is a port, or an address with a typo (RFC 1123, 2.1). Only a longer
+// number can be meant: Docker names its hosts with twelve hexadecimal digits.
+bool may_be_host(const std::string& text) {
+    if (IpAddress::parse(text)) return true;
+    if (text.starts_with('.') || text.find("..") != text.npos) return false;
+    std::string_view name = text;
+    if (name.ends_with('.')) name.remove_suffix(1);
+    const std::string_view last_label = name.substr(name.rfind('.') + 1);
+    const bool is_number = last_label.find_first_not_of("0123456789") == last_label.npos;
+    return !is_number || last_label.size() >= 12;
+}
+
 Result<void> check_services(std::span<const ConsulService> services) {
     std::set<std::string> ids;
     for (const ConsulService& service : services) {
@@ -61,8 +93,8 @@ Result<void> check_services(std::span<const ConsulService> services) {
     return {};
 }
 
-Result<bool> set_health(std::span<WantedService> all, std::string_view name, serf::ConsulHealth health,
-                        std::string_view note) {
+Result<bool> set_health(TimePoint now, std::span<WantedService> all, std::string_view name,
+                        serf::ConsulHealth health, std::string_view note) {
     constexpr std::size_t note_bytes_max = 4'096;  // Consul's check_output_max_size
     const std::string output = render_text(note, note_bytes_max, TextForm::utf8);
     bool is_known = false;
@@ -73,9 +105,36 @@ Result<bool> set_health(std::span<WantedService> all, std::string_view name, ser
         has_changed = has_changed || wanted.service.health != health || wanted.note != output;
         wanted.service.health = health;
         wanted.note = output;
+        wanted.expires = expiry_of(now, wanted.service);
     }
-    if (!is_known) return Error{Errc::invalid_argument, "this node has no service " + in_quotes(name)};
+    if (!is_known) return no_such_service(name);
     return has_changed;
+}
+
+Result<bool> update_service(std::span<WantedService> all, const ConsulService& service) {
+    const auto found =
+        std::ranges::find(all, id_of(service), [](const auto& any) { return id_of(any.service); });
+    if (found == all.end()) return no_such_service(id_of(service));
+    ConsulService& current = found->service;
+    ConsulService updated = service;
+    updated.health = current.health;
+    updated.health_ttl = current.health_ttl;
+    if (auto checked = check_services({&updated, 1}); !checked) return checked.error();
+    const auto listed_parts = [](const ConsulService& of) {
+        return std::tie(of.tags, of.meta, of.address, of.weights.passing, of.weights.warning);
+    };
+    const bool has_changed = listed_parts(updated) != listed_parts(current);
+    current = std::move(updated);
+    return has_changed;
+}
+
+bool expire(TimePoint now, WantedService& wanted) {
+    if (!wanted.expires || now < *wanted.expires) return false;
+    const auto ttl_ms = wanted.service.health_ttl.value_or(Duration::zero()) / std::chrono::milliseconds(1);
+    wanted.note = "the program has not reported its health for " + std::to_string(ttl_ms) + " ms";
+    wanted.service.health = serf::ConsulHealth::critical;
+    wanted.expires.reset();
+    return true;
 }
 
 }  // namespace memberlist::consul

@@ -9,19 +9,29 @@ namespace memberlist::consul {
 
 // A key of the metadata that tells our entries from those that others have made for this node.
 inline constexpr const char* marker_key = "registered-by";
+inline constexpr const char* marker_value = "memberlist";
 
 struct WantedService {
     serf::ConsulService service;
-    std::string note = {};  ///< The output of its check.
+    std::string note = {};                  ///< The output of its check.
+    std::optional<TimePoint> expires = {};  ///< When its health ends, unless it is set again.
 };
+
+WantedService wanted_from(TimePoint now, serf::ConsulService service);
 
 std::string id_of(const serf::ConsulService& service);
 
 // Error: `invalid_argument`, with the service and what is allowed.
 Result<void> check_services(std::span<const serf::ConsulService> services);
 
-// See ConsulRegistration::set_health(). Returns whether anything has changed.
-Result<bool> set_health(std::span<WantedService> all, std::string_view name, serf::ConsulHealth health,
-                        std::string_view note);
+// Whether a text can be an IP address or a host name at all.
+bool may_be_host(const std::string& text);
+
+// See ConsulRegistration::set_health() and update(). Both return whether anything has changed.
+Result<bool> set_health(TimePoint now, std::span<WantedService> all, std::string_view name,
+                        serf::ConsulHealth health, std::string_view note);
+Result<bool> update_service(std::span<WantedService> all, const serf::ConsulService& service);
+// Makes the service critical if its health has expired. Returns whether it has.
+bool expire(TimePoint now, WantedService& wanted);
 
 }  // namespace memberlist::consul

@@ -6,18 +6,31 @@
 
 namespace memberlist::consul {
 
-SyncStep SyncSchedule::next(TimePoint now, std::uint32_t incarnation, bool owes_health) {
-    constexpr std::chrono::seconds urgent_pause{5};
+namespace {
+
+constexpr std::chrono::seconds urgent_pause{5};
+constexpr std::chrono::milliseconds pause_at_rate_limit{20};
+
+}  // namespace
+
+SyncStep SyncSchedule::next(TimePoint now, std::uint32_t incarnation, Owed owed) {
     if (std::exchange(incarnation_, incarnation).value_or(incarnation) != incarnation) {
         if (!std::exchange(needs_second_look_, true)) due_ = now;
         failures_ = std::min<std::size_t>(failures_, 1);
         due_ = std::min(due_, now + urgent_pause);
     }
     if (now >= due_) return SyncStep::sync;
-    if (!owes_health) return SyncStep::wait;
-    // A wrong health misleads callers, so it does not wait for the long pauses after failures.
+    if (owed == Owed::nothing) return SyncStep::wait;
+    // A wrong health or tag misleads callers, so it does not wait for the long pauses after
+    // failures.
     if (failures_ > 0) return now >= last_sync_ + urgent_pause ? SyncStep::sync : SyncStep::wait;
-    return writes_.take(now) ? SyncStep::write_health : SyncStep::wait;
+    if (!writes_.take(now)) return SyncStep::wait;
+    return owed == Owed::health ? SyncStep::write_health : SyncStep::sync;
+}
+
+TimePoint SyncSchedule::next_deadline(TimePoint now, Owed owed) const {
+    if (owed == Owed::nothing) return due_;
+    return std::min(due_, failures_ > 0 ? last_sync_ + urgent_pause : now + pause_at_rate_limit);
 }
 
 void SyncSchedule::on_synced(TimePoint now, bool has_succeeded) {

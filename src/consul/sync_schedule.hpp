@@ -10,17 +10,22 @@ namespace memberlist::consul {
 
 enum class SyncStep : std::uint8_t {
     wait,
-    write_health,  ///< Catalog::write_health(), because nothing else has changed.
-    sync,          ///< Catalog::sync().
+    write_health,  ///< Catalog::begin_health_writes(), because nothing else has changed.
+    sync,          ///< Catalog::begin_sync().
 };
+
+// What the application has changed, and Consul has not confirmed.
+enum class Owed : std::uint8_t { nothing, health, services };
 
 class SyncSchedule {
 public:
     static constexpr Duration idle_pause = std::chrono::minutes(1);
 
     // A new incarnation shows that the node has left or was taken for dead, so Consul may have
-    // removed its entries. `owes_health`: Consul has not confirmed the last health of a service.
-    SyncStep next(TimePoint now, std::uint32_t incarnation, bool owes_health);
+    // removed its entries.
+    SyncStep next(TimePoint now, std::uint32_t incarnation, Owed owed);
+    // After next() has said `wait`: when to ask it again.
+    TimePoint next_deadline(TimePoint now, Owed owed) const;
     void on_synced(TimePoint now, bool has_succeeded);
     std::size_t failures() const { return failures_; }
 

@@ -4,6 +4,7 @@
 #include "base/logger.hpp"
 #include "base/start_thread.hpp"
 #include "base/upper_layer.hpp"
+#include "consul/api_calls.hpp"
 #include "consul/api_client.hpp"
 #include "consul/lookup.hpp"
 #include "consul/waiting.hpp"
@@ -44,10 +45,11 @@ public:
         return lookup_.instances(consul::now());
     }
 
-    void wait_until_known(Duration timeout) const {
+    Result<ConsulInstances> wait_until_known(Duration timeout) const {
         std::unique_lock lock(mutex_);
-        changed_.wait_for(lock, consul::waitable(timeout),
-                          [this] { return lookup_.instances({}).has_value(); });
+        if (changed_.wait_for(lock, consul::waitable(timeout), [this] { return lookup_.is_confirmed(); }))
+            return lookup_.instances(consul::now());
+        return Error{Errc::timed_out, lookup_.status().error().message()};
     }
 
 private:
@@ -61,15 +63,21 @@ private:
         const auto answer = client_.ask(lookup_.request(), [this] { return is_stopped_.load(); });
         if (is_stopped_) return;
         consul::Lookup next = lookup_;  // readers must not wait for the parser
-        const bool has_changed = next.on_answer(consul::now(), answer);
+        const consul::Lookup::Outcome outcome = next.on_answer(consul::now(), answer);
         {
             const std::lock_guard lock(mutex_);
             std::swap(lookup_, next);
             changed_.notify_all();
         }
-        if (!lookup_.status()) client_.forget_server(lookup_.status().error());
+        if (outcome.judgment == consul::Judgment::fail_over) client_.forget_server(lookup_.status().error());
         log_status();
-        if (has_changed && query_.on_change) notify();
+        if (!outcome.newly_skipped.empty())
+            log_.warn(
+                "skipping {count} instances of {service} whose port is not from 0 to 65535: {instances}",
+                {{"count", outcome.newly_skipped.size()},
+                 {"service", query_.name},
+                 {"instances", consul::comma_separated(outcome.newly_skipped)}});
+        if (outcome.is_news && query_.on_change) notify();
     }
 
     // A node that has just started knows no other servers yet, which is worth no warning.
@@ -131,9 +139,7 @@ public:
 
     Result<ConsulInstances> wait_until_known(Duration timeout) const override {
         if (origin_.has_forked()) return left_behind_by_fork();
-        loop_->wait_until_known(timeout);
-        auto found = instances();
-        return found ? found : Error{Errc::timed_out, found.error().message()};
+        return loop_->wait_until_known(timeout);
     }
 
 private:
@@ -148,6 +154,8 @@ Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery
                                                    LogSink log) {
     if (query.name.empty() || query.name.size() > 512 || query.tag.size() > 512)
         return Error{Errc::invalid_argument, "a watch needs a name; it and the tag have at most 512 bytes"};
+    if (query.datacenter.size() > 512 || !std::ranges::all_of(query.datacenter, consul::is_word_letter))
+        return Error{Errc::invalid_argument, "a watch's datacenter has at most 512 letters, digits, - and _"};
     if (auto here = check_process(node.memberlist()); !here) return here.error();
     try {
         auto client = consul::ApiClient::create(node, api);

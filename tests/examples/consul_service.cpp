@@ -30,7 +30,8 @@ int main(int argc, char** argv) try {
     auto node = serf::Serf::create(config).value();
     auto web = serf::register_services(node, {{.name = "web", .port = 8080, .health = critical}}).value();
     auto db = serf::watch_service(node, {.name = "db"}).value();
-    const auto found = db->wait_until_known(30s).value();  // later, use instances()
+    std::ignore = db->wait_until_known(30s);     // fails while the servers have no leader
+    const auto found = db->instances().value();  // call this whenever you need the list
     // Load your data and open port 8080 here. Consul does not offer a critical service.
     web->set_health("web", passing).value();
 

@@ -7,6 +7,9 @@ namespace memberlist::fuzz {
 
 namespace {
 
+// Above one piece of the inflater's output.
+constexpr std::size_t text_bytes_max = 100'000;
+
 void give_to_watch(const consul::HttpAnswer& answer) {
     consul::Lookup lookup({.name = "web"}, {});
     lookup.on_answer({}, consul::HttpAnswer{.status = 200, .body = "[]", .index = 1});
@@ -16,18 +19,25 @@ void give_to_watch(const consul::HttpAnswer& answer) {
     FUZZ_CHECK(lookup.status() || after == before);
     for (const serf::ConsulInstance& instance : *after)
         FUZZ_CHECK(instance.health != serf::ConsulHealth::critical);
-    FUZZ_CHECK(!lookup.on_answer({}, answer));
+    lookup.on_answer({}, answer);  // the first time, it may have been too old to count
+    FUZZ_CHECK(!lookup.on_answer({}, answer).is_news);
 }
 
 void give_to_catalog(const consul::HttpAnswer& answer) {
     const std::vector<consul::WantedService> wanted{
         {{.name = "web", .port = 80, .health = serf::ConsulHealth::passing}}};
-    const auto ask = [&](const consul::HttpRequest& request) -> Result<consul::HttpAnswer> {
-        FUZZ_CHECK(request.body.find(R"(ID":"")") == std::string::npos);
-        return answer;
-    };
     consul::Catalog catalog(consul::Catalog::Foreign::prune);
-    if (catalog.sync({}, wanted, ask)) catalog.write_health({}, wanted, ask);
+    const auto finish_pass = [&] {
+        while (const consul::CatalogCall* const call = catalog.next_call()) {
+            FUZZ_CHECK(call->request.body.find(R"(ID":"")") == std::string::npos);
+            catalog.on_answer(consul::json_of(answer, ""));
+        }
+    };
+    catalog.begin_sync({}, wanted);
+    finish_pass();
+    if (!catalog.result()) return;
+    catalog.begin_health_writes({}, wanted);
+    finish_pass();
 }
 
 }  // namespace
@@ -39,8 +49,11 @@ void fuzz_one(BytesView input) {
         const auto read = reader.feed(piece);
         if (!read) return;
         if (const auto& answer = *read) {
-            give_to_watch(*answer);
-            return give_to_catalog(*answer);
+            const auto plain = consul::decompressed(*answer, text_bytes_max);
+            if (!plain) return;
+            FUZZ_CHECK(plain->body.size() <= text_bytes_max);
+            give_to_watch(*plain);
+            return give_to_catalog(*plain);
         }
         FUZZ_CHECK(!piece.empty());
     }

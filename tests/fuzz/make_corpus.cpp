@@ -8,6 +8,7 @@
 
 #include "corpus_scripts.hpp"
 #include "golden_bytes.hpp"
+#include "memberlist/encoding.hpp"
 #include "messaging/frames.hpp"
 #include "messaging/topic_envelope.hpp"
 #include "peer.hpp"
@@ -431,6 +432,15 @@ void add_consul(Corpora& corpora) {
         "\r\n"
         R"([{"Node":{"Node":"a","Address":"10.0.0.1"},"Checks":[{"Status":"warning"}],"Service":)"
         R"({"ID":"web","Port":80,"Tags":["v1"],"Meta":{"a":"b"},"Weights":{"Warning":2}}}])");
+    const auto add_gzip = [&](const std::string& name, const std::string& hex) {
+        add(name, "Content-Encoding: gzip\r\n\r\n" + std::string(as_text(parse_hex(hex).value())));
+    };
+    add_gzip("gzip",
+             "1f8b08000000000002038bae56f2cb4f4955b282d14a894ab53a4ace19a9c9d9c54a56d1b13a4ac1a9456599"
+             "c960259e2e4005e5a9494a3a4a01f945254a561606b5b53a184624a11851ad145c9258520a642a1524161767"
+             "e6a52bd51230d6dc00086a6b630110509a879e000000");
+    add_gzip("gzip-blanks", "1f8b0800000000000203edc1411100000c02a02aebe5ad7f0d6bf800f207" +
+                                std::string(192, '0') + "8c2a17012d9ca0860100");
     add("catalog",
         "\r\n"
         R"({"Node":{"ID":""},"a":{"CheckID":"serfHealth"},"b":{"CheckID":"memberlist:web:80"},)"

@@ -542,13 +542,14 @@ TEST_CASE("health, failover and watches in Consul keep their defaults", "[defaul
     pin<std::size_t>(api.answer_bytes_max, 16 << 20);
     const serf::ConsulService service{};
     pin_empty<std::optional<serf::ConsulHealth>>(service.health);
+    pin_empty<std::optional<Duration>>(service.health_ttl);
     pin_empty<std::string>(service.address);
     have_type<serf::ConsulWeights>(service.weights);
     pin<std::uint16_t>(service.weights.passing, 1);
     pin<std::uint16_t>(service.weights.warning, 1);
 
     const serf::ConsulQuery query{};
-    pin_empty<std::string>(query.name, query.tag);
+    pin_empty<std::string>(query.name, query.tag, query.datacenter);
     pin_empty<bool>(query.only_passing);
     pin_empty<std::function<void(const serf::ConsulInstances&)>>(query.on_change);
     const serf::ConsulInstance instance{};

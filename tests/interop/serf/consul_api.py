@@ -4,6 +4,7 @@
 Registrations and watches against mock servers of Consul's HTTP API on loopback."""
 import base64
 import contextlib
+import gzip
 import http.server
 import json
 import shutil
@@ -23,6 +24,10 @@ SECRET = "s3cr3t"
 
 def answer_of(body, status=200, index=1):
     return f"HTTP/1.1 {status} X\r\nX-Consul-Index: {index}\r\nContent-Length: {len(body)}\r\n\r\n{body}"
+
+
+def compressed(body):
+    return answer_of(gzip.compress(body.encode()).decode("latin-1")).replace("\r\n", "\r\nContent-Encoding: gzip\r\n", 1)
 
 
 class Catalog:
@@ -63,7 +68,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             text = server.fault or answer_of(json.dumps(server.catalog.answer(url.path, body)), index=server.catalog.index)
             self.close_connection = bool(server.fault)
             server.changed.notify_all()
-        self.wfile.write(text.encode())
+        self.wfile.write(text.encode("latin-1"))
 
     do_PUT = do_GET
 
@@ -242,7 +247,8 @@ def a_bad_answer_changes_nothing_and_is_reported(bench):
     client.must("register web passing", "synced 100", "watch web")
     for fault, reason in ((answer_of("[]" + " " * 2**24), "answer_bytes_max"),
                           ("HTTP/1.1 200 OK\r\n\r\n" + " " * 2**24, "answer_bytes_max"),
-                          (answer_of("["), "not JSON"),
+                          (compressed("[]" + " " * 2**26), "answer_bytes_max"),
+                          (compressed("["), "not JSON"),
                           (answer_of("[" * 99_000 + "]" * 99_000), "malformed instance"),
                           (answer_of("[]  ")[:-1], "ended before"),
                           ("SSH-2.0\r\n\r\n", "not HTTP"),

@@ -41,6 +41,10 @@ serf::ConsulHealth health_of(const std::string& word) {
     return word == "passing" ? serf::ConsulHealth::passing : serf::ConsulHealth::critical;
 }
 
+memberlist::Duration timeout_of(const std::string& seconds) {
+    return seconds == "max" ? memberlist::Duration::max() : std::stoi(seconds) * 1s;
+}
+
 sockaddr_in address_of(const std::string& ip, std::uint16_t port) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -69,8 +73,12 @@ public:
         if (verb == "failover") return set_failover(name);
         if (verb == "register") return add(name, health_of(value));
         if (verb == "health") return outcome_of(services_->set_health(name, health_of(value)));
-        if (verb == "synced") return outcome_of(services_->wait_until_synced(std::stoi(name) * 1s));
-        if (verb == "watch") return watch(name);
+        if (verb == "ttl") return set_ttl(std::stoi(name) * 1s);
+        if (verb == "tag")
+            return outcome_of(services_->update({.name = name, .port = service_port, .tags = {value}}));
+        if (verb == "synced") return outcome_of(services_->wait_until_synced(timeout_of(name)));
+        if (verb == "watch") return watch(name, value);
+        if (verb == "known") return outcome_of(watches_.at(name)->wait_until_known(timeout_of(value)));
         if (verb == "list") return list(*watches_.at(name));
         if (verb == "serve") return serve(name);
         if (verb == "call") return keep_calling(*watches_.at(name));
@@ -85,20 +93,26 @@ private:
         return "ok";
     }
 
+    std::string set_ttl(memberlist::Duration ttl) {
+        ttl_ = ttl;
+        return "ok";
+    }
+
     std::string add(const std::string& name, serf::ConsulHealth health) {
-        auto made =
-            serf::register_services(node_, {{.name = name, .port = service_port, .health = health}}, api_);
+        auto made = serf::register_services(
+            node_, {{.name = name, .port = service_port, .health = health, .health_ttl = ttl_}}, api_);
         if (!made) return made.error().message();
         services_ = std::move(*made);
         return "ok";
     }
 
-    std::string watch(const std::string& name) {
+    std::string watch(const std::string& name, const std::string& datacenter) {
         const auto report = [name](const serf::ConsulInstances& found) {
             const auto time_ns = std::chrono::steady_clock::now().time_since_epoch() / 1ns;
             print(name + ' ' + nodes_of(found) + ' ' + std::to_string(time_ns));
         };
-        auto made = serf::watch_service(node_, {.name = name, .on_change = report}, api_);
+        auto made =
+            serf::watch_service(node_, {.name = name, .on_change = report, .datacenter = datacenter}, api_);
         if (!made) return made.error().message();
         watches_[name] = std::move(*made);
         return "ok";
@@ -145,6 +159,7 @@ private:
 
     serf::Serf node_;
     serf::ConsulApi api_ = serf::ConsulApi::from_environment();
+    std::optional<memberlist::Duration> ttl_;
     std::unique_ptr<serf::ConsulRegistration> services_;
     std::map<std::string, std::unique_ptr<serf::ConsulWatch>> watches_;
     int listener_ = -1;

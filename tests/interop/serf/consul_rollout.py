@@ -2,7 +2,8 @@
 """consul_rollout.py BIN CONSUL
 
 Runs three Consul servers with ACLs, mutual TLS and a key on loopback. Compares how soon a C++ caller learns of a change of health
-from a C++ service and from Consul's client. Then kills the leader, and replaces three C++ instances while the caller calls them."""
+from a C++ service and from Consul's client. Then kills the leader, and replaces three C++ instances while the caller calls them.
+At last, the servers lose their quorum for a minute, in which the caller is replaced."""
 import http.client
 import json
 import random
@@ -16,6 +17,7 @@ from nodes import Node
 KEY, ROOT_TOKEN = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=", "root-token"
 SAMPLES = 100
 GRACE_SECONDS = 2  # how long an instance serves on after Consul has it as critical
+OUTAGE_SECONDS = 60
 
 
 def ip_of(host):
@@ -69,21 +71,24 @@ class Datacenter:
         policy = self.call("acl/policy", {"Name": f"p{time.monotonic_ns()}", "Rules": rules})
         return self.call("acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
 
-    def program(self, name, host, server, rules):
+    def program(self, name, host, server, token):
         pem, key = self.certificates["client"]
         return self.bench.program(name, ip_of(host), self.seeds, port=8301, key=KEY, HTTP_ADDR=f"https://{server.ip}:8501",
-                                  HTTP_TOKEN=self.token(rules), CACERT=self.bench.authority[0], CLIENT_CERT=pem, CLIENT_KEY=key,
+                                  HTTP_TOKEN=token, CACERT=self.bench.authority[0], CLIENT_CERT=pem, CLIENT_KEY=key,
                                   TLS_SERVER_NAME="server.dc1.consul")
 
     def instance(self, service, host, server):
         name = f"{service}-{host}"
-        instance = self.program(name, host, server, f'node "{name}" {{ policy = "read" }} service "{service}" {{ policy = "write" }}')
+        token = self.token(f'node "{name}" {{ policy = "read" }} service "{service}" {{ policy = "write" }}')
+        instance = self.program(name, host, server, token)
         instance.must(f"register {service} critical", "synced 60", f"serve {instance.ip}", f"health {service} passing", "synced 60")
         return instance
 
-    def caller(self, host, server, *services):
-        rules = "".join(f'service "{service}" {{ policy = "read" }} ' for service in services) + 'node_prefix "" { policy = "read" }'
-        caller = self.program(f"caller-{host}", host, server, rules)
+    def reading_token(self, *services):
+        return self.token("".join(f'service "{service}" {{ policy = "read" }} ' for service in services) + 'node_prefix "" { policy = "read" }')
+
+    def caller(self, host, server, *services, token=None):
+        caller = self.program(f"caller-{host}", host, server, token or self.reading_token(*services))
         caller.must(*(f"watch {service}" for service in services))
         return caller
 
@@ -141,15 +146,46 @@ def roll_out(datacenter):
         old.end()
         datacenter.instance("web", host, leader)
     caller.await_list("web", "[web-21,web-22,web-23] ok")
+    count_calls(caller, "rollout without the configured server")
+    return leader
+
+
+def count_calls(caller, situation):
     answered, lost = caller.ask("stop").split()
-    print(f"rollout without the configured server: {answered} calls answered, {lost} lost")
-    require("no call is lost", lost == "0")
+    print(f"{situation}: {answered} calls answered, {lost} lost")
+    require("no call is lost", answered != "0" and lost == "0")
+
+
+def lose_quorum(datacenter, dead):
+    """One server is dead already, and both callers are configured with it."""
+    everyone, token = "[web-21,web-22,web-23]", datacenter.reading_token("web")
+    old = datacenter.caller(30, dead, "web", token=token)
+    old.await_list("web", f"{everyone} ok")
+    old.must("call web")
+    (leader := datacenter.leader()).kill()
+    outage_ends = time.monotonic() + OUTAGE_SECONDS
+    last = next(server for server in datacenter.servers if server not in (dead, leader))
+    wait_until("the last server has no leader", lambda: last.call("status/leader") == "")
+    started = time.monotonic()
+    new = datacenter.caller(31, dead, "web", token=token)
+    new.await_list("web", everyone)
+    print(f"a caller that starts without a leader finds the instances after {time.monotonic() - started:.0f} s")
+    require("its list is not confirmed", not new.ask("list web").endswith(" ok") and new.ask("known web 0") != "ok")
+    new.must("call web")
+    time.sleep(max(0, outage_ends - 15 - time.monotonic()))
+    count_calls(old, "a caller whose servers lose their quorum")
+    old.kill()
+    time.sleep(max(0, outage_ends - time.monotonic()))
+    datacenter.server(datacenter.servers.index(leader) + 1)
+    new.must("known web max")
+    new.await_list("web", f"{everyone} ok")
+    count_calls(new, "a caller that starts without a quorum")
 
 
 def services_need_no_agent(bench):
     datacenter = Datacenter(bench, sys.argv[2])
     compare_delays(datacenter)
-    roll_out(datacenter)
+    lose_quorum(datacenter, roll_out(datacenter))
 
 
 if __name__ == "__main__":

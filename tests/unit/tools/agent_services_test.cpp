@@ -169,11 +169,12 @@ TEST_CASE("pruning and failover need no service", "[tools][services]") {
 }
 
 TEST_CASE("a bad option of a service is refused by its name", "[tools][services]") {
-    const std::string word = GENERATE(
-        as<std::string>(), "--service-check=/bin/true", "--service-check=wbe:tcp", "--service-check=http://",
-        "--service-check=http://h:0", "--service-check=http://h/a b", "--service-check=http://u:secret@h",
-        "--service-check-interval=0s", "--service-weights=0", "--service-weights=1,",
-        "--service-weights=1,65536", "--service-address=h:80", "--consul-failover=on");
+    const std::string word =
+        GENERATE(as<std::string>(), "--service-check=/bin/true", "--service-check=wbe:tcp",
+                 "--service-check=http://", "--service-check=http://h:0", "--service-check=http://h/a b",
+                 "--service-check=http://u:secret@h", "--service-check-interval=0s", "--service-weights=0",
+                 "--service-weights=1,", "--service-weights=1,65536", "--service-address=h:80",
+                 "--service-address=web:8080", "--service-check=http://10.0.0.256/", "--consul-failover=on");
     const test::Captured errors(STDERR_FILENO);
     const auto outcome = parse_client({"--service=web:80", "--service-check=tcp", word});
     finish_errors(patience);
@@ -206,6 +207,14 @@ TEST_CASE("a check asks for the page that a server redirects it to", "[tools][se
     const ServingAgent agent({"--service=web:80", "--service-check=" + page.url()});
     page.answer("302 Found\r\nLocation: /moved");
     CHECK_THAT(page.answer("200 OK"), Catch::StartsWith("GET /moved "));
+}
+
+TEST_CASE("the status of a check counts even if its body is broken", "[tools][services][loopback]") {
+    HealthPage page;
+    ServiceChecker checker("", 0, CheckUrl::parse(page.url()).value());
+    auto report = std::async(std::launch::async, [&] { return checker.run({}, patience); });
+    page.answer(std::string("200 OK\r\nContent-Length: ") + GENERATE("99", "99999999", "many"));
+    CHECK(report.get().health == passing);
 }
 
 TEST_CASE("the first check runs at once, even while another hangs", "[tools][services][loopback]") {

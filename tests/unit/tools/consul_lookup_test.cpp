@@ -23,12 +23,12 @@ HttpAnswer listing(const std::string& entries, std::uint64_t index = 5) {
 TEST_CASE("a watch tells not known yet from none") {
     Lookup lookup({.name = "web"}, {});
     CHECK_FALSE(lookup.instances({}));
-    CHECK_FALSE(
-        lookup.on_answer({}, HttpAnswer{.status = 200, .body = "[]", .index = 1, .is_filtered = true}));
+    CHECK_FALSE(lookup.on_answer({}, HttpAnswer{.status = 200, .body = "[]", .index = 1, .is_filtered = true})
+                    .is_news);
     CHECK_THAT(lookup.instances({}).error().message(), Contains("service:read"));
-    CHECK(lookup.on_answer({}, listing("")));
+    CHECK(lookup.on_answer({}, listing("")).is_news);
     CHECK(lookup.instances({}).value().empty());
-    CHECK_FALSE(lookup.on_answer({}, listing("", 6)));
+    CHECK_FALSE(lookup.on_answer({}, listing("", 6)).is_news);
 }
 
 TEST_CASE("a watch that has never seen an instance reports that the token hides them") {
@@ -38,7 +38,7 @@ TEST_CASE("a watch that has never seen an instance reports that the token hides 
     lookup.on_answer({}, hidden);
     CHECK_FALSE(lookup.status());
     lookup.on_answer({}, listing(entry("a", "passing")));
-    CHECK(lookup.on_answer({}, hidden));
+    CHECK(lookup.on_answer({}, hidden).is_news);
 }
 
 TEST_CASE("a watch offers what Consul's DNS offers") {
@@ -61,9 +61,9 @@ TEST_CASE("a watch keeps its list through bad answers, and gives its age") {
     for (const Result<HttpAnswer>& bad : std::vector<Result<HttpAnswer>>{
              Errc::limit_exceeded, HttpAnswer{200, "[]"}, HttpAnswer{200, "null", 6},
              HttpAnswer{403, "[]", 6}, listing("{"), listing(entry("b", "passing") + ",{}"),
-             listing(entry("b", "passing", R"(,"Port":65536)")),
+             listing(entry("b", "passing", R"(,"Port":"80")")),
              listing(entry("b", "passing", R"(,"Tags":[1])")), listing(std::string(200'000, '['))}) {
-        CHECK_FALSE(lookup.on_answer(TimePoint(2s), bad));
+        CHECK_FALSE(lookup.on_answer(TimePoint(2s), bad).is_news);
         const serf::ConsulInstances found = lookup.instances(TimePoint(8s)).value();
         CHECK(found.list->at(0).node == "a");
         CHECK(found.age == 7s);
@@ -76,18 +76,119 @@ TEST_CASE("a watch keeps its list through bad answers, and gives its age") {
     CHECK(lookup.status());
 }
 
-TEST_CASE("a watch's index is never zero, and starts anew if it goes back") {
+TEST_CASE("an answer is published only if a leader vouches for it, or nothing else can be had") {
+    using enum Judgment;
+    constexpr Query leader{Query::Kind::to_leader};
+    constexpr Query blocking{Query::Kind::blocking, 5};
+    constexpr Query stale{Query::Kind::stale};
+    struct Row {
+        const char* situation;
+        Query query;
+        std::optional<Listing> listing;
+        Judgment right;
+    };
+    for (const Row& row : std::initializer_list<Row>{
+             {"the leader lists instances", leader, Listing{1}, publish},
+             {"the leader says none", leader, Listing{1, true}, publish},
+             {"there is no leader", leader, std::nullopt, fail_over},
+             {"the list has changed", blocking, Listing{6}, publish},
+             {"the last instance has gone", blocking, Listing{6, true}, publish},
+             {"nothing has changed, or our server is cut off", blocking, Listing{5}, ask_again},
+             {"the index goes back", blocking, Listing{4}, ask_again},
+             {"the index goes back, with an empty list", blocking, Listing{1, true}, ask_again},
+             {"a blocking query fails", blocking, std::nullopt, fail_over},
+             {"a server without a leader has instances", stale, Listing{1}, publish_unconfirmed},
+             {"a server without a leader has none", stale, Listing{1, true}, fail_over},
+             {"it fails, too", stale, std::nullopt, fail_over}}) {
+        INFO(row.situation);
+        CHECK(judge(row.query, row.listing) == row.right);
+    }
+}
+
+TEST_CASE("a watch's index is never zero, and the leader is asked unless it grows") {
     Lookup lookup({.name = "a/b", .tag = "x&y"}, {{"dc", "east"}});
     const auto target_after = [&](std::uint64_t index) {
         lookup.on_answer({}, listing("", index));
         return lookup.request().target;
     };
-    CHECK(target_after(0) == "/v1/health/service/a%2fb?dc=east&tag=x%26y&index=1&wait=30s");
-    CHECK(lookup.request().blocks_for == 30s);
-    CHECK_THAT(target_after(0), Contains("index=1&"));
+    CHECK(target_after(0) == "/v1/health/service/a%2fb?dc=east&tag=x%26y&leader&index=1&wait=25s");
+    CHECK(lookup.request().blocks_for == 25s);
     CHECK_THAT(target_after(9), Contains("index=9&"));
-    CHECK_THAT(target_after(8), !Contains("index"));
+    CHECK_THAT(target_after(9), Catch::EndsWith("&leader"));
+    CHECK_THAT(target_after(9), Contains("index=9&"));
+    CHECK_THAT(target_after(8), Catch::EndsWith("&leader"));
     CHECK_THAT(target_after(8), Contains("index=8&"));
+}
+
+TEST_CASE("a watch can ask about another datacenter") {
+    const Lookup lookup({.name = "web", .datacenter = "West"}, {{"dc", "east"}});
+    CHECK(lookup.request().target == "/v1/health/service/web?dc=west&leader");
+}
+
+TEST_CASE("an answer that no leader vouches for changes neither the list nor its age") {
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer(TimePoint(1s), listing(entry("a", "passing"), 5));
+    CHECK_FALSE(lookup.on_answer(TimePoint(26s), listing("", GENERATE(1U, 5U))).is_news);
+    CHECK(lookup.due() <= TimePoint(26s));
+    CHECK(lookup.instances(TimePoint(26s))->size() == 1);
+    CHECK(lookup.instances(TimePoint(26s))->age == 25s);
+    CHECK(lookup.status());
+    lookup.on_answer(TimePoint(33s), Errc::remote_error);
+    CHECK_FALSE(lookup.status());
+    CHECK_THAT(lookup.request().target, !Contains("stale"));
+}
+
+TEST_CASE("a watch that starts without a leader offers one server's copy, unless that is empty") {
+    const Error no_leader{Errc::remote_error, "No cluster leader"};
+    Lookup lookup({.name = "web"}, {});
+    const auto ask_for_copy = [&](TimePoint now, const HttpAnswer& copy) {
+        CHECK_THAT(lookup.request().target, Catch::EndsWith("&leader"));
+        lookup.on_answer(now, no_leader);
+        CHECK_THAT(lookup.request().target, Catch::EndsWith("&stale"));
+        CHECK(lookup.due() == now);
+        const bool is_news = lookup.on_answer(now, copy).is_news;
+        CHECK(lookup.due() > now);
+        return is_news;
+    };
+    CHECK_FALSE(ask_for_copy(TimePoint(7s), listing("")));
+    CHECK(lookup.instances({}).error().detail == no_leader.detail);
+
+    HttpAnswer copy = listing(entry("a", "passing"));
+    copy.since_leader = 1min;
+    CHECK(ask_for_copy(TimePoint(14s), copy));
+    const serf::ConsulInstances found = lookup.instances(TimePoint(15s)).value();
+    CHECK(found.size() == 1);
+    CHECK(found.age == 61s);
+    CHECK(found.status.error().detail == no_leader.detail);
+    CHECK_FALSE(lookup.is_confirmed());
+
+    CHECK_THAT(lookup.request().target, Catch::EndsWith("&leader"));
+    CHECK(lookup.on_answer(TimePoint(20s), listing(entry("a", "passing"))).is_news);
+    CHECK(lookup.is_confirmed());
+    CHECK(lookup.status());
+}
+
+TEST_CASE("a watch takes no copy because a server was not reached") {
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer({}, Error(std::make_error_code(std::errc::connection_refused)));
+    CHECK_THAT(lookup.request().target, !Contains("stale"));
+}
+
+TEST_CASE("an instance with an impossible port is skipped, and named once") {
+    const std::string port = GENERATE("65536", "-1");
+    const std::string entries =
+        entry("a", "passing", R"(,"Port":65535)") + ',' + entry("b", "passing", R"(,"Port":)" + port);
+    Lookup lookup({.name = "web"}, {});
+    CHECK(lookup.on_answer({}, listing(entries, 5)).newly_skipped == Names{"b/web"});
+    CHECK(lookup.instances({})->size() == 1);
+    CHECK(lookup.status());
+    CHECK(lookup.on_answer({}, listing(entries, 6)).newly_skipped.empty());
+}
+
+TEST_CASE("a weight beyond 16 bits counts as the largest") {
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer({}, listing(entry("a", "passing", R"(,"Weights":{"Passing":65537})")));
+    CHECK(lookup.instances({}).value()[0].weight == 65'535);
 }
 
 TEST_CASE("a watch asks again at once, but only twice a second under constant change") {
@@ -106,9 +207,9 @@ TEST_CASE("a watch asks again at once, but only twice a second under constant ch
 TEST_CASE("the pauses of a watch are short again in the next outage") {
     Lookup lookup({.name = "web"}, {});
     for (int outage = 0; outage < 2; ++outage) {
-        lookup.on_answer({}, Errc::timed_out);
+        lookup.on_answer({}, Errc::stream_closed);
         CHECK(lookup.due() == TimePoint(250ms));
-        for (int i = 0; i < 9; ++i) lookup.on_answer({}, Errc::timed_out);
+        for (int i = 0; i < 9; ++i) lookup.on_answer({}, Errc::stream_closed);
         CHECK(lookup.due() == TimePoint(5s));
         lookup.on_answer({}, listing(""));
     }

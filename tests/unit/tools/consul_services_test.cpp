@@ -1,96 +1,35 @@
 // Which requests keep services in Consul's catalog. `scripts/interop consul` uses a real server.
-#include <nlohmann/json.hpp>
-
 #include "consul/api_settings.hpp"
 #include "consul/catalog.hpp"
 #include "consul/sync_schedule.hpp"
-#include "support/catch.hpp"
+#include "fake_catalog.hpp"
 
 namespace memberlist::consul::services_test {
 namespace {
 
 using namespace std::chrono_literals;
 using Catch::Contains;
-using nlohmann::json;
 using serf::ConsulHealth;
 
-struct FakeConsul {
-    json services = json::object();
-    std::string node_id = "17";
-    int healthy_answers = 1'000;
-    std::string address;
-    std::string forbidden;
-    int requests = 0;
-    json checks = json::object();
-    unsigned index = 0;
-    std::vector<HttpRequest> writes;
+struct FakeConsul : FakeCatalog {
     Catalog catalog;
     std::vector<WantedService> wanted;
 
-    Result<HttpAnswer> answer(const HttpRequest& request) {
-        ++requests;
-        if (request.target == "/v1/catalog/node-services/a%2fb?dc=east")
-            return HttpAnswer{200, json{{"Node", {{"ID", node_id}, {"Address", address}}},
-                                        {"Services", std::vector<json>(services.begin(), services.end())}}
-                                       .dump()};
-        if (request.target == "/v1/health/node/a%2fb?dc=east") {
-            json all = std::vector<json>(checks.begin(), checks.end());
-            if (healthy_answers-- > 0) all.push_back({{"CheckID", "serfHealth"}});
-            return HttpAnswer{200, all.dump()};
-        }
-        writes.push_back(request);
-        json body = json::parse(request.body);
-        if (request.target == "/v1/txn?dc=east") return replace(body.at(0).at("Check"));
-        if (request.target.starts_with("/v1/catalog/deregister")) {
-            services.erase(body.value("ServiceID", ""));
-            checks.erase(body.value("CheckID", ""));
-            return HttpAnswer{200, "true"};
-        }
-        CHECK(body.at("SkipNodeUpdate").get<bool>());
-        json& entry = body.at("Service");
-        if (entry["Service"] == forbidden) return HttpAnswer{403, "Permission denied\n"};
-        if (entry["Tags"].empty()) entry["Tags"] = nullptr;
-        services[entry.at("ID").get<std::string>()] = entry;
-        if (body.contains("Check")) store(body["Check"]);
-        return HttpAnswer{200, "true"};
-    }
-
-    json store(json check) {
-        check["ModifyIndex"] = ++index;
-        return checks[check.at("CheckID").get<std::string>()] = check;
-    }
-
-    HttpAnswer replace(const json& operation) {
-        const json& check = operation.at("Check");
-        const json& stored = checks.at(check.at("CheckID").get<std::string>());
-        if (operation.at("Verb") == "cas" && stored.at("ModifyIndex") != check.at("ModifyIndex"))
-            return {409, "{}"};
-        return {200, json{{"Results", json::array({json{{"Check", store(check)}}})}}.dump()};
-    }
-
-    static serf::Member self() {
-        serf::Member self;
-        self.name = "a/b";
-        self.tags = {{"dc", "east"}, {"id", "17"}};
-        return self;
+    Result<void> finish_pass() {
+        requests = 0;
+        while (const CatalogCall* const call = catalog.next_call()) catalog.on_answer(answer(*call));
+        return catalog.result();
     }
     Result<void> sync(const std::vector<serf::ConsulService>& all) {
         wanted.clear();
         for (const auto& service : all) wanted.push_back({service});
-        requests = 0;
-        return catalog.sync(self(), wanted, [this](const HttpRequest& request) { return answer(request); });
+        catalog.begin_sync(self(), wanted);
+        return finish_pass();
     }
     bool write(ConsulHealth health, std::string_view note = {}) {
-        REQUIRE(set_health(wanted, "web", health, note));
-        requests = 0;
-        return catalog.write_health(self(), wanted,
-                                    [this](const HttpRequest& request) { return answer(request); });
-    }
-    std::string web_check(const char* name) const { return checks.at("memberlist:web:80").at(name); }
-    std::string ids() const {
-        std::string all;
-        for (const auto& entry : services.items()) all += entry.key() + ' ';
-        return all;
+        REQUIRE(set_health({}, wanted, "web", health, note));
+        catalog.begin_health_writes(self(), wanted);
+        return finish_pass().has_value();
     }
 };
 
@@ -131,7 +70,8 @@ TEST_CASE("the catalog is read once a minute, sooner after failures, and twice a
     SyncSchedule schedule;
     std::vector<int> times;
     for (int second = 0; second < 180; ++second) {
-        if (schedule.next(TimePoint(second * 1s), second < 100 ? 1 : 2, false) == SyncStep::wait) continue;
+        if (schedule.next(TimePoint(second * 1s), second < 100 ? 1 : 2, Owed::nothing) == SyncStep::wait)
+            continue;
         times.push_back(second);
         schedule.on_synced(TimePoint(second * 1s), second > 5);
     }
@@ -166,7 +106,7 @@ TEST_CASE("a write of health that arrives late does not undo a later one") {
     REQUIRE(server.write(ConsulHealth::passing));
     const HttpRequest late = server.writes.back();
     REQUIRE(server.write(ConsulHealth::critical));
-    CHECK(server.answer(late)->status == 409);
+    CHECK(server.answer(late).status == 409);
 }
 
 TEST_CASE("a check that has changed behind our back is no success, and a sync repairs it") {
@@ -222,13 +162,13 @@ TEST_CASE("a service has its own address and weights, and loses them again") {
 
 TEST_CASE("health is set by name or by id") {
     std::vector<WantedService> all{{{"web", 80}}, {{"web", 81}}};
-    CHECK(set_health(all, "web:81", ConsulHealth::warning, "").value());
+    CHECK(set_health({}, all, "web:81", ConsulHealth::warning, "").value());
     CHECK_FALSE(all[0].service.health);
-    CHECK(set_health(all, "web", ConsulHealth::warning, "").value());
-    CHECK_FALSE(set_health(all, "web", ConsulHealth::warning, "").value());
-    CHECK(set_health(all, "web", ConsulHealth::warning, std::string(9'000, 'x')).value());
+    CHECK(set_health({}, all, "web", ConsulHealth::warning, "").value());
+    CHECK_FALSE(set_health({}, all, "web", ConsulHealth::warning, "").value());
+    CHECK(set_health({}, all, "web", ConsulHealth::warning, std::string(9'000, 'x')).value());
     CHECK(all[0].note.size() < 4'200);
-    CHECK_FALSE(set_health(all, "db", ConsulHealth::warning, ""));
+    CHECK_FALSE(set_health({}, all, "db", ConsulHealth::warning, ""));
 }
 
 TEST_CASE("a change of health is written at once, at a bounded rate, and soon after an outage") {
@@ -236,12 +176,12 @@ TEST_CASE("a change of health is written at once, at a bounded rate, and soon af
     schedule.on_synced({}, true);
     int writes = 0;
     for (auto time = 0ms; time < 1s; ++time)
-        writes += schedule.next(TimePoint(time), 1, true) == SyncStep::write_health;
+        writes += schedule.next(TimePoint(time), 1, Owed::health) == SyncStep::write_health;
     CHECK(writes == 8);
     for (int i = 0; i < 9; ++i) schedule.on_synced(TimePoint(10s), false);
-    CHECK(schedule.next(TimePoint(14s), 1, true) == SyncStep::wait);
-    CHECK(schedule.next(TimePoint(15s), 1, false) == SyncStep::wait);
-    CHECK(schedule.next(TimePoint(15s), 1, true) == SyncStep::sync);
+    CHECK(schedule.next(TimePoint(14s), 1, Owed::health) == SyncStep::wait);
+    CHECK(schedule.next(TimePoint(15s), 1, Owed::nothing) == SyncStep::wait);
+    CHECK(schedule.next(TimePoint(15s), 1, Owed::health) == SyncStep::sync);
 }
 
 TEST_CASE("Consul's variables mean what they mean to its commands") {
@@ -250,7 +190,7 @@ TEST_CASE("Consul's variables mean what they mean to its commands") {
     CHECK(settings.value().host() == "localhost");
     CHECK(settings->rules("dc1").tls_name == "server.dc1.consul");
     CHECK(settings->rules("dc1").has_secret);
-    CHECK_THAT(settings->encode({"/"}), Contains("Basic bWU6\r\n"));
+    CHECK_THAT(settings->encode({"/"}), Contains("Basic bWU6\r\n") && Contains("Accept-Encoding: gzip"));
     CHECK(ApiSettings::create({.address = "https://a", .verifies_server = false})->rules("").channel ==
           Channel::unverified_tls);
 }
@@ -275,8 +215,12 @@ TEST_CASE("unusable services, addresses and tokens are refused without repeating
         return check_services(all).error().detail;
     };
     CHECK(check_services(std::vector<serf::ConsulService>{{"my.web", 80}}));
-    for (const char* const address : {"0.0.0.0", "host:80"})
+    for (const char* const address : {"0.0.0.0", "host:80", "8080", "10.0.0.256", "10.0.7.", "a..b", ".a"})
         CHECK_THAT(why({{.name = "web", .port = 80, .address = address}}), Contains("address"));
+    for (const char* const address : {"10.0.0.7", "web-1", "1.example.", "123456789012"})
+        CHECK(check_services(
+            std::vector<serf::ConsulService>{{.name = "web", .port = 80, .address = address}}));
+    CHECK_THAT(why({{.name = "web", .port = 80, .health_ttl = 0s}}), Contains("health_ttl"));
     CHECK_THAT(why({{.name = "web", .port = 80, .weights = {0, 0}}}), Contains("weight"));
     CHECK_THAT(why({{"my web", 80}}), Contains("needs a name"));
     CHECK_THAT(why({{"web", 80}, {"web", 80}}), Contains("twice"));

@@ -39,12 +39,15 @@ Result<CheckAnswer> ServiceChecker::get(const CheckUrl& url, Duration timeout,
                                     {"User-Agent", "memberlist-agent"},
                                     {"Accept", "*/*"},
                                     {"Connection", "close"}};
+    consul::AnswerReader reader(page_bytes_max);
     const auto answer = connection_.exchange(consul::encode_request({url.path + url.query}, fields), timeout,
-                                             page_bytes_max, why_give_up);
+                                             reader, why_give_up);
     connection_.close();
-    if (answer) return CheckAnswer{.status = answer->status, .location = answer->location};
+    // As in Consul, the status counts even if the body is cut short, too large or too slow.
+    if (const auto head = reader.head())
+        return CheckAnswer{.status = head->status, .location = head->location};
     if (answer.error().code != Errc::limit_exceeded) return answer.error();
-    return Error{Errc::limit_exceeded, "the answer has more than 16 MiB"};
+    return Error{Errc::limit_exceeded, "the answer's fields have more than 16 MiB"};
 }
 
 Result<void> ServiceChecker::dial(const std::string& host, std::uint16_t port,

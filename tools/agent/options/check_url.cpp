@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "consul/services.hpp"
 #include "memberlist/address.hpp"
 #include "text/text_codec.hpp"
 
@@ -22,6 +23,8 @@ Result<CheckUrl> CheckUrl::parse(std::string_view text) {
     const auto server = HostPort::parse(url.authority);
     if (!server || server->host.empty() || server->port == 0 || url.authority.find('@') != text.npos)
         return bad_url;
+    if (!consul::may_be_host(server->host))
+        return Error{Errc::invalid_argument, "a URL's host must be an IP address or a host name"};
     url.host = server->host;
     url.port = server->port.value_or(url.uses_tls ? 443 : 80);
     text.remove_prefix(url.authority.size());

@@ -1,0 +1,79 @@
+// The calls of Consul's API that concern our node, and what their answers say. No I/O.
+#pragma once
+
+#include "consul/api_calls.hpp"
+#include "consul/services.hpp"
+
+namespace memberlist::consul {
+
+// A check of our node, as Consul last listed it.
+struct ListedCheck {
+    std::string service_id;  ///< Empty if it checks the node.
+    std::string service_name;
+    serf::ConsulHealth health = serf::ConsulHealth::critical;
+    std::string output;
+    std::uint64_t modify_index = 0;
+};
+using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
+
+struct CatalogCall {
+    enum class Purpose : std::uint8_t {
+        read_services,
+        read_checks,
+        add_service,
+        read_checks_after_adding,
+        remove_service,
+        remove_check,
+        replace_check,
+    };
+
+    Purpose purpose = Purpose::read_services;
+    HttpRequest request;
+    std::string permission;  ///< For json_of().
+    std::string id = {};     ///< Of the service or the check that it writes.
+};
+
+inline constexpr const char* gossip_check = "serfHealth";
+
+std::string check_id_for(const std::string& service_id);
+// The service as the catalog lists it.
+Json entry_of(const serf::ConsulService& service);
+ListedCheck listed_check(const Json& check);
+
+class CatalogCalls {
+public:
+    // `self` has the tags of consul_config().
+    explicit CatalogCalls(serf::Member self = {}) : self_(std::move(self)) {}
+    const serf::Member& self() const { return self_; }
+
+    CatalogCall read_services() const;
+    CatalogCall read_checks(CatalogCall::Purpose purpose) const;
+    // Replaces a service of the same id, whose checks stay.
+    CatalogCall add_service(const serf::ConsulService& service) const;
+    // The check comes in the same request, so a critical service is not offered for a moment.
+    CatalogCall add_service_and_check(const WantedService& wanted) const;
+    // Only if the check is still as we know it: a request that we have given up may linger in a
+    // stalled server, and must not undo a later one. It cannot bring back a removed node either.
+    CatalogCall replace_check(const WantedService& wanted, const ListedCheck& known) const;
+    // `id` must not be empty, or Consul removes the whole node.
+    CatalogCall remove_service(const std::string& id, const std::string& service) const;
+    CatalogCall remove_check(const std::string& id, const std::string& service) const;
+
+    // Whether the answer to read_services() lists this node. `unknown_node`: not yet.
+    Result<void> check_node(const Json& answer) const;
+    // Fails without serfHealth, because DNS would then give out a service even after a crash.
+    Result<ListedChecks> checks_in(const Result<Json>& answer) const;
+
+private:
+    Json registration_of(const serf::ConsulService& service) const;
+    Json check_of(const WantedService& wanted) const;
+    std::string reading() const;
+    Error unlisted() const;
+    CatalogCall read(CatalogCall::Purpose purpose, const std::string& path) const;
+    CatalogCall write(CatalogCall::Purpose purpose, const std::string& id, const std::string& service,
+                      Json body) const;
+
+    serf::Member self_;
+};
+
+}  // namespace memberlist::consul

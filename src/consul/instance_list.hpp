@@ -1,0 +1,20 @@
+// Reads the instances in an answer of /v1/health/service. No I/O.
+#pragma once
+
+#include <set>
+
+#include "consul/api_calls.hpp"
+#include "serf/consul_watch.hpp"
+
+namespace memberlist::consul {
+
+struct InstanceList {
+    std::vector<serf::ConsulInstance> offered;  ///< Sorted by node and id.
+    /// "NODE/ID" of those whose port does not exist. Consul's catalog takes any integer.
+    std::set<std::string> skipped;
+};
+
+// `entries` is a list. Error: `malformed_message`, if Consul would not have written an entry so.
+Result<InstanceList> read_instances(const Json& entries, serf::ConsulHealth worst_offered);
+
+}  // namespace memberlist::consul

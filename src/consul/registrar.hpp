@@ -1,0 +1,102 @@
+// Registrar: all decisions of a registration, without I/O or a clock. It keeps the services that
+// the application wants, and says which call to make next, or until when to wait. Not thread-safe.
+#pragma once
+
+#include <variant>
+
+#include "consul/catalog.hpp"
+#include "consul/sync_schedule.hpp"
+
+namespace memberlist::consul {
+
+// What gossip says about our node.
+struct NodeFacts {
+    std::optional<serf::Member> self;  ///< Absent once it has left.
+    bool is_alone = false;
+    std::uint32_t incarnation = 0;
+};
+
+class Registrar {
+public:
+    struct WaitUntil {
+        TimePoint deadline;
+    };
+    struct Finished {};
+    using Step = std::variant<CatalogCall, WaitUntil, Finished>;
+
+    // What the log, the metrics and the choice of a server need to know.
+    struct Registered {};
+    struct NewFailure {
+        Error error;
+    };
+    struct SyncEnded {
+        Result<void> result;
+    };
+    struct ForeignEntries {
+        std::vector<std::string> ids;
+    };
+    struct HealthExpired {
+        WantedService wanted;
+    };
+    using Report = std::variant<Registered, NewFailure, SyncEnded, ForeignEntries, HealthExpired>;
+
+    // `services` have passed check_services().
+    Registrar(TimePoint now, std::vector<serf::ConsulService> services, Catalog::Foreign foreign);
+
+    // See ConsulRegistration. If version() grows, next() should be called soon.
+    Result<void> set_health(TimePoint now, std::string_view name, serf::ConsulHealth health,
+                            std::string_view note);
+    Result<void> update(const serf::ConsulService& service);
+    void stop(TimePoint now);
+
+    // A call must be followed by on_answer() or on_lack_of_resources().
+    Step next(TimePoint now, const NodeFacts& node);
+    void on_answer(const Result<Json>& answer) { catalog_.on_answer(answer); }
+    // Drops the pass, and tries again later.
+    void on_lack_of_resources(TimePoint now) noexcept;
+    // Whether the call under way is no longer worth its answer.
+    bool gives_up(TimePoint now) const;
+    std::vector<Report> take_reports() { return std::exchange(reports_, {}); }
+
+    const std::vector<WantedService>& services() const { return wanted_; }
+    const Result<void>& status() const { return status_; }
+    bool has_registered() const { return has_registered_; }
+    // Grows with each change of the wanted services or their health.
+    std::uint64_t version() const { return version_; }
+    bool has_synced(std::uint64_t version) const { return status_ && synced_version_ >= version; }
+
+private:
+    struct Pass {
+        SyncStep kind = SyncStep::sync;
+        std::uint64_t version = 0;  // that it writes
+        bool has_added = false;
+    };
+
+    void expire_health(TimePoint now);
+    Owed owed() const;
+    void begin_pass(SyncStep kind, const serf::Member& self);
+    std::optional<CatalogCall> next_call(const NodeFacts& node);
+    void end_pass(TimePoint now, const NodeFacts& node);
+    bool may_sync(TimePoint now, const NodeFacts& node);
+    TimePoint next_deadline(TimePoint now, const NodeFacts& node) const;
+    void set_status(Result<void> status);
+
+    std::vector<WantedService> wanted_;
+    std::uint64_t version_ = 1;
+    std::uint64_t updated_version_ = 0;  // of the last update()
+    std::uint64_t synced_version_ = 0;
+    Catalog catalog_;
+    SyncSchedule schedule_;
+    std::optional<Pass> pass_;
+    std::optional<TimePoint> stopped_at_;
+    TimePoint last_with_peers_;
+    Result<void> status_ =
+        Error{Errc::unknown_node, "Consul has not been asked yet, or this node has not joined"};
+    bool has_registered_ = false;
+
+    std::vector<Report> reports_;
+    std::string reported_failure_;
+    std::vector<std::string> reported_foreign_;
+};
+
+}  // namespace memberlist::consul
