@@ -55,20 +55,21 @@ void Messaging::end_drain(TimePoint now) {
     drain_.reset();
     responder_.end_drain();
     if (!has_work) return;
-    drop_unsent("leave()");
+    // The last answers can still arrive while the cluster is told, and their requests were handled.
+    drop_unsent("leave()", [](const Outgoing& message) { return message.kind != Kind::answer; });
     responder_.fail_all(now);
 }
 
 void Messaging::stop() {
     calls_.end_all(Errc::shutting_down);
-    drop_unsent("shutdown()");
+    drop_unsent("shutdown()", [](const Outgoing&) { return true; });
     if (const std::size_t unhandled = deliveries_.clear(); unhandled > 0)
         context_.telemetry.log.warn("shutdown() leaves {messages} received messages unhandled",
                                     {{"messages", unhandled}});
 }
 
-void Messaging::drop_unsent(std::string_view cause) {
-    const std::size_t messages = outbox_.fail_all(Errc::shutting_down);
+void Messaging::drop_unsent(std::string_view cause, FunctionRef<bool(const Outgoing&)> is_dropped) {
+    const std::size_t messages = outbox_.fail_if(Errc::shutting_down, is_dropped);
     const std::size_t broadcasts = broadcasts_.drop_unsent();
     const std::size_t requests = responder_.open_count();
     report_outcomes();

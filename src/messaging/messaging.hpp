@@ -75,7 +75,7 @@ private:
     bool has_work_for(Drain& drain);
     void report_outcomes();
     void report(const Outcome& outcome);
-    void drop_unsent(std::string_view cause);
+    void drop_unsent(std::string_view cause, FunctionRef<bool(const Outgoing&)> is_dropped);
 
     Context& context_;
     Outbox outbox_{context_};

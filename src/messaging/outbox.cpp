@@ -42,9 +42,9 @@ void Outbox::copy_to_packets() {
     }
 }
 
-std::size_t Outbox::fail_all(const Error& why) {
-    std::size_t count = commons_.packets.fail_all(why) + commons_.local.fail_all(why);
-    for (auto& [name, entry] : peers_) count += touch(entry).queue().fail_all(why);
+std::size_t Outbox::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen) {
+    std::size_t count = commons_.packets.fail_if(why, is_chosen) + commons_.local.fail_if(why, is_chosen);
+    for (auto& [name, entry] : peers_) count += touch(entry).queue().fail_if(why, is_chosen);
     return count;
 }
 

@@ -21,7 +21,7 @@ public:
     // For a shutdown: copies the small messages that wait for connections into packets.
     void copy_to_packets();
     // Returns how many messages it has dropped.
-    std::size_t fail_all(const Error& why);
+    std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
 
     // See Peer.
     void check_run(TimePoint now, const Node& member);

@@ -37,7 +37,11 @@ std::optional<Verdict> Receiver::on_message(TimePoint now, UserMessage& message,
     if (is_broadcast && envelope->sender == context_.name) return Verdict::accepted;  // our own
     const auto member = context_.host.find_member(envelope->sender);
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
-    if (member || (departed != departed_.end() && departed->event.graceful)) {
+    // A request in the name of a member that has left is from its next process, whose address we do
+    // not know yet. So it waits for the news of that one's join, like a newcomer's.
+    const bool is_last_word =
+        departed != departed_.end() && departed->event.graceful && !envelope->part.is_request();
+    if (member || is_last_word) {
         if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return Verdict::accepted;
         return enqueue(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
     }
@@ -67,7 +71,7 @@ Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envel
     Delivery delivery{std::move(opened), envelope.part, traffic, message.from, now, arrival.record};
     if (envelope.part.is_answer()) {
         if (!calls_.awaits(envelope.part)) return Verdict::accepted;
-    } else if (envelope.part.role != CallPart::none) {
+    } else if (envelope.part.is_request()) {
         return responder_.on_request(now, std::move(delivery), arrival);
     }
     if (!deliveries_.has_room(delivery)) {
@@ -88,7 +92,7 @@ bool Receiver::deliver(TimePoint now, std::optional<Delivery> next) {
     if (!next) return false;
     if (next->part.is_answer()) {
         calls_.on_answer(now, next->part, std::move(next->message));
-    } else if (next->part.role != CallPart::none) {
+    } else if (next->part.is_request()) {
         responder_.deliver(now, std::move(*next));
     } else {
         if (next->traffic == Traffic::application) deliveries_.note_handler(now);

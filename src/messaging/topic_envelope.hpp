@@ -22,6 +22,7 @@ struct CallPart {
     Role role = none;
     std::uint64_t call = 0;  // chosen by the node that asks; at least 1
 
+    bool is_request() const { return role == request || role == stream_request; }
     bool is_answer() const { return role == reply || role == failure; }
 };
 

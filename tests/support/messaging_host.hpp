@@ -7,7 +7,7 @@ namespace memberlist::test {
 
 struct MessagingHost : messaging::Host, messaging::Wire {
     std::optional<core::CompactNode> find_member(std::string_view name) const override {
-        if (name == "stranger" || name.size() > 512) return std::nullopt;
+        if (name == unlisted || name.size() > 512) return std::nullopt;
         return core::CompactNode{core::Description({name, {}, {}, {}})};
     }
     std::size_t member_count() const override { return 2; }
@@ -42,6 +42,7 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     void send_frame(StreamId, BytesView frame, bool) override { last_frame = to_bytes(frame); }
     void close(StreamId) override { ++closed; }
 
+    std::string unlisted = "stranger";
     std::size_t messages = 0;
     std::vector<messaging::RequestId> requests;
     std::vector<std::error_code> finished;

@@ -195,6 +195,38 @@ TEST_CASE_METHOD(Bench, "a request at its last moment makes way, and so do those
     CHECK(host.requests.empty());
 }
 
+TEST_CASE_METHOD(Bench, "a request in the name of a member that has left waits for its return") {
+    NodeLeft left{member("b")};
+    left.graceful = true;
+    host.unlisted = "b";
+    node.on_gone(now, left);
+    UserMessage last_message{message, {}};
+    node.receiver().on_user_message(now, last_message);
+    receive_request(2, 1min);
+    take_turn();
+    CHECK(host.messages == 1);
+    CHECK(host.requests.empty());
+    host.unlisted.clear();
+    node.receiver().on_joined(now, "b");
+    take_turn();
+    CHECK(host.requests.size() == 1);
+}
+
+TEST_CASE_METHOD(Bench, "a leave that runs out of time still sends the answers that it has") {
+    receive_request(2, 1min);
+    take_turn();
+    node.begin_drain(now, now);
+    send(message);
+    Outgoing reply{member("b"), envelope({CallPart::reply, 2}), SendMode::stream, Kind::answer};
+    reply.share = context.stream_quota.take("b", reply.message.size());
+    node.responder().answer(now, host.requests.at(0), std::move(reply));
+    node.end_drain(now);
+    CHECK(host.finished == std::vector{make_error_code(Errc::shutting_down)});
+    greet();
+    REQUIRE(batch().records.size() == 1);
+    CHECK(decode_topic_envelope(batch().records[0].envelope).value().part.role == CallPart::reply);
+}
+
 TEST_CASE_METHOD(Bench, "a pool of workers that tell no timeout is served, although each waits for seconds") {
     std::uint64_t call = 0;
     for (int worker = 0; worker < 100; ++worker) receive_request(call += 2, std::nullopt);
