@@ -83,7 +83,8 @@ struct ConsulApi {
     bool verifies_server = true;
     /// Who else is asked after an error, a timeout, or a status of 429 or 5xx.
     ConsulFailover failover = ConsulFailover::verified;
-    /// Larger answers are refused, before or after decompression. A watch gets all instances of its service in one answer.
+    /// Larger answers are refused, before or after decompression. A watch gets all instances of its
+    /// service in one answer.
     std::size_t answer_bytes_max = std::size_t{16} << 20;
 };
 

@@ -63,8 +63,8 @@ class ConsulWatch {
 public:
     virtual ~ConsulWatch() = default;
     /// Returns the last list, also during an outage. If the servers have had no leader since the
-    /// watch began, that is one server's copy. Does not block. An error means that the instances are
-    /// not known yet, and says why.
+    /// watch began, that is one server's copy. Does not block. An error means that the instances
+    /// are not known yet, and says why.
     virtual Result<ConsulInstances> instances() const = 0;
     /// Waits for the first list that a leader confirms. `Duration::max()` means no limit, and
     /// `no_timeout` that it does not wait. Errors:

@@ -3,9 +3,9 @@
 #
 # Runs Consul servers and our nodes on loopback, and checks what the servers say about the nodes and
 # their services (docs/consul.md). With three servers, it also replaces C++ instances under a C++
-# caller, lets the servers lose their quorum, and measures how soon a change of health arrives. Takes
-# seven minutes. Not part of the matrix, because it takes eight minutes of processor time to build
-# Consul.
+# caller, lets the servers lose their quorum, and measures how soon a change of health arrives.
+# Takes seven minutes. Not part of the matrix, because it takes eight minutes of processor time to
+# build Consul.
 #
 #   --consul FILE  the program (default: build/consul, or else the one in $PATH)
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang

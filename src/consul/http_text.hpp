@@ -27,7 +27,7 @@ struct HttpAnswer {
     /// Consul 1.11 and later say if the token hides some results.
     bool is_filtered = false;
     std::string location = {};   ///< Where a redirect leads.
-    Duration since_leader{};     ///< X-Consul-LastContact: since the server has heard from a leader.
+    Duration since_leader{};     ///< The header X-Consul-LastContact.
     bool is_compressed = false;  ///< The body is gzip.
 };
 
