@@ -116,7 +116,8 @@ private:
         changed_.notify_all();
         lock.unlock();
 
-        if (!is_registered) measure(false, 0);  // a node that never gets to ask needs the alert, too
+        // A node that never gets to ask needs the alert, too.
+        if (!is_registered) measure(false, 0);
         for (const Registrar::Report& report : reports)
             std::visit([this](const auto& any) { on(any); }, report);
         if (const auto* call = std::get_if<consul::CatalogCall>(&next)) make(*call);

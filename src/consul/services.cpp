@@ -31,8 +31,8 @@ bool is_service_address(const std::string& text) {
 
 std::optional<TimePoint> expiry_of(TimePoint now, const ConsulService& service) {
     if (!service.health_ttl) return std::nullopt;
-    return now +
-           std::min<Duration>(*service.health_ttl, std::chrono::years(10));  // the sum must not overflow
+    // The sum must not overflow.
+    return now + std::min<Duration>(*service.health_ttl, std::chrono::years(10));
 }
 
 Error no_such_service(std::string_view name) {
