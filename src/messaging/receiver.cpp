@@ -38,10 +38,14 @@ std::optional<Verdict> Receiver::on_message(TimePoint now, UserMessage& message,
     const auto member = context_.host.find_member(envelope->sender);
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
     // A request in the name of a member that has left is from its next process, whose address we do
-    // not know yet. So it waits for the news of that one's join, like a newcomer's.
-    const bool is_last_word =
-        departed != departed_.end() && departed->event.graceful && !envelope->part.is_request();
-    if (member || is_last_word) {
+    // not know yet. So it waits for the news of that one's join, like a newcomer's. Tables need not
+    // wait, because they ask again.
+    const bool has_left = departed != departed_.end() && departed->event.graceful;
+    const auto awaits_return = [&] {
+        return envelope->part.is_request() &&
+               context_.host.traffic_of(envelope->topic) == Traffic::application;
+    };
+    if (member || (has_left && !awaits_return())) {
         if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return Verdict::accepted;
         return enqueue(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
     }
