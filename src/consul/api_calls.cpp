@@ -11,11 +11,22 @@ namespace memberlist::consul {
 
 namespace {
 
-// A parsed list or object takes some fifty times the byte that opens it. Consul's answers have
-// fewer than one in forty bytes.
+// A parsed value takes some fifty times the byte that announces it. Consul's answers have about one
+// value in twenty bytes, and one list or object in forty.
 bool is_too_dense(const std::string& text) {
-    const auto opened = std::ranges::count_if(text, [](char c) { return c == '[' || c == '{'; });
-    return static_cast<std::size_t>(opened) > 100'000 + text.size() / 16;
+    std::size_t opened = 0;
+    std::size_t commas = 0;
+    bool is_in_string = false;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const char c = text[i];
+        if (c == '\\') ++i;
+        if (c == '"') is_in_string = !is_in_string;
+        if (is_in_string) continue;
+        opened += c == '[' || c == '{' ? 1 : 0;
+        commas += c == ',' ? 1 : 0;
+    }
+    constexpr std::size_t always_allowed = 100'000;
+    return opened > always_allowed + text.size() / 16 || commas > always_allowed + text.size() / 6;
 }
 
 }  // namespace
@@ -51,7 +62,7 @@ Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permis
     if (!answer) return answer.error();
     if (answer->status == 200) {
         if (is_too_dense(answer->body))
-            return Error{Errc::malformed_message, "the answer has more lists and objects than Consul's do"};
+            return Error{Errc::malformed_message, "the answer has more values than Consul's do"};
         Json parsed = Json::parse(answer->body, nullptr, false);
         if (!parsed.is_discarded()) return parsed;
         return Error{Errc::malformed_message, "the answer is not JSON; check CONSUL_HTTP_ADDR"};

@@ -11,8 +11,6 @@ namespace memberlist::consul {
 
 namespace {
 
-constexpr std::chrono::seconds answer_timeout{15};  // Consul waits 7 s for a leader
-
 // Another server would send the same oversized answer.
 bool is_final(const Result<HttpAnswer>& answer) {
     return answer || answer.error().code == Errc::shutting_down ||
@@ -81,7 +79,7 @@ Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()
 
 // A refusal restores the usual order: the configured address may be a proxy that adds a token.
 void ApiClient::forget_server(const Error& why) {
-    last_failed_ = is_bad_answer(why) ? connected_to_ : SocketAddress();
+    last_failed_ = is_bad_answer(why) || may_lack_leader(why) ? connected_to_ : SocketAddress();
     connection_.close();
 }
 
@@ -100,6 +98,10 @@ Result<HttpAnswer> ApiClient::ask_each(const HttpRequest& request, WhyGiveUp why
         if (!names_a_cause(cause) && (configured || names_a_cause(answer.error()))) cause = answer.error();
         if (destination.needs_proof && answer.error().code == transports::TlsErrc::wrong_name)
             ++plan.withheld;
+        if (!request.seeks_leader && last_failed_ == destination.address && may_lack_leader(answer.error())) {
+            cause = answer.error();
+            break;
+        }
     }
     return Error{cause.code,
                  "cannot ask Consul at " + settings_.host() + ", port " + std::to_string(rules.port) +
@@ -123,8 +125,8 @@ Result<HttpAnswer> ApiClient::ask_at(const Destination& to, const HttpRequest& r
 Result<HttpAnswer> ApiClient::exchange(const HttpRequest& request, WhyGiveUp why_give_up) {
     constexpr unsigned too_many_requests = 429;
     AnswerReader reader(settings_.answer_bytes_max());
-    auto answer = connection_.exchange(settings_.encode(request), answer_timeout + request.blocks_for, reader,
-                                       why_give_up);
+    auto answer = connection_.exchange(settings_.encode(request), request.timeout + request.blocks_for,
+                                       reader, why_give_up);
     if (answer) answer = decompressed(std::move(*answer), settings_.answer_bytes_max());
     if (!answer && answer.error().code == std::errc::timed_out) last_failed_ = connected_to_;
     if (!answer || answer->status == 200) return answer;

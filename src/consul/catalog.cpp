@@ -111,6 +111,18 @@ void Catalog::on_checks_after_adding(const Result<Json>& answer) {
     }
     remove_unwanted_services();
     remove_unwanted_checks();
+    refresh_tags_of_checks();
+}
+
+// Queries for checks can filter by the tags of their services, which Consul copies into each check.
+void Catalog::refresh_tags_of_checks() {
+    for (const WantedService& wanted : added_) {
+        const auto check = checks_.find(check_id_for(id_of(wanted.service)));
+        if (!wanted.service.health || check == checks_.end()) continue;
+        const Json& tags = check->second.service_tags;
+        if (tags.is_array() && tags != Json(wanted.service.tags))
+            calls_.push_back(make_.replace_check(wanted, check->second));
+    }
 }
 
 void Catalog::on_replaced(const std::string& check_id, const Result<Json>& answer) {

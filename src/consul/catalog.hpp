@@ -48,6 +48,7 @@ private:
     std::vector<WantedService> outdated();
     void remove_unwanted_services();
     void remove_unwanted_checks();
+    void refresh_tags_of_checks();
     void dispose_of(CatalogCall removal, bool is_our_entry);
 
     Foreign foreign_;

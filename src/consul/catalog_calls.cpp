@@ -29,7 +29,8 @@ ListedCheck listed_check(const Json& check) {
             .service_name = text_field(check, "ServiceName"),
             .health = health_of(check),
             .output = text_field(check, "Output"),
-            .modify_index = number_field(check, "ModifyIndex").value_or(0)};
+            .modify_index = number_field(check, "ModifyIndex").value_or(0),
+            .service_tags = field(check, "ServiceTags")};
 }
 
 // --- calls ---------------------------------------------------------------------------------------

@@ -13,6 +13,7 @@ struct ListedCheck {
     serf::ConsulHealth health = serf::ConsulHealth::critical;
     std::string output;
     std::uint64_t modify_index = 0;
+    Json service_tags = {};  ///< Those that the service had when the check was last written.
 };
 using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
 

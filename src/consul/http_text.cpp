@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "consul/failover.hpp"
 #include "consul/gzip.hpp"
 #include "files/saved_text.hpp"
 #include "memberlist/text.hpp"
@@ -35,7 +36,7 @@ HttpAnswer answer_of(const HttpHead& head, std::string body) {
             .is_filtered = head.field("x-consul-results-filtered-by-acls") == "true",
             .location = head.field("location"),
             .since_leader = std::chrono::milliseconds(contact_ms),
-            .is_compressed = head.field("content-encoding") == "gzip"};
+            .is_compressed = in_lower_case(head.field("content-encoding")) == "gzip"};
 }
 
 // A head that Beast accepts, with only what tells it where the body and the connection end.
@@ -54,6 +55,10 @@ Error too_large(std::size_t bytes_max) {
 }
 
 }  // namespace
+
+bool may_lack_leader(const Error& error) {
+    return error.code == Errc::remote_error || error.code == std::errc::timed_out;
+}
 
 Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max) {
     if (!std::exchange(answer.is_compressed, false)) return answer;

@@ -18,6 +18,10 @@ struct HttpRequest {
     std::string target;
     std::string body = {};
     Duration blocks_for{};  ///< How long the server may hold back its answer on purpose.
+    /// For each server, on top of that. Consul waits 7 s for a leader.
+    Duration timeout = std::chrono::seconds(15);
+    /// Whether other servers get the request if one may lack a leader.
+    bool seeks_leader = true;
 };
 
 struct HttpAnswer {
@@ -30,6 +34,9 @@ struct HttpAnswer {
     Duration since_leader{};     ///< The header X-Consul-LastContact.
     bool is_compressed = false;  ///< The body is gzip.
 };
+
+// A server without a leader holds a request for a while, and then answers 500.
+bool may_lack_leader(const Error& error);
 
 // Errors: `limit_exceeded` if the body grows beyond `bytes_max`, and `malformed_message`.
 Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max);

@@ -14,6 +14,8 @@ namespace {
 // Shorter than Consul's five minutes, because only an answer shows that the connection works.
 // Consul adds up to a sixteenth, and 1.22.4 cuts off an answer that takes 30 s.
 constexpr std::chrono::seconds query_wait{25};
+// A server answers from its own copy at once, unless it hangs.
+constexpr std::chrono::seconds stale_timeout{3};
 // A token bucket: a few changes in a row arrive at once, and constant change is polled.
 constexpr int query_burst = 8;
 constexpr std::chrono::milliseconds query_interval{500};
@@ -25,11 +27,6 @@ serf::Tags in_datacenter(serf::Tags tags, const std::string& datacenter) {
     return tags;
 }
 
-// A server without a leader holds the query for a while, and then answers 500.
-bool may_lack_leader(const Error& error) {
-    return error.code == Errc::remote_error || error.code == std::errc::timed_out;
-}
-
 }  // namespace
 
 Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
@@ -39,8 +36,12 @@ Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
       worst_offered_(query.only_passing ? serf::ConsulHealth::passing : serf::ConsulHealth::warning) {}
 
 HttpRequest Lookup::request() const {
-    if (query_.kind == Query::Kind::stale) return {target_ + "&stale"};
-    if (query_.kind == Query::Kind::to_leader) return {target_ + from_leader};
+    if (query_.kind == Query::Kind::stale) return {.target = target_ + "&stale", .timeout = stale_timeout};
+    // Without a leader, asking all servers can take a minute. A program that starts needs a list
+    // sooner, so it first tries for a copy.
+    if (query_.kind == Query::Kind::to_leader)
+        return {.target = target_ + from_leader,
+                .seeks_leader = knowledge_ != Knowledge::none || has_asked_for_copy_};
     return {.target = target_ + from_leader + "&index=" + std::to_string(query_.index) +
                       "&wait=" + std::to_string(query_wait.count()) + 's',
             .blocks_for = query_wait};
@@ -105,6 +106,7 @@ void Lookup::on_failure(TimePoint now, const Error& error) {
     status_ = error;
     if (knowledge_ != Knowledge::none || !may_lack_leader(error)) return retry_leader(now);
     query_ = {Query::Kind::stale};
+    has_asked_for_copy_ = true;
     due_ = now;
 }
 

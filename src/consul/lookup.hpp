@@ -54,6 +54,7 @@ private:
     TimePoint confirmed_{};
     Result<void> status_ = Error{Errc::no_response, "Consul has not answered yet"};
     Query query_;
+    bool has_asked_for_copy_ = false;
     std::size_t failures_ = 0;
     TimePoint due_{};
     TimePoint bucket_full_{};  // when the rate limit allows a whole burst again

@@ -39,9 +39,11 @@ constexpr Judgment judge(const Query& query, const std::optional<Listing>& listi
     switch (query.kind) {
         case Query::Kind::to_leader: return Judgment::publish;
         // Only a leader can commit a change. An index that stays may come from a server that is cut
-        // off, and one that goes back from a server that has not loaded its catalog yet.
+        // off, and one that goes back from a server that has not loaded its catalog yet. After a
+        // restore, a stream can repeat an old "none" with a higher index.
         case Query::Kind::blocking:
-            return listing->index > query.index ? Judgment::publish : Judgment::ask_again;
+            return listing->index > query.index && !listing->is_empty ? Judgment::publish
+                                                                      : Judgment::ask_again;
         // A server that is catching up says "none", too.
         case Query::Kind::stale:
             return listing->is_empty ? Judgment::fail_over : Judgment::publish_unconfirmed;

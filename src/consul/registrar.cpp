@@ -92,10 +92,13 @@ bool Registrar::may_sync(TimePoint now, const NodeFacts& node) {
 }
 
 Owed Registrar::owed() const {
-    if (synced_version_ < updated_version_) return Owed::services;
     const bool has_checks =
         std::ranges::any_of(wanted_, [](const auto& any) { return any.service.health.has_value(); });
-    return synced_version_ < version_ && has_checks ? Owed::health : Owed::nothing;
+    const bool owes_services = synced_version_ < updated_version_;
+    const bool owes_health = synced_version_ < version_ && has_checks;
+    if (!owes_services && !owes_health) return Owed::nothing;
+    if (tried_version_ == version_) return Owed::retry;
+    return owes_services ? Owed::services : Owed::health;
 }
 
 TimePoint Registrar::next_deadline(TimePoint now, const NodeFacts& node) const {
@@ -112,6 +115,7 @@ TimePoint Registrar::next_deadline(TimePoint now, const NodeFacts& node) const {
 
 void Registrar::begin_pass(SyncStep kind, const serf::Member& self) {
     pass_ = Pass{.kind = kind, .version = version_};
+    tried_version_ = version_;
     kind == SyncStep::sync ? catalog_.begin_sync(self, wanted_) : catalog_.begin_health_writes(self, wanted_);
 }
 

@@ -84,6 +84,7 @@ private:
     std::vector<WantedService> wanted_;
     std::uint64_t version_ = 1;
     std::uint64_t updated_version_ = 0;  // of the last update()
+    std::uint64_t tried_version_ = 0;    // of the last pass
     std::uint64_t synced_version_ = 0;
     Catalog catalog_;
     SyncSchedule schedule_;

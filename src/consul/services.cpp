@@ -24,9 +24,23 @@ bool is_dotted_name(std::string_view text, std::size_t bytes_max) {
            std::ranges::all_of(text, [](char c) { return is_word_letter(c) || c == '.'; });
 }
 
+bool is_number(std::string_view text) { return text.find_first_not_of("0123456789") == text.npos; }
+
+// There is at least one, which may be empty.
+std::vector<std::string_view> labels_of(std::string_view name) {
+    if (name.ends_with('.')) name.remove_suffix(1);
+    std::vector<std::string_view> labels;
+    for (std::size_t dot = 0; dot != name.npos; name.remove_prefix(dot + 1)) {
+        dot = name.find('.');
+        labels.push_back(name.substr(0, dot));
+    }
+    return labels;
+}
+
 bool is_service_address(const std::string& text) {
     const auto ip = IpAddress::parse(text);
-    return ip ? !ip->is_unspecified() : is_dotted_name(text, 253) && may_be_host(text);
+    if (ip) return !ip->is_unspecified() && ip->to_string() != "255.255.255.255";
+    return is_dotted_name(text, 253) && may_be_host(text);
 }
 
 std::optional<TimePoint> expiry_of(TimePoint now, const ConsulService& service) {
@@ -71,16 +85,19 @@ WantedService wanted_from(TimePoint now, ConsulService service) {
     return {.service = std::move(service), .expires = expires};
 }
 
-// A name that ends in a number is a port, or an address with a typo (RFC 1123, 2.1). Only a longer
-// number can be meant: Docker names its hosts with twelve hexadecimal digits.
 bool may_be_host(const std::string& text) {
     if (IpAddress::parse(text)) return true;
-    if (text.starts_with('.') || text.find("..") != text.npos) return false;
-    std::string_view name = text;
-    if (name.ends_with('.')) name.remove_suffix(1);
-    const std::string_view last_label = name.substr(name.rfind('.') + 1);
-    const bool is_number = last_label.find_first_not_of("0123456789") == last_label.npos;
-    return !is_number || last_label.size() >= 12;
+    const std::vector<std::string_view> labels = labels_of(text);
+    const auto is_label = [](std::string_view label) {
+        return label.size() <= 63 && label.find_first_not_of("-_") != label.npos;
+    };
+    // A name that ends in a number is a port, or an address with a typo (RFC 1123, 2.1). Only a
+    // longer number can be meant: Docker names its hosts with twelve hexadecimal digits.
+    const bool ends_in_number = is_number(labels.back()) && labels.back().size() < 12;
+    const bool has_mistyped_last_byte = labels.size() == 4 &&
+                                        std::all_of(labels.begin(), labels.end() - 1, is_number) &&
+                                        labels.back().size() <= 2;
+    return std::ranges::all_of(labels, is_label) && !ends_in_number && !has_mistyped_last_byte;
 }
 
 Result<void> check_services(std::span<const ConsulService> services) {

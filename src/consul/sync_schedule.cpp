@@ -11,6 +11,12 @@ namespace {
 constexpr std::chrono::seconds urgent_pause{5};
 constexpr std::chrono::milliseconds pause_at_rate_limit{20};
 
+// A wrong health or tag misleads callers, so it does not wait for the long pauses after failures.
+// A new one may well be written: perhaps Consul refuses only another service.
+Duration pause_after_failure(Owed owed) {
+    return owed == Owed::retry ? urgent_pause : std::chrono::seconds(1);
+}
+
 }  // namespace
 
 SyncStep SyncSchedule::next(TimePoint now, std::uint32_t incarnation, Owed owed) {
@@ -21,16 +27,14 @@ SyncStep SyncSchedule::next(TimePoint now, std::uint32_t incarnation, Owed owed)
     }
     if (now >= due_) return SyncStep::sync;
     if (owed == Owed::nothing) return SyncStep::wait;
-    // A wrong health or tag misleads callers, so it does not wait for the long pauses after
-    // failures.
-    if (failures_ > 0) return now >= last_sync_ + urgent_pause ? SyncStep::sync : SyncStep::wait;
+    if (failures_ > 0) return now >= last_sync_ + pause_after_failure(owed) ? SyncStep::sync : SyncStep::wait;
     if (!writes_.take(now)) return SyncStep::wait;
     return owed == Owed::health ? SyncStep::write_health : SyncStep::sync;
 }
 
 TimePoint SyncSchedule::next_deadline(TimePoint now, Owed owed) const {
     if (owed == Owed::nothing) return due_;
-    return std::min(due_, failures_ > 0 ? last_sync_ + urgent_pause : now + pause_at_rate_limit);
+    return std::min(due_, failures_ > 0 ? last_sync_ + pause_after_failure(owed) : now + pause_at_rate_limit);
 }
 
 void SyncSchedule::on_synced(TimePoint now, bool has_succeeded) {

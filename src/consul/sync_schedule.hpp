@@ -15,7 +15,12 @@ enum class SyncStep : std::uint8_t {
 };
 
 // What the application has changed, and Consul has not confirmed.
-enum class Owed : std::uint8_t { nothing, health, services };
+enum class Owed : std::uint8_t {
+    nothing,
+    health,
+    services,
+    retry,  ///< Only changes that a sync has already failed to write.
+};
 
 class SyncSchedule {
 public:

@@ -120,6 +120,7 @@ TEST_CASE("redirects lead a check to other URLs of HTTP, but not for ever", "[to
                                                    {"/c?u=http://x", "https://[::1]:81/c?u=http://x"},
                                                    {"c/", "https://[::1]:81/a/c/"},
                                                    {"../../c", "https://[::1]:81/c"},
+                                                   {"/a b/\xc3\xa4", "https://[::1]:81/a%20b/%c3%a4"},
                                                    {"?r", "https://[::1]:81/a/b?r"}};
     for (const auto& row : cases) {
         const auto get = [&](const CheckUrl& url) -> Result<CheckAnswer> {

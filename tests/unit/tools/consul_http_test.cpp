@@ -1,4 +1,5 @@
 // Answers of HTTP as servers really send them: untidy, or compressed.
+#include "consul/api_calls.hpp"
 #include "consul/gzip.hpp"
 #include "consul/http_text.hpp"
 #include "memberlist/encoding.hpp"
@@ -82,10 +83,18 @@ TEST_CASE("an answer tells since when its server has had no leader") {
 
 TEST_CASE("a compressed answer is limited by its size after decompression") {
     const auto answer =
-        read_in_pieces("HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n\r\n" + large_member(), 99);
+        read_in_pieces("HTTP/1.1 200 OK\r\nContent-Encoding: GZip\r\n\r\n" + large_member(), 99);
     CHECK(decompressed(answer.value(), 100'000).value().body == "[]" + std::string(99'998, ' '));
     CHECK_THAT(decompressed(answer.value(), 99'999).error().message(), Contains("answer_bytes_max"));
     CHECK(decompressed({200, "plain"}, 100).value().body == "plain");
+}
+
+TEST_CASE("an answer of tiny values is refused before it is parsed, but a text may hold anything") {
+    const std::string value = GENERATE("[],", R"("",)", "0,");
+    std::string values;
+    for (int i = 0; i < 300'000; ++i) values += value;
+    CHECK_THAT(json_of(HttpAnswer{200, '[' + values + "0]"}, "").error().message(), Contains("more values"));
+    CHECK(json_of(HttpAnswer{200, Json('"' + values).dump()}, ""));
 }
 
 TEST_CASE("gzip that is cut short or damaged is refused") {

@@ -38,6 +38,7 @@ TEST_CASE("a watch that has never seen an instance reports that the token hides 
     lookup.on_answer({}, hidden);
     CHECK_FALSE(lookup.status());
     lookup.on_answer({}, listing(entry("a", "passing")));
+    lookup.on_answer({}, hidden);
     CHECK(lookup.on_answer({}, hidden).is_news);
 }
 
@@ -92,7 +93,8 @@ TEST_CASE("an answer is published only if a leader vouches for it, or nothing el
              {"the leader says none", leader, Listing{1, true}, publish},
              {"there is no leader", leader, std::nullopt, fail_over},
              {"the list has changed", blocking, Listing{6}, publish},
-             {"the last instance has gone", blocking, Listing{6, true}, publish},
+             {"the last instance has gone, or a stream is out of date", blocking, Listing{6, true},
+              ask_again},
              {"nothing has changed, or our server is cut off", blocking, Listing{5}, ask_again},
              {"the index goes back", blocking, Listing{4}, ask_again},
              {"the index goes back, with an empty list", blocking, Listing{1, true}, ask_again},
@@ -108,7 +110,7 @@ TEST_CASE("an answer is published only if a leader vouches for it, or nothing el
 TEST_CASE("a watch's index is never zero, and the leader is asked unless it grows") {
     Lookup lookup({.name = "a/b", .tag = "x&y"}, {{"dc", "east"}});
     const auto target_after = [&](std::uint64_t index) {
-        lookup.on_answer({}, listing("", index));
+        lookup.on_answer({}, listing(entry("a", "passing"), index));
         return lookup.request().target;
     };
     CHECK(target_after(0) == "/v1/health/service/a%2fb?dc=east&tag=x%26y&leader&index=1&wait=25s");
@@ -133,24 +135,30 @@ TEST_CASE("an answer that no leader vouches for changes neither the list nor its
     CHECK(lookup.instances(TimePoint(26s))->size() == 1);
     CHECK(lookup.instances(TimePoint(26s))->age == 25s);
     CHECK(lookup.status());
+    CHECK(lookup.request().seeks_leader);
     lookup.on_answer(TimePoint(33s), Errc::remote_error);
     CHECK_FALSE(lookup.status());
     CHECK_THAT(lookup.request().target, !Contains("stale"));
 }
 
 TEST_CASE("a watch that starts without a leader offers one server's copy, unless that is empty") {
-    const Error no_leader{Errc::remote_error, "No cluster leader"};
+    const Error no_leader{
+        GENERATE(make_error_code(Errc::remote_error), std::make_error_code(std::errc::timed_out)),
+        "no leader"};
     Lookup lookup({.name = "web"}, {});
     const auto ask_for_copy = [&](TimePoint now, const HttpAnswer& copy) {
         CHECK_THAT(lookup.request().target, Catch::EndsWith("&leader"));
         lookup.on_answer(now, no_leader);
         CHECK_THAT(lookup.request().target, Catch::EndsWith("&stale"));
+        CHECK(lookup.request().timeout == 3s);
         CHECK(lookup.due() == now);
         const bool is_news = lookup.on_answer(now, copy).is_news;
         CHECK(lookup.due() > now);
         return is_news;
     };
+    CHECK_FALSE(lookup.request().seeks_leader);
     CHECK_FALSE(ask_for_copy(TimePoint(7s), listing("")));
+    CHECK(lookup.request().seeks_leader);
     CHECK(lookup.instances({}).error().detail == no_leader.detail);
 
     HttpAnswer copy = listing(entry("a", "passing"));

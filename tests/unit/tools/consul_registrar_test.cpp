@@ -121,6 +121,36 @@ TEST_CASE("a health that is not set again in time turns critical, and says why")
     CHECK(run.consul.web_check("Output").empty());
 }
 
+TEST_CASE("a health expires in time although Consul refuses another service") {
+    Registration run({web(passing, 20s), {.name = "db", .port = 1}});
+    run.consul.forbidden = "db";
+    run.run_for(19s);
+    CHECK(run.consul.web_check("Status") == "passing");
+    run.run_for(2s);
+    CHECK(run.consul.web_check("Status") == "critical");
+    run.consul.writes.clear();
+    run.run_for(1min);
+    CHECK(run.consul.writes.size() <= 13);
+}
+
+TEST_CASE("the last of many quick changes of health is written as soon as the rate allows") {
+    Registration run({web(critical)});
+    for (int i = 0; i < 9; ++i) {
+        run.set(i % 2 == 0 ? passing : warning);
+        run.run_for(0s);
+    }
+    run.set(critical);
+    run.run_for(520ms);
+    CHECK(run.is_synced());
+}
+
+TEST_CASE("the entries of others are reported once") {
+    Registration run({web(passing)});
+    run.consul.services["old"] = {{"ID", "old"}, {"Service", "old"}};
+    run.run_for(5min);
+    CHECK(run.count_reports<Registrar::ForeignEntries>() == 1);
+}
+
 TEST_CASE("the time to live counts from the registration, and needs no first health") {
     const auto first = GENERATE(std::optional(passing), std::optional<serf::ConsulHealth>());
     Registration run({web(first, 5s)});
@@ -158,6 +188,19 @@ TEST_CASE("an update replaces the entry with one write, which leaves the health 
     run.set(passing);
     run.run_for(5min);
     CHECK(run.consul.web_check("Status") == "passing");
+}
+
+TEST_CASE("an update keeps the time to live, and its tags reach the check") {
+    Registration run({web(passing, 10s)});
+    run.run_for(1s);
+    run.consul.checks["memberlist:web:80"]["ServiceTags"] = Json::array();
+    REQUIRE(run.registrar.update({.name = "web", .port = 80, .tags = {"primary"}}));
+    run.set(passing);
+    run.run_for(0s);
+    CHECK(run.is_synced());
+    CHECK(run.consul.writes.back().target == "/v1/txn?dc=east");
+    run.run_for(10s);
+    CHECK(run.consul.web_check("Status") == "critical");
 }
 
 TEST_CASE("an update that Consul would refuse changes nothing") {

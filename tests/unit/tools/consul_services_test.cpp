@@ -179,9 +179,11 @@ TEST_CASE("a change of health is written at once, at a bounded rate, and soon af
         writes += schedule.next(TimePoint(time), 1, Owed::health) == SyncStep::write_health;
     CHECK(writes == 8);
     for (int i = 0; i < 9; ++i) schedule.on_synced(TimePoint(10s), false);
-    CHECK(schedule.next(TimePoint(14s), 1, Owed::health) == SyncStep::wait);
+    CHECK(schedule.next(TimePoint(10'999ms), 1, Owed::health) == SyncStep::wait);
+    CHECK(schedule.next(TimePoint(11s), 1, Owed::health) == SyncStep::sync);
+    CHECK(schedule.next(TimePoint(14s), 1, Owed::retry) == SyncStep::wait);
     CHECK(schedule.next(TimePoint(15s), 1, Owed::nothing) == SyncStep::wait);
-    CHECK(schedule.next(TimePoint(15s), 1, Owed::health) == SyncStep::sync);
+    CHECK(schedule.next(TimePoint(15s), 1, Owed::retry) == SyncStep::sync);
 }
 
 TEST_CASE("Consul's variables mean what they mean to its commands") {
@@ -215,9 +217,12 @@ TEST_CASE("unusable services, addresses and tokens are refused without repeating
         return check_services(all).error().detail;
     };
     CHECK(check_services(std::vector<serf::ConsulService>{{"my.web", 80}}));
-    for (const char* const address : {"0.0.0.0", "host:80", "8080", "10.0.0.256", "10.0.7.", "a..b", ".a"})
+    for (const char* const address : {"0.0.0.0", "host:80", "8080", "10.0.0.256", "10.0.7.", "a..b", ".a",
+                                      "-", "10.0.0.o", "255.255.255.255"})
         CHECK_THAT(why({{.name = "web", .port = 80, .address = address}}), Contains("address"));
-    for (const char* const address : {"10.0.0.7", "web-1", "1.example.", "123456789012"})
+    CHECK_THAT(why({{.name = "web", .port = 80, .address = std::string(64, 'a')}}), Contains("address"));
+    for (const char* const address :
+         {"10.0.0.7", "1.2.3.local", "a.2.3.de", "web-1", "1.example.", "123456789012"})
         CHECK(check_services(
             std::vector<serf::ConsulService>{{.name = "web", .port = 80, .address = address}}));
     CHECK_THAT(why({{.name = "web", .port = 80, .health_ttl = 0s}}), Contains("health_ttl"));

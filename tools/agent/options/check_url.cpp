@@ -5,9 +5,26 @@
 
 #include "consul/services.hpp"
 #include "memberlist/address.hpp"
+#include "memberlist/encoding.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::agent {
+
+namespace {
+
+bool is_url_letter(char c) { return c > ' ' && c < 0x7f; }
+
+// Servers write blanks and UTF-8 into a Location, and Consul's checks follow it.
+std::string escaped(std::string_view location) {
+    std::string text;
+    for (const char c : location) {
+        const std::string letter(1, c);
+        text += is_url_letter(c) ? letter : '%' + to_hex(as_bytes(letter));
+    }
+    return text;
+}
+
+}  // namespace
 
 Result<CheckUrl> CheckUrl::parse(std::string_view text) {
     const Error bad_url{Errc::invalid_argument,
@@ -16,7 +33,7 @@ Result<CheckUrl> CheckUrl::parse(std::string_view text) {
     CheckUrl url;
     url.uses_tls = start == "https://";
     if (!url.uses_tls && !start.starts_with("http://")) return bad_url;
-    if (!std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; })) return bad_url;
+    if (!std::ranges::all_of(text, is_url_letter)) return bad_url;
     text.remove_prefix(text.find('/') + 2);
     text = text.substr(0, text.find('#'));
     url.authority = text.substr(0, text.find_first_of("/?"));
@@ -34,7 +51,8 @@ Result<CheckUrl> CheckUrl::parse(std::string_view text) {
     return url;
 }
 
-Result<CheckUrl> CheckUrl::follow(const std::string& location) const {
+Result<CheckUrl> CheckUrl::follow(const std::string& header) const {
+    const std::string location = escaped(header);
     const bool has_scheme = location.find(':') < location.find_first_of("/?#");
     if (has_scheme) return parse(location);
     const std::string scheme = uses_tls ? "https:" : "http:";

@@ -21,7 +21,7 @@ struct CheckUrl {
     // Error: `invalid_argument`. It does not repeat the text, which may contain a password.
     static Result<CheckUrl> parse(std::string_view text);
     // Returns where the header Location leads from here (RFC 3986, 5.2). Errors: as for parse().
-    Result<CheckUrl> follow(const std::string& location) const;
+    Result<CheckUrl> follow(const std::string& header) const;
     // For logs and the catalog, because a query may contain a secret.
     std::string without_query() const;
 };
