@@ -205,6 +205,8 @@ void Messenger::take_turn() try {
     // The answer of one slow handler must not wait for the next.
     if (is_behind_ && core_.outbox().has_work()) flush();
     TimePoint now = engine().now();
+    // Not after the handlers, whose replies are queued only when the turn is over.
+    if (core_.is_drained(now)) node_.announce_leaves();
     const TimePoint end = now + turn_time;
     int handled = 0;
     for (; handled < handlers_per_turn && now < end && core_.deliver_next(now); ++handled)
@@ -214,7 +216,6 @@ void Messenger::take_turn() try {
     core_.advance(now);
     flush();
     core_.advance(now);
-    if (core_.is_drained(now)) node_.announce_leaves();
     has_turn_ = false;
     wake();
 } catch (const std::bad_alloc&) {

@@ -246,3 +246,36 @@ TEST_CASE("a member's last messages are handled before its leave, unless that ta
     receiver.shutdown();
     CHECK(order == (is_slow ? "mmLxxx" : "mmmmmL"));
 }
+
+TEST_CASE("a leave that runs out of time during a handler still sends that handler's reply", "[net]") {
+    const auto clock = std::make_shared<HandClock>();
+    std::promise<std::error_code> second;
+    Config config = quick_config("worker");
+    config.clock = clock;
+    config.on_request["job"] = [&](Memberlist& node, const TopicRequest& request) {
+        const bool is_first = as_text(request.payload) == "first";
+        if (is_first) node.start_leave(1s, [](std::error_code) {});
+        clock->jump_to(clock->now() + (is_first ? 10ms : 600ms));
+        std::ignore = request.reply("done");
+    };
+    Memberlist worker = Memberlist::create(config).value();
+    Config of_caller = quick_config("caller");
+    of_caller.clock = std::make_shared<HandClock>();
+    Memberlist caller = Memberlist::create(of_caller).value();
+    REQUIRE(caller.join({worker.bound_address().to_string()}));
+    REQUIRE(eventually([&] { return worker.member_count() == 2; }));
+
+    // One batch carries both requests, so the second waits when the first is handled.
+    caller.defer([&](std::error_code) {
+        caller.start_request("worker", "job", "first", 1h, SendMode::stream,
+                             [](std::error_code, const Bytes&) {});
+        caller.start_request("worker", "job", "second", 1h, SendMode::stream,
+                             [&](std::error_code error, const Bytes&) { second.set_value(error); });
+    });
+    auto result = second.get_future();
+    const bool has_ended = result.wait_for(patience) == std::future_status::ready;
+    worker.shutdown();
+    caller.shutdown();
+    CHECK(has_ended);
+    CHECK_FALSE(result.get());
+}
