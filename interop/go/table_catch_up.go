@@ -46,7 +46,8 @@ func (t *Table) onJoining(isJoining bool) {
 // isSettledFor reports whether our answer to a member can speak for the other holders. See
 // "Catching up" in docs/tables.md.
 func (t *Table) isSettledFor(asker *peer) bool {
-	if !t.isCaughtUp() || t.search.isActive {
+	listsOnlyAsker := len(t.members) <= 2 // its other members are from a cluster that we have not met
+	if !t.isCaughtUp() || t.search.isActive || listsOnlyAsker {
 		return false
 	}
 	for _, p := range t.members {

@@ -258,6 +258,21 @@ func TestSyncAsksAHolderAgainUntilItsAnswerIsSettled(t *testing.T) {
 	})
 }
 
+func TestAHolderThatListsOnlyTheAskerSpeaksForNobody(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("a", quiet)
+		b := w.open(w.start("b", Options{}, quiet))
+		isSettled := func(want bool) {
+			w.sync(b)
+			b.onEvent(func() { expect(w, []bool{b.isSettledFor(b.members["a"])}, want) })
+		}
+		isSettled(false)
+		w.open(w.start("c", Options{}, quiet))
+		time.Sleep(5 * time.Second)
+		isSettled(true)
+	})
+}
+
 func TestSyncComparesAgainAfterAFailedPullWithoutSpinning(t *testing.T) {
 	simulate(t, func(w *network) {
 		var pulls atomic.Int32

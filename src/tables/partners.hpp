@@ -26,6 +26,7 @@ public:
     void add(TimePoint joined, const std::string& member);
     void remove(const std::string& member);
     bool contains(std::string_view member) const { return partners_.contains(member); }
+    bool has_other_than(std::string_view member) const { return partners_.size() > partners_.count(member); }
 
     // --- evidence; names that are not members are ignored ---
     void note_holder(std::string_view member);

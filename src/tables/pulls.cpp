@@ -23,7 +23,7 @@ Duration time_for(std::size_t bytes, Duration per_byte) {
 
 }  // namespace
 
-void Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
+bool Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
     wish.is_run_from_writer |= wish.source == writer && wish.run != 0;
     const auto [found, is_new] = waiting_.try_emplace(std::string(writer), wish);
     Wish& known = found->second;
@@ -32,12 +32,15 @@ void Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
     if (wish.run == known.run)
         wish.is_run_from_writer = known.is_run_from_writer =
             known.is_run_from_writer || wish.is_run_from_writer;
-    if (is_new || has_stalled(now, wish.source)) return;
+    if (is_new) return true;
     // Runs have no order. A holder that was cut off may still name one that has ended.
     const bool is_overruled = known.is_run_from_writer && !wish.is_run_from_writer && wish.run != 0;
     const bool promises_more =
         known.run != 0 && !is_overruled && (wish.run != known.run || wish.version > known.version);
-    if (promises_more || has_stalled(now, known.source)) known = std::move(wish);
+    const bool is_better =
+        !has_stalled(now, wish.source) && (promises_more || has_stalled(now, known.source));
+    if (is_better || (promises_more && wish.source == known.source)) std::swap(known, wish);
+    return wish.run != known.run || wish.version <= known.version;
 }
 
 void Pulls::send_due(TimePoint now) {

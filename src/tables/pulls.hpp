@@ -28,7 +28,9 @@ public:
     // Both outlive this object.
     Pulls(Context& context, const Replicas& replicas) : context_(context), replicas_(replicas) {}
 
-    void add(TimePoint now, std::string_view writer, Wish wish);
+    // A writer has one wish. Returns false if that is now for less than its latest known version,
+    // because the source of that version has stalled.
+    bool add(TimePoint now, std::string_view writer, Wish wish);
     void send_due(TimePoint now);
     // When the next pull stalls, if a wish may be waiting for that.
     TimePoint next_deadline(TimePoint now) const;

@@ -65,10 +65,11 @@ std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& se
 }
 
 // On our word, the asker does without members that it cannot hear. So we must know of no holder
-// whose map our answer would leave out.
+// whose map our answer would leave out. If we list nobody but the asker, its other members are from
+// a cluster that we have not met.
 bool Replicator::can_speak_for_others(const std::string& asker) {
-    return syncs_.is_caught_up() && !partners_.is_searching() && !pulls_.is_far_behind(asker) &&
-           replicas_.view()->omitted.empty();
+    return partners_.has_other_than(asker) && syncs_.is_caught_up() && !partners_.is_searching() &&
+           !pulls_.is_far_behind(asker) && replicas_.view()->omitted.empty();
 }
 
 void Replicator::on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
@@ -177,10 +178,10 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
     const bool is_news = message.type < Message::answer;
     for (const Section& section : message.sections) {
         const Outcome outcome = accept(now, section, {sender, std::nullopt}, is_news);
-        if (outcome == Outcome::lacking)
-            pulls_.add(
-                now, section.writer,
-                {sender, section.run, section.version, is_news, ++context_.last_ticket, section.map_bytes});
+        if (outcome == Outcome::lacking && !pulls_.add(now, section.writer,
+                                                       {sender, section.run, section.version, is_news,
+                                                        ++context_.last_ticket, section.map_bytes}))
+            syncs_.on_pull_failed(now);
         if (outcome == Outcome::ask_writer)
             pulls_.add(now, section.writer,
                        {std::string(section.writer), 0, 0, is_news, ++context_.last_ticket});

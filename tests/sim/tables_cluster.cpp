@@ -40,6 +40,8 @@ struct Layout {
           has_moving_members(rng.below(2) == 0),
           seeds(rng.below(2) == 0 ? 5 : 2 + rng.below(2)) {}
 
+    Config preset() const { return is_fast ? Config::fast() : Config::lan(); }
+
     bool is_fast;
     bool has_two_zones;       // 40 ms apart, there and back
     bool has_moving_members;  // they may restart at new addresses
@@ -89,6 +91,7 @@ struct OpenSync {
 
     Run* reader = nullptr;
     bool is_at_start = false;
+    TimePoint skips_from{};  // see Table::sync()
     std::vector<Debt> debts{};
 };
 
@@ -155,7 +158,7 @@ private:
 
     void start(std::size_t place) {
         note_expiries();
-        Config config = config_of(place, layout_.is_fast ? Config::fast() : Config::lan());
+        Config config = config_of(place, layout_.preset());
         if (layout_.has_moving_members) {
             config.dead_node_reclaim_time = 1s;
             moves_.at(place) += rng_.below(2);
@@ -190,9 +193,12 @@ private:
     bool is_reachable(const Run& writer, const OpenSync& sync) {
         const Run& reader = *sync.reader;
         if (!are_linked(writer, reader)) return false;
+        const bool is_lossy = engine().world().network().profile().loss_ppm > 0;
+        // A sync skips a member that stays silent, and fast() leaves time for only a few packets.
+        if (is_lossy && layout_.is_fast && engine().now() >= sync.skips_from) return false;
         if (!sync.is_at_start) return lists(writer, reader) && lists(reader, writer);
         // A newcomer cannot tell a seed whose connection was reset from a proxy without a node.
-        if (engine().world().network().profile().loss_ppm > 0) return false;
+        if (is_lossy) return false;
         return std::ranges::any_of(std::span(places_).first(layout_.seeds), [&](const Run* seed) {
             return seed != nullptr && seed != &reader && are_linked(*seed, reader) && lists(*seed, writer);
         });
@@ -214,7 +220,10 @@ private:
     void begin_sync(Run& reader, bool is_at_start = false) {
         if (reader.state != Run::up || !reader.is_open) return;
         note_expiries();
-        const auto sync = syncs_.insert(syncs_.end(), {.reader = &reader, .is_at_start = is_at_start});
+        const auto sync =
+            syncs_.insert(syncs_.end(), {.reader = &reader,
+                                         .is_at_start = is_at_start,
+                                         .skips_from = engine().now() + 3 * layout_.preset().probe_timeout});
         for (Run* const writer : places_) {
             // One that has not caught up may still be making itself known.
             if (writer == nullptr || writer == &reader || writer->own.empty() ||
@@ -355,7 +364,8 @@ private:
 
     bool has_converged() const {
         return std::ranges::all_of(places_, [all = written()](const Run* run) {
-            return run->node.member_count() == 5 && (!run->is_open || run->watched == all);
+            return run->node.is_ready() && run->node.member_count() == 5 &&
+                   (!run->is_open || run->watched == all);
         });
     }
 

@@ -265,6 +265,12 @@ TEST_CASE("a holder speaks for the others only while it knows of nothing that it
         for (const char* writer : {"a", "b"}) tell(writer, Section::snapshot, 1);
         CHECK_FALSE(bench.is_settled_for("asker"));
     }
+    SECTION("the members that only the asker lists") {
+        bench.node.on_gone(bench.now, "a");
+        CHECK(bench.is_settled_for("asker"));
+        bench.node.on_gone(bench.now, "b");
+        CHECK_FALSE(bench.is_settled_for("asker"));
+    }
     SECTION("the members of another cluster") {
         for (const char* name : {"w", "x", "y", "z"}) bench.add(name).answers(Errc::unhandled_topic);
         CHECK_FALSE(bench.is_settled_for("asker"));
@@ -348,6 +354,32 @@ TEST_CASE("a sync has what a returned member wrote while its confirmation was un
     };
     REQUIRE(bench.sync(1s));
     CHECK(bench.node.view()->maps.at(0)->head().version == 2);
+}
+
+TEST_CASE("a sync has what a writer has named while a pull from it was stalled") {
+    Bench bench;
+    std::uint64_t version = 1;
+    Member& writer = bench.add("writer");
+    writer.reply = [&](const Send& send) {
+        const bool is_pull = send.payload.front() == Message::pull;
+        writer.round_trip = is_pull && version == 1 ? 1'600ms : 2ms;
+        return message_of(Message::settled_answer, "writer", is_pull ? Section::snapshot : Section::head,
+                          version);
+    };
+    Member& other = bench.add("other");
+    other.reply = [&](const Send& send) {
+        const bool is_pull = send.payload.front() == Message::pull;
+        other.round_trip = is_pull ? 60ms : 2ms;
+        return message_of(Message::answer, is_pull ? "other" : "");
+    };
+    bench.run_for(1'550ms);
+    // The other holder offers the old version, but has a pull open.
+    bench.node.on_news(bench.now, "other", message_of(Message::news, "other", Section::head));
+    bench.run_for(1ms);
+    bench.node.on_news(bench.now, "other", message_of(Message::news, "writer", Section::head));
+    version = 2;
+    REQUIRE(bench.sync(5s));
+    CHECK(bench.node.view()->maps.back()->head().version == 2);
 }
 
 Bytes head_of_large_map(std::string_view writer) {
