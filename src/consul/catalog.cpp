@@ -119,8 +119,7 @@ void Catalog::refresh_tags_of_checks() {
     for (const WantedService& wanted : added_) {
         const auto check = checks_.find(check_id_for(id_of(wanted.service)));
         if (!wanted.service.health || check == checks_.end()) continue;
-        const Json& tags = check->second.service_tags;
-        if (tags.is_array() && tags != Json(wanted.service.tags))
+        if (check->second.service_tags.value_or(wanted.service.tags) != wanted.service.tags)
             calls_.push_back(make_.replace_check(wanted, check->second));
     }
 }

@@ -1,5 +1,8 @@
 #include "consul/catalog_calls.hpp"
 
+#include <algorithm>
+#include <functional>
+
 #include "consul/failover.hpp"
 
 namespace memberlist::consul {
@@ -7,6 +10,12 @@ namespace memberlist::consul {
 namespace {
 
 std::string body_of(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
+
+std::optional<std::vector<std::string>> texts_in(const Json& list) {
+    if (!list.is_array() || !std::all_of(list.begin(), list.end(), std::mem_fn(&Json::is_string)))
+        return std::nullopt;
+    return list.get<std::vector<std::string>>();
+}
 
 }  // namespace
 
@@ -30,7 +39,7 @@ ListedCheck listed_check(const Json& check) {
             .health = health_of(check),
             .output = text_field(check, "Output"),
             .modify_index = number_field(check, "ModifyIndex").value_or(0),
-            .service_tags = field(check, "ServiceTags")};
+            .service_tags = texts_in(field(check, "ServiceTags"))};
 }
 
 // --- calls ---------------------------------------------------------------------------------------

@@ -13,7 +13,8 @@ struct ListedCheck {
     serf::ConsulHealth health = serf::ConsulHealth::critical;
     std::string output;
     std::uint64_t modify_index = 0;
-    Json service_tags = {};  ///< Those that the service had when the check was last written.
+    /// Those that the service had when the check was last written, if Consul tells them.
+    std::optional<std::vector<std::string>> service_tags = {};
 };
 using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
 
