@@ -23,24 +23,28 @@ Duration time_for(std::size_t bytes, Duration per_byte) {
 
 }  // namespace
 
-bool Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
+std::optional<Ticket> Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
     wish.is_run_from_writer |= wish.source == writer && wish.run != 0;
+    if (!wish.is_news) wish.answered_version = wish.version;
     const auto [found, is_new] = waiting_.try_emplace(std::string(writer), wish);
+    if (is_new) return std::nullopt;
     Wish& known = found->second;
-    wish.ticket = known.ticket = std::min(known.ticket, wish.ticket);
-    wish.is_news = known.is_news = known.is_news || wish.is_news;
-    if (wish.run == known.run)
-        wish.is_run_from_writer = known.is_run_from_writer =
-            known.is_run_from_writer || wish.is_run_from_writer;
-    if (is_new) return true;
     // Runs have no order. A holder that was cut off may still name one that has ended.
     const bool is_overruled = known.is_run_from_writer && !wish.is_run_from_writer && wish.run != 0;
     const bool promises_more =
-        known.run != 0 && !is_overruled && (wish.run != known.run || wish.version > known.version);
-    const bool is_better =
-        !has_stalled(now, wish.source) && (promises_more || has_stalled(now, known.source));
-    if (is_better || (promises_more && wish.source == known.source)) std::swap(known, wish);
-    return wish.run != known.run || wish.version <= known.version;
+        known.run != 0 && (wish.run == known.run ? wish.version > known.version : !is_overruled);
+    if (!has_stalled(now, wish.source) && (promises_more || has_stalled(now, known.source)))
+        std::swap(known, wish);
+
+    const Wish& dropped = wish;
+    const bool is_same_run = dropped.run == known.run;
+    known.ticket = std::min(known.ticket, dropped.ticket);
+    known.is_news |= dropped.is_news;
+    known.is_run_from_writer |= is_same_run && dropped.is_run_from_writer;
+    if (!is_same_run) return std::nullopt;
+    if (dropped.answered_version > known.version) return dropped.ticket;
+    known.answered_version = std::max(known.answered_version, dropped.answered_version);
+    return std::nullopt;
 }
 
 void Pulls::send_due(TimePoint now) {

@@ -20,17 +20,18 @@ public:
         bool is_news = false;  // we pass on what it brings
         Ticket ticket = 0;
         std::size_t map_bytes = 0;
-        std::uint64_t pulled_run = 0;     // what the pull has named
-        bool is_run_from_writer = false;  // the writer itself has named `run`
+        std::uint64_t pulled_run = 0;        // what the pull has named
+        bool is_run_from_writer = false;     // the writer itself has named `run`
+        std::uint64_t answered_version = 0;  // the highest in an answer, as opposed to news
     };
     using Wishes = std::map<std::string, Wish, std::less<>>;  // by writer
 
     // Both outlive this object.
     Pulls(Context& context, const Replicas& replicas) : context_(context), replicas_(replicas) {}
 
-    // A writer has one wish. Returns false if that is now for less than its latest known version,
-    // because the source of that version has stalled.
-    bool add(TimePoint now, std::string_view writer, Wish wish);
+    // A writer has one wish, for a source that has not stalled if possible. If that is for less
+    // than an answer has named, returns the ticket of the wish that was dropped.
+    std::optional<Ticket> add(TimePoint now, std::string_view writer, Wish wish);
     void send_due(TimePoint now);
     // When the next pull stalls, if a wish may be waiting for that.
     TimePoint next_deadline(TimePoint now) const;

@@ -48,6 +48,14 @@ void Syncs::on_pull_failed(TimePoint now) {
     for (auto& [caller, sync] : syncs_) restart(now, sync);
 }
 
+// A sync that is already pulling needs nothing that is named later.
+void Syncs::on_answer_unused(TimePoint now, Ticket named) {
+    for (auto& [caller, sync] : syncs_) {
+        const auto* const pulling = std::get_if<Pulling>(&sync.stage);
+        if (pulling == nullptr || named <= pulling->up_to) restart(now, sync);
+    }
+}
+
 // Gossip is about to tell us of that member, or the holder of its end. If neither happens soon, the
 // writer is outside the cluster as we know it.
 void Syncs::on_unlisted_writer(TimePoint now) {

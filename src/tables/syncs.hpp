@@ -35,6 +35,8 @@ public:
     bool expects(std::string_view member) const { return suspects_.contains(member); }
     // A pull has not brought what a sync may be waiting for.
     void on_pull_failed(TimePoint now);
+    // An answer has named a version that no pull will fetch.
+    void on_answer_unused(TimePoint now, Ticket named);
     // An answer has named the entries of a writer that we do not list.
     void on_unlisted_writer(TimePoint now);
 
