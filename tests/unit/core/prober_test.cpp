@@ -98,6 +98,17 @@ TEST_CASE("silence is followed by indirect pings, a stream ping, and at the inte
     CHECK(s.swim.state().counters.probes_failed == 1);
 }
 
+TEST_CASE("a failed probe does not accuse a member that has refuted or restarted meanwhile") {
+    const bool has_refuted = GENERATE(false, true);
+    SwimScript s;
+    s.alive("n2");
+    next_ping(s);
+    s.run_for(700ms);
+    if (has_refuted) s.alive("n2", 2);
+    s.run_for(400ms);
+    CHECK(s.member("n2").state == (has_refuted ? NodeState::alive : NodeState::suspect));
+}
+
 TEST_CASE("a relayed acknowledgement saves the member") {
     SwimScript s;
     s.alive("n2");

@@ -47,5 +47,13 @@ TEST_CASE("a queue that is full of bytes drops spare repeats first, and counts o
     CHECK(queue.size() == 1);
 }
 
+TEST_CASE("a broadcast that is done gives back the bytes of its name, too") {
+    TopicQueue queue(10);
+    const std::string name(TopicQueue::bytes_max / 2, 'n');
+    for (int i = 0; i < 4; ++i) queue.add({}, name, as_bytes("replaced"));
+    CHECK(queue.dropped() == 0);
+    CHECK(queue.size() == 1);
+}
+
 }  // namespace
 }  // namespace memberlist::test::topic_queue_test
