@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/view/owner_score.hpp"
+
 namespace memberlist::api {
 
 namespace {
@@ -44,7 +46,9 @@ const MemberTree::Entry* MemberTree::find(std::string_view name) const {
     return entry != entries.end() && entry->name() == name ? &*entry : nullptr;
 }
 
-std::optional<MemberTree::Entry> MemberTree::put(Entry entry, std::uint64_t edition) {
+std::optional<MemberTree::Entry> MemberTree::put(core::CompactNode node, std::uint64_t edition) {
+    const std::uint64_t name_hash = fnv1a(node.name());
+    Entry entry{std::move(node), name_hash};
     // Members that arrive in order thus fill each chunk.
     const bool is_behind_a_full_chunk = !chunks_.empty() && chunk_size(chunks() - 1) == chunk_max &&
                                         is_before(chunks_.back()->entries.back(), entry.name());

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -55,12 +56,14 @@ private:
 
 class MemberTree {
 public:
-    using Entry = core::CompactNode;
+    struct Entry : core::CompactNode {
+        std::uint64_t name_hash = 0;  ///< For Members::owners(); see owner_score.hpp.
+    };
 
     static constexpr std::size_t chunk_max = 256;
 
-    // Inserts `entry` or replaces the entry of the same name. Returns the replaced entry, if any.
-    std::optional<Entry> put(Entry entry, std::uint64_t edition);
+    // Inserts `node` or replaces the entry of the same name. Returns the replaced entry, if any.
+    std::optional<Entry> put(core::CompactNode node, std::uint64_t edition);
     // Returns the removed entry, if there was one of that name.
     std::optional<Entry> remove(std::string_view name, std::uint64_t edition);
 
@@ -73,6 +76,7 @@ public:
     // Chunks are never empty.
     std::size_t chunks() const { return chunks_.size(); }
     std::size_t chunk_size(std::size_t chunk) const { return chunks_[chunk]->entries.size(); }
+    std::span<const Entry> entries_of(std::size_t chunk) const { return chunks_[chunk]->entries; }
     const Entry& at(std::size_t chunk, std::size_t index) const { return chunks_[chunk]->entries[index]; }
 
     // For the Members that share this tree.

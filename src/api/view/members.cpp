@@ -3,25 +3,9 @@
 #include <algorithm>
 
 #include "api/view/member_tree.hpp"
+#include "api/view/owner_score.hpp"
 
 namespace memberlist {
-
-namespace {
-
-// docs/guide/hash-ring.md specifies these. They must never change.
-std::uint64_t fnv1a(std::string_view text) {
-    std::uint64_t hash = 0xcbf2'9ce4'8422'2325;
-    for (const std::uint8_t byte : as_bytes(text)) hash = (hash ^ byte) * 0x100'0000'01b3;
-    return hash;
-}
-
-std::uint64_t scrambled(std::uint64_t x) {
-    x = (x ^ x >> 30) * 0xbf58'476d'1ce4'e5b9;
-    x = (x ^ x >> 27) * 0x94d0'49bb'1331'11eb;
-    return x ^ x >> 31;
-}
-
-}  // namespace
 
 Members::Members() : Members(std::make_shared<api::MemberTree>(), 0) {}
 Members::Members(const Members& other) noexcept : Members(other.tree_, other.sequence_) {}
@@ -56,17 +40,19 @@ std::optional<Node> Members::owner(std::string_view key,
 std::vector<Node> Members::owners(std::string_view key, std::size_t count,
                                   const std::function<bool(const Node&)>& filter) const {
     using Scored = std::pair<std::uint64_t, const core::CompactNode*>;
-    const std::uint64_t of_key = scrambled(fnv1a(key));
-    std::vector<Scored> best;  // highest score first
+    const std::uint64_t of_key = api::hash_of_key(key);
+    std::vector<Scored> best;         // highest score first
+    std::uint64_t lowest_wanted = 0;  // most members are ruled out by this one comparison
     for (std::size_t chunk = 0; chunk < tree_->chunks() && count > 0; ++chunk) {
-        for (std::size_t i = 0; i < tree_->chunk_size(chunk); ++i) {
-            const core::CompactNode& member = tree_->at(chunk, i);
-            const std::uint64_t score = scrambled(fnv1a(member.name()) ^ of_key);
+        for (const api::MemberTree::Entry& member : tree_->entries_of(chunk)) {
+            const std::uint64_t score = api::owner_score(member.name_hash, of_key);
+            if (score < lowest_wanted) continue;
             const bool is_full = best.size() == count;
-            if ((is_full && score <= best.back().first) || (filter && !filter(member.to_node()))) continue;
+            if ((is_full && score == lowest_wanted) || (filter && !filter(member.to_node()))) continue;
             if (is_full) best.pop_back();
             best.emplace(std::ranges::upper_bound(best, score, std::greater(), &Scored::first), score,
                          &member);
+            if (best.size() == count) lowest_wanted = best.back().first;
         }
     }
     std::vector<Node> nodes;

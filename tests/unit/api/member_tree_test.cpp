@@ -12,7 +12,7 @@ using api::MemberTree;
 
 namespace {
 
-MemberTree::Entry entry(std::string_view name, std::uint32_t incarnation = 1,
+core::CompactNode entry(std::string_view name, std::uint32_t incarnation = 1,
                         NodeState state = NodeState::alive) {
     return {.description = test::described(name), .incarnation = incarnation, .state = state};
 }
