@@ -1,10 +1,12 @@
-// UpperLayer: how Serf shares the core's reconnector (core/sync/reconnector.hpp). The core decides
-// who has answered and when to dial; Serf decides whom it still misses.
+// UpperLayer: how Serf sits on a node. It sets a policy, and shares the core's reconnector
+// (core/sync/reconnector.hpp). The core decides who has answered and when to dial; Serf decides
+// whom it still misses.
 //
 // Not a public interface. The functions are exported only because Serf is a library of its own.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,19 +22,40 @@ namespace memberlist {
 class Memberlist;
 class Metrics;
 
-// The rules for a Delegate's functions apply.
+// What the core tells and asks the layer above it. The defaults are the answers for a node without
+// one. The rules for a Delegate's functions apply.
 struct UpperLayer {
     virtual ~UpperLayer() = default;
 
     // The member itself has answered us at `address`. The event of its join may be yet to come.
-    virtual void on_answered(std::string_view name, const SocketAddress& address) = 0;
-    // Whether this member must not be dialed any more. Takes the place of Config::heal_retention.
-    virtual bool has_given_up(std::string_view name) = 0;
+    virtual void on_answered(std::string_view /*name*/, const SocketAddress& /*address*/) {}
+    // Whether this member must not be dialed any more.
+    virtual bool has_given_up(std::string_view /*name*/) { return false; }
     // Whether the peer whose push/pull carried `state` remembers a member of our name.
-    virtual bool is_remembered_in(BytesView state) = 0;
-    // Whether our state is worth a stream when we leave (Config::leave_hands_over_state).
-    virtual bool has_state_to_hand_over() = 0;
+    virtual bool is_remembered_in(BytesView /*state*/) { return false; }
+    // Whether our state is worth a stream when we leave (Config::leave_hands_over_state). nullopt
+    // means that any state is.
+    virtual std::optional<bool> has_state_to_hand_over() { return std::nullopt; }
 };
+
+// The rules of the core that a layer may change. The defaults are those of a node without one.
+struct LayerPolicy {
+    /// Each user message follows the gossip ring, because nothing repairs its loss.
+    bool user_messages_follow_ring = true;
+    /// A refutation shows that we may have missed messages, so a push/pull follows it.
+    bool syncs_after_refutation = false;
+    /// The pauses between dials grow with the time for which a member has been lost.
+    bool reconnects_back_off = true;
+    /// The core counts lost members in Stats::lost, and forgets them after Config::heal_retention.
+    /// Otherwise, they stay until UpperLayer::has_given_up().
+    bool core_owns_lost_members = true;
+};
+
+// Serf repairs lost messages in push/pulls, and has its own list and timeout of failed members.
+inline constexpr LayerPolicy serf_policy{.user_messages_follow_ring = false,
+                                         .syncs_after_refutation = true,
+                                         .reconnects_back_off = false,
+                                         .core_owns_lost_members = false};
 
 // A member that the previous run of this node knew.
 struct PreviousMember {
@@ -43,7 +66,8 @@ struct PreviousMember {
 };
 
 struct LayerConfig {
-    UpperLayer* layer = nullptr;           ///< Lives until the node has stopped.
+    UpperLayer* layer = nullptr;  ///< Lives until the node has stopped.
+    LayerPolicy policy{};
     Duration reconnect_interval{};         ///< Replaces Config::heal_interval, which must be zero.
     std::vector<PreviousMember> previous;  ///< In the order in which to dial them.
     bool has_seeds = false;

@@ -47,6 +47,8 @@ void Swim::start(TimePoint now, Effects& out) {
 
 void Swim::attach_layer(TimePoint now, const LayerConfig& config) {
     context_.layer = config.layer;
+    context_.policy = config.policy;
+    context_.reconnects = true;
     repeat(now, TimerKind::reconnect_tick, config.reconnect_interval);
     reconnector_.attach(now, config);
     for (const MemberId id : context_.members.live()) {

@@ -103,6 +103,7 @@ void RunningSerf::attach(const Memberlist& node) {
 // once.
 void RunningSerf::start_reconnector(const std::vector<SnapshotMember>& previous) {
     LayerConfig layer{.layer = this,
+                      .policy = serf_policy,
                       .reconnect_interval = config().reconnect_interval,
                       .previous = {},
                       .has_seeds = has_seeds_,
@@ -177,7 +178,7 @@ bool RunningSerf::has_given_up(std::string_view name) {
 }
 
 // That costs three members a push/pull, which is worth it only for events that are still queued.
-bool RunningSerf::has_state_to_hand_over() {
+std::optional<bool> RunningSerf::has_state_to_hand_over() {
     return look([](const Core& core) { return core.context().broadcasts.events() > 0; });
 }
 

@@ -93,7 +93,7 @@ private:
     void on_answered(std::string_view name, const SocketAddress& address) override;
     bool has_given_up(std::string_view name) override;
     bool is_remembered_in(BytesView state) override { return state_has_member(state, config().name); }
-    bool has_state_to_hand_over() override;
+    std::optional<bool> has_state_to_hand_over() override;
     void handle(const ::memberlist::Event& event);
 
     const CoreConfig& config() const { return core_.context().config; }   // needs no lock

@@ -116,7 +116,7 @@ void MemberView::copy_counters(const core::NodeContext& state, std::uint64_t ove
     stats_ = counted;
     stats_.dead = state.members.count(NodeState::dead);
     stats_.left = state.members.count(NodeState::left);
-    stats_.lost = state.layer == nullptr ? state.lost.answered() : 0;  // Serf counts its failed
+    stats_.lost = state.policy.core_owns_lost_members ? state.lost.answered() : 0;
     stats_.health_score = state.awareness.score();
     stats_.queued_broadcasts = state.broadcasts.size();
     stats_.broadcasts_dropped = state.broadcasts.dropped();

@@ -31,7 +31,7 @@ void BroadcastWaits::deliver_leave(TimePoint now, OpId operation, std::span<cons
 
 bool BroadcastWaits::hands_over_state() const {
     if (!context_.config.leave_hands_over_state) return false;
-    if (context_.layer != nullptr) return context_.layer->has_state_to_hand_over();
+    if (const auto is_worth_it = context_.layer->has_state_to_hand_over()) return *is_worth_it;
     Delegate* const application = context_.questions.delegate;
     return application != nullptr && !application->local_state(false).empty();
 }

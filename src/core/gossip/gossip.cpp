@@ -41,9 +41,8 @@ void Gossip::on_tick(TimePoint now, Effects& out) {
         context_.members, context_.members.live_and_dead(), context_.config.gossip_nodes, context_.rng,
         [&](const Member& member) { return may_receive(now, member); }, receivers_);
     // The successor gets one packet of membership news per tick. More would slow down the spread of
-    // a backlog, and a push/pull repairs a miss. That holds for Serf's messages, too. Nothing
-    // repairs the miss of an application's message, so each of those follows the ring.
-    const Aim later_aim = context_.layer == nullptr ? Aim::user_messages : Aim::none;
+    // a backlog, and a push/pull repairs a miss.
+    const Aim later_aim = context_.policy.user_messages_follow_ring ? Aim::user_messages : Aim::none;
     Aim aim = context_.config.gossips_along_ring ? Aim::all : Aim::none;
     for (std::span<MemberId> rest = receivers_; !rest.empty(); rest = rest.subspan(1)) {
         taken_.clear();
@@ -67,8 +66,7 @@ bool Gossip::may_receive(TimePoint now, const Member& member) const {
 // A stranger that has taken a dead member's address would adopt our members from alive messages, as
 // happens in Go. The member itself does not need them if the Reconnector looks for it.
 void Gossip::withhold_members_from(const Member& receiver) {
-    const bool reconnects = context_.config.heal_interval > 0s || context_.layer != nullptr;
-    if (!reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
+    if (!context_.reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
     std::erase_if(messages_, [](BytesView message) {
         return static_cast<wire::MessageType>(message.front()) == wire::MessageType::alive;
     });

@@ -122,7 +122,11 @@ struct NodeContext {
     const LocalNode local;
     Rng rng;
     Questions questions;
-    UpperLayer* layer = nullptr;  // see Swim::attach_layer()
+    UpperLayer no_layer;
+    // Swim::attach_layer() replaces these three.
+    UpperLayer* layer = &no_layer;  // never null
+    LayerPolicy policy;
+    bool reconnects = config.heal_interval > Duration::zero();  // to lost members
     const GossipBudget& budget;
     Logger log;
     Metrics metrics;
@@ -191,7 +195,7 @@ struct NodeContext {
     void note_answer(MemberId id, const SocketAddress& address) {
         Member& member = members[id];
         if (member.address() != address || std::exchange(member.has_answered, true)) return;
-        if (layer != nullptr) layer->on_answered(member.name(), address);
+        layer->on_answered(member.name(), address);
     }
 
     // Reschedules a fired timer before it is handled, in case handling it runs out of memory. The

@@ -19,8 +19,7 @@ std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
         if (const auto address = context_.address_in(node.address.bytes, node.port)) read(node, *address);
     }
     if (next_ < reply.nodes.size()) return std::nullopt;
-    remembers_us_ = context_.layer != nullptr && lists_known_ && !lists_our_name_ &&
-                    context_.layer->is_remembered_in(reply.user_state);
+    remembers_us_ = lists_known_ && !lists_our_name_ && context_.layer->is_remembered_in(reply.user_state);
     return verdict();
 }
 

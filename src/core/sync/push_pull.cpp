@@ -80,7 +80,8 @@ void PushPull::catch_up(TimePoint now, Effects& out) {
 
 // Go waits for the next regular exchange (state.go refute, pushPull).
 void PushPull::catch_up_after_refutation(TimePoint now, Effects& out) {
-    if (context_.layer == nullptr || context_.counters.refutations == refutations_when_merged_) return;
+    if (!context_.policy.syncs_after_refutation || context_.counters.refutations == refutations_when_merged_)
+        return;
     if (!context_.config.catches_up || context_.config.push_pull_interval == 0s) return;
     // While gossip is slow, catch_up() makes the exchanges, within its budget.
     if (now < next_after_refutation_ || is_gossip_slow()) return;

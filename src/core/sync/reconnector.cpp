@@ -53,7 +53,7 @@ void Reconnector::attach(TimePoint now, const LayerConfig& config) {
 void Reconnector::forget_the_long_lost(TimePoint now) {
     const TimePoint oldest = now - context_.config.heal_retention;
     context_.former.remove_lost_before(oldest);
-    if (context_.layer == nullptr) return context_.lost.remove_lost_before(oldest);
+    if (context_.policy.core_owns_lost_members) return context_.lost.remove_lost_before(oldest);
     context_.lost.remove_if([&](const LostMember& lost) {
         // A member that was alive may have left while we were down.
         const bool is_done = lost.origin == AddressOrigin::alive_in_snapshot && !is_urgent(lost) &&
@@ -63,7 +63,7 @@ void Reconnector::forget_the_long_lost(TimePoint now) {
 }
 
 bool Reconnector::is_given_up(const LostMember& lost) const {
-    return context_.layer != nullptr && context_.layer->has_given_up(lost.name);
+    return context_.layer->has_given_up(lost.name);
 }
 
 void Reconnector::on_joined_alone() {
@@ -153,7 +153,7 @@ Duration Reconnector::pause_after(TimePoint now, const LostMember& lost) {
     constexpr Duration pause_max = std::chrono::minutes(5);
     if (lost.is_previous() && !context_.has_company())
         return jittered(Backoff().after(lost.attempt.looks() + 1), context_.rng);
-    if (context_.layer != nullptr) return interval_;
+    if (!context_.policy.reconnects_back_off) return interval_;
     return std::max(interval_, std::min((now - lost.lost) / pauses_per_absence, pause_max));
 }
 

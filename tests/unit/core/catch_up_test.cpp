@@ -111,16 +111,12 @@ TEST_CASE("in a large cluster, a node that has missed news makes one more push/p
 }
 
 TEST_CASE("under Serf, a refutation is followed by a push/pull, at most once per interval") {
-    struct Layer final : UpperLayer {
-        void on_answered(std::string_view, const SocketAddress&) override {}
-        bool has_given_up(std::string_view) override { return false; }
-        bool is_remembered_in(BytesView) override { return false; }
-        bool has_state_to_hand_over() override { return false; }
-    } layer;
+    UpperLayer layer;
     const bool is_under_serf = GENERATE(true, false);
     SwimScript s(only_catching_up());
     if (is_under_serf)
-        s.swim.attach_layer(s.now, {.layer = &layer, .reconnect_interval = 1h, .previous = {}});
+        s.swim.attach_layer(
+            s.now, {.layer = &layer, .policy = serf_policy, .reconnect_interval = 1h, .previous = {}});
     s.alive("n1");
     const std::string self(s.swim.state().self_member().name());
     const Bytes state(10);

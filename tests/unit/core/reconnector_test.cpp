@@ -11,8 +11,11 @@ using core::LookVerdict;
 struct Restarted : UpperLayer {
     explicit Restarted(bool has_key) {
         s.swim.reconnector().set_credentials([has_key] { return core::Credentials{.key = has_key}; });
-        LayerConfig config{
-            .layer = this, .reconnect_interval = 30s, .previous = {}, .trusts_failed_addresses = true};
+        LayerConfig config{.layer = this,
+                           .policy = serf_policy,
+                           .reconnect_interval = 30s,
+                           .previous = {},
+                           .trusts_failed_addresses = true};
         for (const char* name : {"n2", "n3"})
             config.previous.push_back({name, SwimScript::address_of(name), true, true});
         s.swim.attach_layer(s.now, config);
@@ -22,7 +25,7 @@ struct Restarted : UpperLayer {
     void on_answered(std::string_view, const SocketAddress&) override {}
     bool has_given_up(std::string_view) override { return false; }
     bool is_remembered_in(BytesView) override { return false; }
-    bool has_state_to_hand_over() override { return false; }
+    std::optional<bool> has_state_to_hand_over() override { return false; }
 
     SwimScript s;
 };
