@@ -12,7 +12,7 @@ const (
 	// The sync asks the member, and waits for it.
 	needAnswer
 	// The sync waits without asking, because a holder is expected to speak for the member.
-	needPatience
+	needWaiting
 )
 
 // poll is one attempt of a sync to hear from the members.
@@ -34,7 +34,7 @@ func needOf(p *peer, poll poll, settledAt uint64, now time.Time) need {
 		return needNothing
 	// Rules 3 and 4: no holder has spoken for it yet, or its own answer may be just behind.
 	case p.standing == unnamed && (!hasSettledAnswer || now.Before(p.awaitedUntil)):
-		return needPatience
+		return needWaiting
 	case p.standing == unnamed:
 		return needNothing
 	// Rule 5: a holder that is caught up has told us what it has of this silent member.

@@ -14,7 +14,7 @@ func TestASyncNeedsWhatTheCasesOfBothLanguagesSay(t *testing.T) {
 		t.Fatal(err)
 	}
 	standings := map[string]standing{"unknown": unknown, "holder": holder, "refusing": refusing, "ignoring": ignoring, "unnamed": unnamed}
-	needs := map[need]string{needNothing: "nothing", needAnswer: "answer", needPatience: "patience"}
+	needs := map[need]string{needNothing: "nothing", needAnswer: "answer", needWaiting: "waiting"}
 	covered := map[standing]bool{}
 	for line := range strings.Lines(string(cases)) {
 		if line[0] == '#' || line == "\n" {

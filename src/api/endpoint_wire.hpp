@@ -15,13 +15,13 @@ public:
             endpoint_.state().log.warn("a user message to {to} was dropped: {error}",
                                        {{"to", to.address}, {"error", sent.error()}});
     }
-    OpId send_single(const Node& to, Bytes message, std::optional<TimePoint> wanted_until) override {
-        const OpId single = node_.reserve();
-        endpoint_.begin(now_, single,
+    OpId send_one_shot(const Node& to, Bytes message, std::optional<TimePoint> wanted_until) override {
+        const OpId stream = node_.reserve();
+        endpoint_.begin(now_, stream,
                         endpoint::SendReliable{to, std::move(message), no_timeout, wanted_until}, out_);
-        return single;
+        return stream;
     }
-    void cancel_single(OpId single) override { endpoint_.cancel(now_, single, out_); }
+    void cancel_one_shot(OpId stream) override { endpoint_.cancel(now_, stream, out_); }
     OpId ping_over_stream(const Node& to, Duration timeout) override {
         const OpId ping = node_.reserve();
         endpoint_.begin(now_, ping,

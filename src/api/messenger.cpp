@@ -13,6 +13,7 @@
 namespace memberlist::api {
 
 using messaging::CallPart;
+using messaging::Fit;
 using messaging::Kind;
 using messaging::Outgoing;
 
@@ -84,7 +85,7 @@ Result<Outgoing> Messenger::prepare(const Draft& draft) {
                      .traffic = traffic_of(draft.topic)};
     if (draft.part.role != CallPart::none)
         message.kind = draft.part.is_answer() ? Kind::answer : Kind::request;
-    fit_to_packet(message, bytes);
+    message.fit = fit_of(message, bytes);
     if (auto admitted = admit(message, bytes); !admitted) return admitted.error();
     if (draft.timeout != no_timeout)
         message.deadline = node_.engine().now() + std::min(draft.timeout, longest_timer);
@@ -93,13 +94,14 @@ Result<Outgoing> Messenger::prepare(const Draft& draft) {
 }
 
 // A preface must not be the reason that the network fragments a packet.
-void Messenger::fit_to_packet(Outgoing& message, std::size_t bytes) const {
+Fit Messenger::fit_of(const Outgoing& message, std::size_t bytes) const {
     const std::size_t usual = budget_.packet_payload_bytes_max();
-    if (message.mode == SendMode::automatic && bytes > usual) message.mode = SendMode::stream;
-    if (message.mode == SendMode::stream || !message.takes_preface()) return;
+    // Only who asks for a packet gets one that is larger than usual.
+    if (bytes > usual && message.mode != SendMode::packet) return Fit::too_large;
     const std::size_t room = bytes <= usual ? usual : budget_.datagram_payload_bytes_max();
-    message.lacks_room_for_preface =
-        bytes + messaging::preface_overhead(context_.name, message.to.name) > room;
+    const std::size_t preface =
+        message.takes_preface() ? messaging::preface_overhead(context_.name, message.to.name) : 0;
+    return bytes + preface <= room ? Fit::with_preface : Fit::without_preface;
 }
 
 // Checks the size, and takes the message's share of its quota.
@@ -274,7 +276,7 @@ void Messenger::on_kept(endpoint::KeptReport& report) {
 
 void Messenger::on_finish(const endpoint::Finish& finish) {
     if (finish.operation == timer_) timer_due_ = TimePoint::max();
-    core_.outbox().on_single_over(engine().now(), finish.operation, finish.error);
+    core_.outbox().on_one_shot_over(engine().now(), finish.operation, finish.error);
     wake();
 }
 

@@ -102,7 +102,7 @@ private:
     void finish(OpId operation, Error error, Bytes reply) override;
 
     Result<messaging::TopicEnvelope> envelope_for(std::string_view topic, BytesView payload);
-    void fit_to_packet(messaging::Outgoing& message, std::size_t bytes) const;
+    messaging::Fit fit_of(const messaging::Outgoing& message, std::size_t bytes) const;
     Result<void> admit(messaging::Outgoing& message, std::size_t bytes) const;
     net::Engine& engine();
     void take_turn();

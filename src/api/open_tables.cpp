@@ -41,7 +41,8 @@ std::shared_ptr<RunningTable> OpenTables::make(std::string_view name, const Tabl
                             .timing = timing_,
                             .packet_bytes = packet_bytes - std::min(packet_bytes, envelope_bytes),
                             // A table that is opened anew must draw another run.
-                            .rng = Rng(shared.hash(topic) + closed_)};
+                            .rng = Rng(shared.hash(topic) + closed_),
+                            .knowledge = this};
     const std::string_view label = tables_.size() < labels_max ? name : std::string_view();
     return std::make_shared<RunningTable>(node_, name, label, std::move(context), std::move(status));
 }
@@ -128,6 +129,34 @@ bool OpenTables::cancel_sync(OpId id) const {
 
 void OpenTables::stop() const {
     for (const auto& table : all()) table->stop();
+}
+
+// --- what is known of the members ----------------------------------------------------------------
+
+messaging::Capabilities* OpenTables::capabilities_of(const std::string& member) const {
+    return node_.messenger().core().outbox().capabilities_of(member);
+}
+
+bool OpenTables::reads_requests(const std::string& member) const {
+    const auto* const known = capabilities_of(member);
+    return known != nullptr && known->reads_requests();
+}
+
+bool OpenTables::ignores_requests(const std::string& member) const {
+    const auto* const known = capabilities_of(member);
+    return known != nullptr && known->ignores_requests();
+}
+
+void OpenTables::note_request_or_answer(const std::string& member) {
+    if (auto* const known = capabilities_of(member)) known->on_request_or_answer();
+}
+
+void OpenTables::note_requests_ignored(const std::string& member) {
+    if (auto* const known = capabilities_of(member)) known->on_requests_ignored();
+}
+
+bool OpenTables::is_under_inquiry(const std::string& member) const {
+    return std::ranges::any_of(all(), [&](const auto& table) { return table->is_inquiring(member); });
 }
 
 }  // namespace memberlist::api

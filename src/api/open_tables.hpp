@@ -1,14 +1,15 @@
-// OpenTables: the open tables of a node, by name.
+// OpenTables: the open tables of a node, by name, and their way to what is known of the members.
 #pragma once
 
 #include <map>
 
 #include "api/running_table.hpp"
 #include "base/fork.hpp"
+#include "messaging/capabilities.hpp"
 
 namespace memberlist::api {
 
-class OpenTables {
+class OpenTables final : public tables::MemberKnowledge {
 public:
     // `node` owns this object.
     OpenTables(RunningNode& node, const Config& config);
@@ -30,10 +31,18 @@ public:
     bool cancel_sync(OpId id) const;
     void stop() const;
 
+    // See messaging::Capabilities.
+    bool reads_requests(const std::string& member) const;
+    void note_request_or_answer(const std::string& member);
+    bool ignores_requests(const std::string& member) const override;
+    void note_requests_ignored(const std::string& member) override;
+    bool is_under_inquiry(const std::string& member) const override;
+
 private:
     std::shared_ptr<RunningTable> make(std::string_view name, const TableLimits& limits, Result<void> status);
     std::shared_ptr<RunningTable> handle_to(const std::shared_ptr<RunningTable>& table) const;
     std::vector<std::shared_ptr<RunningTable>> all() const;
+    messaging::Capabilities* capabilities_of(const std::string& member) const;
 
     RunningNode& node_;
     const tables::Timing timing_;

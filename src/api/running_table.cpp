@@ -15,7 +15,6 @@ RunningTable::RunningTable(RunningNode& node, std::string_view name, std::string
       name_(name),
       label_(label),
       topic_(topic_of_table(name)),
-      packet_bytes_(context.packet_bytes),
       status_(std::move(status)),
       core_(std::move(context)) {}
 
@@ -138,6 +137,7 @@ void RunningTable::on_message(const TopicMessage& message) {
 }
 
 void RunningTable::on_request(const TopicRequest& request) {
+    node_.tables().note_request_or_answer(request.sender.name);
     std::optional<Bytes> answer;
     apply([&](TimePoint now) { answer = core_.on_request(now, request.sender.name, request.payload); });
     std::ignore = answer ? request.reply(*answer) : request.fail("the request is malformed");
@@ -181,9 +181,7 @@ Completion<endpoint::Finish> RunningTable::when_over(Input input) {
 void RunningTable::send(const tables::Outputs::Send& message) {
     using Send = tables::Outputs::Send;
     if (message.kind == Send::ping) return ping(message.member, message.request);
-    // What fits a packet takes one, so that a table at rest keeps no connections open.
-    SendMode mode = message.payload.size() <= packet_bytes_ ? SendMode::packet : SendMode::automatic;
-    if (message.kind == Send::stream_request) mode = SendMode::stream;
+    const SendMode mode = message.kind == Send::stream_request ? SendMode::stream : SendMode::automatic;
     const Draft draft{message.member, topic_, message.payload, mode, message.timeout};
     Messenger& messenger = node_.messenger();
     if (message.kind == Send::news) {
@@ -192,6 +190,8 @@ void RunningTable::send(const tables::Outputs::Send& message) {
     }
     const auto on_reply = [this, member = message.member, ticket = message.request](
                               TimePoint now, const endpoint::Finish& finish) {
+        if (!finish.error.code || finish.error.code == Errc::unhandled_topic)
+            node_.tables().note_request_or_answer(member);
         core_.on_reply(now, member, ticket, finish.error.code, finish.reply);
     };
     messenger.request({}, draft, when_over(on_reply));
@@ -203,7 +203,7 @@ void RunningTable::ping(const std::string& member, tables::Ticket ticket) {
     const auto on_ack = [this, member, ticket](TimePoint now, const endpoint::Finish& finish) {
         using tables::Presence;
         Presence presence = finish.error.code ? Presence::silent : Presence::acks;
-        if (node_.messenger().core().has_greeted(member)) presence = Presence::reads_requests;
+        if (node_.tables().reads_requests(member)) presence = Presence::reads_requests;
         core_.on_ping_over(now, member, ticket, presence);
     };
     node_.begin({}, endpoint::Ping{.to = target->to_node(), .introduces_us = true}, when_over(on_ack));

@@ -49,6 +49,8 @@ public:
     void on_event(const Event& event);
     void on_message(const TopicMessage& message);
     void on_request(const TopicRequest& request);
+    // Takes no lock, because only this thread touches the inquiries, and another table is asking.
+    bool is_inquiring(const std::string& member) const { return core_.is_inquiring(member); }
     // Returns false if the operation is no sync of this table. The caller completes it.
     bool cancel_sync(OpId id);
     void stop();
@@ -82,7 +84,6 @@ private:
     const std::string name_;
     const std::string label_;
     const std::string topic_;
-    const std::size_t packet_bytes_;
     const Result<void> status_;
     std::atomic<bool> is_closed_{false};
     std::atomic<bool> has_turn_{false};

@@ -6,7 +6,7 @@
 namespace memberlist::messaging {
 
 void Batches::on_greeting(TimePoint now, const Greeting& greeting, Duration round_trip) {
-    run_ = greeting.run;
+    boot_id_ = greeting.boot_id;
     channel_ = context_.hash(greeting.name);
     round_trip_ = round_trip;
     tokens_.returned = greeting.token;
@@ -21,7 +21,7 @@ Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message)
     record.envelope = message.message;
     record.time_left = message.time_left(now);
     if (message.kind == Kind::repeat) record.age = last_heard_ - message.first_sent;
-    if (dialect_of(run_) == Dialect::basic) return record;
+    if (dialect_of(boot_id_) == Dialect::basic) return record;
     record.bytes_before = begun_ && begun_->ticket == ticket ? begun_->bytes : 0;
     const BytesView rest = record.envelope.subspan(record.bytes_before);
     record.envelope = rest.first(std::min(rest.size(), bytes_limit_));
@@ -33,7 +33,7 @@ Batches::Frame Batches::next(TimePoint now) {
     // Compressing smaller messages would cost more time than all else that is done with them.
     constexpr std::size_t compressed_from_bytes = 16 << 10;
     tokens_.fresh = context_.next_token();
-    Batch batch{.tokens = tokens_, .channel = channel_, .records = {}, .dialect = dialect_of(run_)};
+    Batch batch{.tokens = tokens_, .channel = channel_, .records = {}, .dialect = dialect_of(boot_id_)};
     tickets_.clear();
     bytes_ = 0;
     sent_ = now;
@@ -84,7 +84,7 @@ Batches::Reception Batches::on_confirmation(TimePoint now, BytesView frame) {
             return begun ? Reception::piece : Reception::malformed;
         }
         if (verdict != Verdict::held) {
-            queue_.end(tickets_[i], {.run = run_, .verdict = verdict});
+            queue_.end(tickets_[i], {.boot_id = boot_id_, .verdict = verdict});
         } else if (const auto held = queue_.messages().find(tickets_[i]); held != queue_.messages().end()) {
             held->second.stage = Stage::held;
         }

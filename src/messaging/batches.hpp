@@ -54,7 +54,7 @@ private:
 
     Context& context_;
     MessageQueue& queue_;
-    std::uint64_t run_ = 0;
+    std::uint64_t boot_id_ = 0;
     std::uint64_t channel_ = 0;
     Duration round_trip_{};
     Tokens tokens_;

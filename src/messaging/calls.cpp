@@ -51,7 +51,7 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
     if (request.may_be_packet()) fresh.request = request.message;
     std::size_t& count = count_by_member_[request.to.name];
     Call& call = open_.emplace(operation, std::move(fresh)).first->second;
-    if (++count > unbatched_max) request.pressure = count > in_packets_max ? Pressure::high : Pressure::some;
+    request.open_calls = ++count;
     try {
         if (call.traffic == Traffic::application) {
             context_.counters.set<&Stats::requests_open>(++of_application_);
@@ -99,8 +99,8 @@ void Calls::on_outcome(const Outcome& outcome) {
     if (found == open_.end() || found->second.ticket != outcome.ticket) return;
     Call& call = found->second;
     call.ticket = 0;
-    call.run = outcome.run;
-    if (outcome.run != 0) call.request = Bytes();
+    call.boot_id = outcome.boot_id;
+    if (outcome.boot_id != 0) call.request = Bytes();
     if (outcome.verdict != Verdict::accepted) {
         end(outcome.operation, error_of(outcome.verdict, call.member.name));
     } else if (outcome.error.code && !call.is_repeated) {
@@ -163,10 +163,10 @@ void Calls::on_gone(TimePoint now, const std::string& member, bool has_left) {
     }
 }
 
-void Calls::on_new_run(const std::string& member, std::uint64_t run) {
+void Calls::on_restart(const std::string& member, std::uint64_t boot_id) {
     for (const OpId operation : calls_to(member)) {
         const Call& call = open_.at(operation);
-        if (call.run != 0 && call.run != run)
+        if (call.boot_id != 0 && call.boot_id != boot_id)
             end(operation, about_member(Errc::no_response, member, " restarted before it replied"));
     }
 }
@@ -192,7 +192,7 @@ void Calls::on_deadline(TimePoint now) {
 
 void Calls::check(TimePoint now, OpId operation, Call& call) {
     if (call.request.empty()) {
-        if (now - call.started >= context_.probe_timeout) outbox_.check_run(now, call.member);
+        if (now - call.started >= context_.probe_timeout) outbox_.check_for_restart(now, call.member);
         return;
     }
     call.is_repeated = true;

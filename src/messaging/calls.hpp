@@ -14,10 +14,6 @@ namespace memberlist::messaging {
 
 class Calls {
 public:
-    // With more open calls to a member, there is some Pressure, and then a high one.
-    static constexpr std::size_t unbatched_max = 8;
-    static constexpr std::size_t in_packets_max = 64;
-
     // Both outlive this object.
     Calls(Context& context, Outbox& outbox) : context_(context), outbox_(outbox) {}
 
@@ -33,7 +29,7 @@ public:
     bool awaits(CallPart part) const { return by_number_.contains(part.call); }
     void on_answer(TimePoint now, CallPart part, TopicMessage answer);
     void on_gone(TimePoint now, const std::string& member, bool has_left);
-    void on_new_run(const std::string& member, std::uint64_t run);
+    void on_restart(const std::string& member, std::uint64_t boot_id);
     void on_deadline(TimePoint now);
     TimePoint next_deadline() const { return timers_.next().value_or(TimePoint::max()); }
     bool empty() const { return open_.empty(); }
@@ -46,9 +42,9 @@ private:
         std::uint64_t number = 0;
         TimePoint started;
         TimePoint deadline;
-        Bytes request{};        // while it may have to be repeated
-        Ticket ticket = 0;      // while it is queued
-        std::uint64_t run = 0;  // of the member, once it has confirmed the request
+        Bytes request{};            // while it may have to be repeated
+        Ticket ticket = 0;          // while it is queued
+        std::uint64_t boot_id = 0;  // of the member, once it has confirmed the request
         bool is_repeated = false;
         bool has_member_left = false;
         TimerId timer{};

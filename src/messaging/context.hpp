@@ -28,8 +28,8 @@ public:
     std::uint64_t hash(std::string_view text) const { return siphash::hash<1, 3>(secret_, text); }
     // Returns a new number that only who has seen it can know. Never 0.
     std::uint64_t next_token();
-    // Tells this run of the node from all others.
-    std::uint64_t run() const { return run_; }
+    // Tells this process of the node from all others. docs/topics.md calls it the run.
+    std::uint64_t boot_id() const { return boot_id_; }
 
     // Counts a received message that is not handled.
     void drop(const Error& error, const SocketAddress& from);
@@ -57,7 +57,7 @@ private:
     // Differs from run to run, even with a Config::random_seed.
     const HashKey secret_{siphash::hash<1, 3>(hash_key, name), time_of_day()};
     std::uint64_t tokens_ = 0;
-    const std::uint64_t run_ = extended_run(next_token());
+    const std::uint64_t boot_id_ = extended_boot_id(next_token());
     mutable Mutex drops_mutex_;
     DropCounters drops_;
 };

@@ -26,7 +26,7 @@ struct RecordId {
 
 // How a message has reached us.
 struct Arrival {
-    std::optional<RecordId> record{};  // none for a packet or a single stream
+    std::optional<RecordId> record{};  // none for a packet or a one-shot stream
     // For a repeated request: a time on our clock before which it was not first sent.
     std::optional<TimePoint> first_sent{};
     std::optional<Duration> time_left{};  // for a request, if its caller has told us

@@ -14,9 +14,9 @@ constexpr std::size_t batch_head_bytes = frame_head_bytes + 8;
 constexpr std::size_t record_head_bytes = 20;
 constexpr std::size_t extension_bytes = 16;
 constexpr std::uint64_t framed_bytes_max = 20 << 20;
-// The last 24 bits of an extended run: "ML2". The runs of release 0.3 are odd.
-constexpr std::uint64_t run_mark = 0x4d4c32;
-constexpr std::uint64_t run_mark_mask = 0xffffff;
+// The last 24 bits of an extended boot id: "ML2". Those of release 0.3 are odd.
+constexpr std::uint64_t boot_id_mark = 0x4d4c32;
+constexpr std::uint64_t boot_id_mark_mask = 0xffffff;
 constexpr std::int64_t no_age = std::numeric_limits<std::int64_t>::min();
 constexpr Duration age_max = std::chrono::hours(2 * 365 * 24);
 
@@ -55,14 +55,14 @@ bool take_record(BytesView& rest, Dialect dialect, Record& record) {
 
 }  // namespace
 
-Dialect dialect_of(std::uint64_t run) {
-    return (run & run_mark_mask) == run_mark ? Dialect::extended : Dialect::basic;
+Dialect dialect_of(std::uint64_t boot_id) {
+    return (boot_id & boot_id_mark_mask) == boot_id_mark ? Dialect::extended : Dialect::basic;
 }
 
-std::uint64_t extended_run(std::uint64_t random) { return (random & ~run_mark_mask) | run_mark; }
+std::uint64_t extended_boot_id(std::uint64_t random) { return (random & ~boot_id_mark_mask) | boot_id_mark; }
 
 Bytes encode_frame(const Greeting& greeting) {
-    Bytes frame = begin_frame(greeting.run, greeting.token, greeting.name.size());
+    Bytes frame = begin_frame(greeting.boot_id, greeting.token, greeting.name.size());
     append(frame, as_bytes(greeting.name));
     return frame;
 }
@@ -98,9 +98,9 @@ Bytes encode_frame(const Confirmation& confirmation) {
 
 std::optional<Greeting> decode_greeting(BytesView frame) {
     if (frame.size() <= frame_head_bytes) return std::nullopt;
-    const auto [run, token] = read_tokens(frame);
-    if (run == 0) return std::nullopt;
-    return Greeting{.token = token, .run = run, .name = as_text(frame.subspan(frame_head_bytes))};
+    const auto [boot_id, token] = read_tokens(frame);
+    if (boot_id == 0) return std::nullopt;
+    return Greeting{.token = token, .boot_id = boot_id, .name = as_text(frame.subspan(frame_head_bytes))};
 }
 
 std::optional<Batch> decode_batch(BytesView frame, std::uint64_t token) {

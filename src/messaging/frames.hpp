@@ -27,11 +27,11 @@ enum class Verdict : std::uint8_t {
     full = 9,   ///< There is no room for it now, nor for the records behind it.
 };
 
-// Extended records have deadlines and come in pieces. A node says by the form of its run that it
-// reads these, and prefaces, because release 0.3 has left no other room in the greeting.
+// Extended records have deadlines and come in pieces. A node says by the form of its boot id that
+// it reads these, and prefaces, because release 0.3 has left no other room in the greeting.
 enum class Dialect : std::uint8_t { basic, extended };
-Dialect dialect_of(std::uint64_t run);
-std::uint64_t extended_run(std::uint64_t random);
+Dialect dialect_of(std::uint64_t boot_id);
+std::uint64_t extended_boot_id(std::uint64_t random);
 
 // Each frame returns the token of the frame that it answers. So a peer has to read what we write,
 // and a recorded frame cannot be replayed.
@@ -43,7 +43,7 @@ struct Tokens {
 // The first frame, from the node that has accepted the connection.
 struct Greeting {
     std::uint64_t token = 0;
-    std::uint64_t run = 0;  // differs after each restart; never 0
+    std::uint64_t boot_id = 0;  // differs after each restart; never 0
     std::string_view name;
 };
 

@@ -61,11 +61,11 @@ struct Wire {
 
     // A `preface` that is not empty precedes the message in the same packet.
     virtual void send_packet(const Node& to, BytesView preface, BytesView message) = 0;
-    // Sends a message on a stream of its own. Outbox::on_single_over() hears the result, also
-    // after cancel_single(). See SendReliable::wanted_until.
-    virtual OpId send_single(const Node& to, Bytes message, std::optional<TimePoint> wanted_until) = 0;
-    virtual void cancel_single(OpId single) = 0;
-    // Its result goes to Outbox::on_single_over(), too.
+    // Sends a message on a stream of its own. Outbox::on_one_shot_over() hears the result, also
+    // after cancel_one_shot(). See SendReliable::wanted_until.
+    virtual OpId send_one_shot(const Node& to, Bytes message, std::optional<TimePoint> wanted_until) = 0;
+    virtual void cancel_one_shot(OpId stream) = 0;
+    // Its result goes to Outbox::on_one_shot_over(), too.
     virtual OpId ping_over_stream(const Node& to, Duration timeout) = 0;
 
     // Connections, on which both sides take turns. nullopt: too many streams are open.

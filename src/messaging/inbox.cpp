@@ -119,8 +119,8 @@ void Inbox::flush(TimePoint now, Wire& wire) {
         connection.token = context_.next_token();
         const Bytes frame =
             receipt ? encode_frame(Confirmation{{receipt->token, connection.token}, *verdicts})
-                    : encode_frame(
-                          Greeting{.token = connection.token, .run = context_.run(), .name = context_.name});
+                    : encode_frame(Greeting{
+                          .token = connection.token, .boot_id = context_.boot_id(), .name = context_.name});
         connection.answered = now;
         receipt.reset();
         owed_.erase(id);

@@ -10,6 +10,7 @@ namespace {
 
 constexpr unsigned link_failures_max = 4;
 constexpr Backoff redial_pauses{.first = std::chrono::milliseconds(20), .longest = std::chrono::seconds(1)};
+constexpr Backoff avoid_times{.first = std::chrono::seconds(5), .longest = std::chrono::minutes(1)};
 // TCP repeats a lost segment after a second, unless it knows the round trip.
 constexpr Duration shortest_silence = std::chrono::seconds(2);
 
@@ -47,12 +48,11 @@ Duration Link::silence_time() const {
 }
 
 Reach Link::reach(TimePoint now) const {
-    const bool lacks_connections = standing_ == Standing::lacks_connections;
-    if (now < avoided_until_) return lacks_connections ? Reach::single_streams : Reach::packets_only;
+    if (now < avoided_until_)
+        return member_.lacks_connections() ? Reach::one_shot_streams : Reach::packets_only;
     // TCP may be blocked. If it has worked before, the member is more likely gone, and packets
     // would vanish unreported.
-    if (state_ == State::dialing && standing_ != Standing::keeps_connections &&
-        now >= since_ + shortest_silence)
+    if (state_ == State::dialing && !member_.keeps_connections() && now >= since_ + shortest_silence)
         return Reach::packets_only;
     if (failures_ > 0 || (is_waiting() && now >= since_ + stall_time())) return Reach::stalled;
     return is_open() ? Reach::connected : Reach::dialable;
@@ -63,7 +63,7 @@ Link::Step Link::next(TimePoint now, bool has_work) const {
     switch (state_) {
         case State::closed:
             if (!may_begin) return Step::wait;
-            return reach(now) == Reach::single_streams ? Step::send_singles : Step::dial;
+            return reach(now) == Reach::one_shot_streams ? Step::send_one_shots : Step::dial;
         case State::hung_up: return may_begin ? Step::ping : Step::wait;
         case State::greeted:
         case State::idle:
@@ -99,8 +99,7 @@ void Link::enter(TimePoint now, State state) {
 
 void Link::on_greeted(TimePoint now) {
     enter(now, State::greeted);
-    standing_ = Standing::keeps_connections;
-    avoided_until_ = TimePoint::min();
+    stop_avoiding();
     acks_ = 0;
 }
 
@@ -109,61 +108,56 @@ void Link::on_batch_sent(TimePoint now, Duration transfer_time) {
     transfer_time_ = transfer_time;
 }
 
-Link::Prospect Link::on_closed(TimePoint now, std::error_code why, bool has_ever_greeted) {
+Link::RetryDecision Link::on_closed(TimePoint now, std::error_code why) {
     const State before = state_;
     enter(now, State::closed);
-    if (before == State::connected && why == Errc::stream_closed) return on_hung_up(now, has_ever_greeted);
-    if (before == State::idle) return Prospect::retry;  // nothing was under way
+    if (before == State::connected && why == Errc::stream_closed) return on_hung_up(now);
+    if (before == State::idle) return RetryDecision::retry;  // nothing was under way
     // A firewall that has forgotten a connection lets a new one through.
-    const Prospect prospect = on_failure(now, is_break(why) || (awaits_frame(before) && is_timeout(why)));
-    if (prospect == Prospect::give_up && is_timeout(why)) avoid(now);
-    return prospect;
+    const RetryDecision decision =
+        on_failure(now, is_break(why) || (awaits_frame(before) && is_timeout(why)));
+    if (decision == RetryDecision::give_up && is_timeout(why)) avoid(now);
+    // A refusal usually means a restart. If it keeps coming, a firewall sends it.
+    if (why == std::errc::connection_refused && !member_.keeps_connections())
+        avoided_until_ = now + avoid_times.after(++refused_dials_);
+    return decision;
 }
 
 // A member that has greeted us before is more likely short of places than rolled back.
-Link::Prospect Link::on_hung_up(TimePoint now, bool has_ever_greeted) {
-    if (standing_ == Standing::lacks_connections || acks_ >= (has_ever_greeted ? 4U : 1U)) {
-        standing_ = Standing::lacks_connections;
+Link::RetryDecision Link::on_hung_up(TimePoint now) {
+    const unsigned acks_needed = member_.boot_id() != 0 ? 4 : 1;
+    if (member_.lacks_connections() || acks_ >= acks_needed) {
+        member_.on_hang_up_confirmed();
         on_progress();
     } else {
         enter(now, State::hung_up);
         if (acks_ > 0) pause_until(now + redial_pauses.after(acks_));
     }
-    if (standing_ != Standing::keeps_connections) avoid(now);
-    return Prospect::retry;
+    if (!member_.keeps_connections()) avoid(now);
+    return RetryDecision::retry;
 }
 
-Link::Prospect Link::on_ping_over(TimePoint now, bool is_acked) {
+Link::RetryDecision Link::on_ping_over(TimePoint now, bool is_acked) {
     enter(now, State::closed);
     if (!is_acked) return on_failure(now, true);
     ++acks_;
-    return Prospect::retry;
+    return RetryDecision::retry;
 }
 
-Link::Prospect Link::on_failure(TimePoint now, bool may_retry) {
+Link::RetryDecision Link::on_failure(TimePoint now, bool may_retry) {
     acks_ = 0;
-    if (standing_ == Standing::lacks_connections) standing_ = Standing::unknown;
+    member_.on_connection_failed();
     if (may_retry && ++failures_ < link_failures_max) {
         if (failures_ > 1) pause_until(now + redial_pauses.after(failures_));
-        return Prospect::retry;
+        return RetryDecision::retry;
     }
     failures_ = 0;
     avoid(now);
     // A member that has had connections is probably restarting, so we try again sooner.
-    if (standing_ == Standing::keeps_connections) avoided_until_ = now + std::chrono::seconds(5);
-    return Prospect::give_up;
+    if (member_.keeps_connections()) avoided_until_ = now + avoid_times.first;
+    return RetryDecision::give_up;
 }
 
-void Link::avoid(TimePoint now) { avoided_until_ = now + std::chrono::minutes(1); }
-
-void Link::on_renewed() {
-    avoided_until_ = TimePoint::min();
-    if (standing_ == Standing::lacks_connections) standing_ = Standing::unknown;
-}
-
-void Link::on_gone() {
-    avoided_until_ = TimePoint::min();
-    standing_ = Standing::unknown;
-}
+void Link::avoid(TimePoint now) { avoided_until_ = now + avoid_times.longest; }
 
 }  // namespace memberlist::messaging

@@ -1,5 +1,5 @@
-// Link: the state of our connection to one member, and what that member has shown of itself. It
-// knows no messages and does no I/O: next() says what is due, and Peer does it. Not thread-safe.
+// Link: the state of our connection to one member. It knows no messages and does no I/O: next()
+// says what is due, and Peer does it. Not thread-safe.
 //
 //   closed ──dial──► dialing ──► connected ──greeting──► greeted ──batch──► sending
 //     ▲                              │                                      │    ▲
@@ -15,6 +15,7 @@
 
 #include <algorithm>
 
+#include "messaging/capabilities.hpp"
 #include "messaging/path.hpp"
 
 namespace memberlist::messaging {
@@ -24,27 +25,25 @@ public:
     static constexpr Duration idle_time = std::chrono::seconds(30);
 
     enum class State : std::uint8_t { closed, dialing, connected, greeted, sending, idle, hung_up, pinging };
-    // What the member has shown since it joined.
-    enum class Standing : std::uint8_t { unknown, keeps_connections, lacks_connections };
     enum class Step : std::uint8_t {
         wait,
         dial,
         ping,
         send_batch,
-        send_singles,
+        send_one_shots,
         close,         ///< The connection has been idle for long.
         close_silent,  ///< Its greeting or confirmation is overdue.
     };
     // What a setback means for the queued messages.
-    enum class Prospect : std::uint8_t { retry, give_up };
+    enum class RetryDecision : std::uint8_t { retry, give_up };
 
-    explicit Link(Duration probe_timeout) : probe_timeout_(probe_timeout) {}
+    // `member` outlives this object.
+    Link(Capabilities& member, Duration probe_timeout) : member_(member), probe_timeout_(probe_timeout) {}
 
     State state() const { return state_; }
     bool is_open() const {
         return state_ == State::greeted || state_ == State::sending || state_ == State::idle;
     }
-    Standing standing() const { return standing_; }
     Reach reach(TimePoint now) const;
     Step next(TimePoint now, bool has_work) const;
     // When reach(), next() or is_slow_dial() may change by themselves.
@@ -64,31 +63,33 @@ public:
     void on_batch_sent(TimePoint now, Duration transfer_time);
     // The member has taken a whole message, or there is none left.
     void on_progress() { failures_ = acks_ = 0; }
-    // `has_ever_greeted` demands more evidence that the member now lacks connections.
-    Prospect on_closed(TimePoint now, std::error_code why, bool has_ever_greeted);
-    Prospect on_ping_over(TimePoint now, bool is_acked);
+    RetryDecision on_closed(TimePoint now, std::error_code why);
+    RetryDecision on_ping_over(TimePoint now, bool is_acked);
     // Nothing is begun until then.
     void pause_until(TimePoint time) { paused_until_ = time; }
     // What can take a packet does so for a while.
     void avoid(TimePoint now);
     // The member may have been replaced, so what spoke against connections no longer counts.
-    void on_renewed();
-    void on_gone();
+    void stop_avoiding() {
+        avoided_until_ = TimePoint::min();
+        refused_dials_ = 0;
+    }
 
 private:
-    Prospect on_hung_up(TimePoint now, bool has_ever_greeted);
-    Prospect on_failure(TimePoint now, bool may_retry);
+    RetryDecision on_hung_up(TimePoint now);
+    RetryDecision on_failure(TimePoint now, bool may_retry);
     bool is_waiting() const;
     Duration stall_time() const { return 2 * probe_timeout_; }
     Duration silence_time() const;
 
+    Capabilities& member_;
     const Duration probe_timeout_;
     State state_ = State::closed;
     TimePoint since_{};
-    Duration transfer_time_{};  // while `sending`
-    Standing standing_ = Standing::unknown;
-    unsigned failures_ = 0;  // of connections, since the last progress
-    unsigned acks_ = 0;      // of pings, each after a hang-up, in a row
+    Duration transfer_time_{};    // while `sending`
+    unsigned failures_ = 0;       // of connections, since the last progress
+    unsigned acks_ = 0;           // of pings, each after a hang-up, in a row
+    unsigned refused_dials_ = 0;  // since the last greeting
     TimePoint paused_until_ = TimePoint::min();
     TimePoint avoided_until_ = TimePoint::min();
 };

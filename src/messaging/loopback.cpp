@@ -5,7 +5,7 @@ namespace memberlist::messaging {
 void Loopback::advance(TimePoint now) {
     MessageQueue::Messages& messages = queue_.messages();
     while (queue_.has_any_up_to(last_handed_) && !deliveries_.holds({channel_, messages.begin()->first}))
-        queue_.end(messages.begin()->first, {.run = context_.run()});
+        queue_.end(messages.begin()->first, {.boot_id = context_.boot_id()});
     queue_.expire(now);
     for (std::size_t i = 0; i < Outbox::sends_per_flush; ++i) {
         const auto next = messages.upper_bound(last_handed_);
@@ -21,7 +21,7 @@ void Loopback::advance(TimePoint now) {
         if (!verdict) {
             queue_.end(last_handed_, {.error = Errc::shutting_down});  // we left long ago
         } else if (verdict != Verdict::held) {
-            queue_.end(last_handed_, {.run = context_.run(), .verdict = *verdict});
+            queue_.end(last_handed_, {.boot_id = context_.boot_id(), .verdict = *verdict});
         }
     }
 }

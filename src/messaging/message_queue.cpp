@@ -16,7 +16,7 @@ void MessageQueue::end(Ticket ticket, Outcome outcome) {
     outcome.kind = message.kind;
     outcome.stage = message.stage;
     if (outcome.error.code) outcome.member = message.to.name;
-    if ((outcome.error.code && !message.is_spare) || message.operation != OpId{})
+    if ((outcome.error.code && !message.is_duplicate) || message.operation != OpId{})
         outcomes_.push_back(std::move(outcome));
     deadlines_.erase({message.deadline, ticket});
     messages_.erase(found);

@@ -21,27 +21,35 @@ using Ticket = std::uint64_t;
 
 enum class Stage : std::uint8_t {
     unsent,
-    sent,  ///< It may have arrived.
-    held,  ///< It has arrived, and waits for its handler.
+    sent,         ///< It may have arrived.
+    held,         ///< It has arrived, and waits for its handler.
+    handed_over,  ///< A one-shot stream has taken its bytes.
 };
 
 struct Outgoing {
     Node to;
     Bytes message;
-    SendMode mode = SendMode::packet;  // `automatic` only if it fits a packet
+    SendMode mode = SendMode::packet;
     Kind kind = Kind::message;
     Traffic traffic = Traffic::application;
-    Pressure pressure = Pressure::none;  // as far as its author knows
+    // See MessageFacts.
+    bool is_last_copy = false;
+    Fit fit = Fit::with_preface;
+    std::size_t open_calls = 0;
     Quota::Share share{};
     TimePoint deadline = TimePoint::max();
     OpId operation{};        // that waits for the outcome, if any
     TimePoint first_sent{};  // of the request that this message repeats
     Stage stage = Stage::unsent;
-    bool is_spare = false;  // an answer that has also gone out in a packet; its failure is no loss
-    bool lacks_room_for_preface = false;  // in its packet
-    bool is_deadline_assumed = false;     // an answer whose caller has told us none
+    bool is_duplicate = false;         // an answer that has also gone out in a packet; its failure is no loss
+    bool is_deadline_assumed = false;  // an answer whose caller has told us none
 
-    bool may_be_packet() const { return mode != SendMode::stream && stage == Stage::unsent; }
+    MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, open_calls}; }
+    // Whether it is up to us to choose its path.
+    bool may_take_either_path() const { return mode == SendMode::automatic && fit != Fit::too_large; }
+    bool may_be_packet() const {
+        return mode != SendMode::stream && fit != Fit::too_large && stage == Stage::unsent;
+    }
     // An answer needs none, because only its caller knows its number.
     bool takes_preface() const {
         return (kind == Kind::message || kind == Kind::request) && traffic == Traffic::application;
@@ -62,9 +70,9 @@ struct Outgoing {
 struct Outcome {
     OpId operation{};
     Ticket ticket = 0;
-    std::string member{};   // only with an error
-    Error error{Errc::ok};  // a code of zero means success
-    std::uint64_t run = 0;  // of the member, if it has confirmed the message
+    std::string member{};       // only with an error
+    Error error{Errc::ok};      // a code of zero means success
+    std::uint64_t boot_id = 0;  // of the member, if it has confirmed the message
     Verdict verdict = Verdict::accepted;
     Kind kind = Kind::message;
     Stage stage = Stage::unsent;
@@ -80,7 +88,7 @@ public:
     void add(Ticket ticket, Outgoing message);
     // Ignores a ticket that is not queued.
     void end(Ticket ticket, Outcome outcome);
-    // Returns how many it has ended, without spare ones.
+    // Returns how many it has ended, without duplicates.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
     std::size_t fail_all(const Error& why) {
         return fail_if(why, [](const Outgoing&) { return true; });

@@ -100,9 +100,9 @@ void Messaging::expire(TimePoint now) {
 void Messaging::advance(TimePoint now) {
     loopback_.advance(now);
     report_outcomes();
-    for (auto& runs = outbox_.new_runs(); !runs.empty(); runs.pop_front()) {
-        calls_.on_new_run(runs.front().member, runs.front().run);
-        if (runs.front().is_news) context_.host.on_restart(runs.front().member);
+    for (auto& restarts = outbox_.restarts(); !restarts.empty(); restarts.pop_front()) {
+        calls_.on_restart(restarts.front().member, restarts.front().boot_id);
+        if (restarts.front().is_news) context_.host.on_restart(restarts.front().member);
     }
     calls_.on_deadline(now);
     responder_.on_deadline(now);

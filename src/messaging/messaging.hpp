@@ -47,9 +47,6 @@ public:
     // TimePoint::max() if there is nothing to do.
     TimePoint next_deadline() const;
 
-    // Whether the member has greeted a connection of ours, and so is known to read requests.
-    bool has_greeted(const std::string& member) const { return outbox_.knows_run(member); }
-
     // For the inputs that concern one part alone.
     Outbox& outbox() { return outbox_; }
     Inbox& inbox() { return inbox_; }

@@ -8,9 +8,11 @@ namespace memberlist::messaging {
 
 Ticket Outbox::add(TimePoint now, Outgoing message) {
     const Ticket ticket = ++commons_.last_ticket;
-    // What takes a packet even beside an open connection needs no Peer.
-    const Reach best = message.to.name == commons_.context.name ? Reach::self : Reach::connected;
-    if (choose_path(message.kind, message.mode, Pressure::high, best) == Path::packet) {
+    // What takes a packet even beside an open connection and after losses needs no Peer.
+    const bool is_to_self = message.to.name == commons_.context.name;
+    const LinkFacts best_for_streams{.reach = is_to_self ? Reach::self : Reach::connected,
+                                     .is_congested = true};
+    if (choose_path(message.facts(), best_for_streams) == Path::packet) {
         commons_.packets.add(ticket, std::move(message));
     } else {
         Peer& peer = touch(entry_of(message.to));
@@ -37,7 +39,7 @@ void Outbox::withdraw(const std::string& member, Ticket ticket, const Error& why
 void Outbox::copy_to_packets() {
     for (auto& [name, entry] : peers_) {
         for (const auto& [ticket, message] : entry.peer.queue().messages()) {
-            if (message.may_be_packet() && !message.is_spare) commons_.add_copy(message);
+            if (message.may_be_packet() && !message.is_duplicate) commons_.add_copy(message);
         }
     }
 }
@@ -48,11 +50,13 @@ std::size_t Outbox::fail_if(const Error& why, FunctionRef<bool(const Outgoing&)>
     return count;
 }
 
-void Outbox::check_run(TimePoint now, const Node& member) { touch(entry_of(member)).check_run(now); }
+void Outbox::check_for_restart(TimePoint now, const Node& member) {
+    touch(entry_of(member)).check_for_restart(now);
+}
 
-bool Outbox::knows_run(const std::string& member) const {
+Capabilities* Outbox::capabilities_of(std::string_view member) {
     const auto found = peers_.find(member);
-    return found != peers_.end() && found->second.peer.knows_run();
+    return found == peers_.end() ? nullptr : &found->second.peer.capabilities();
 }
 
 void Outbox::on_renewed(std::string_view member) {
@@ -73,10 +77,10 @@ void Outbox::on_closed(TimePoint now, StreamId connection, const Error& why) {
     if (found != commons_.connections.end()) touch(peers_.at(found->second)).on_closed(now, why);
 }
 
-void Outbox::on_single_over(TimePoint now, OpId single, const Error& result) {
-    const auto written = commons_.singles.extract(single);
+void Outbox::on_one_shot_over(TimePoint now, OpId stream, const Error& result) {
+    const auto written = commons_.one_shots.extract(stream);
     if (written.empty()) return;
-    if (Peer* peer = touch(written.mapped())) peer->on_single_over(now, single, result);
+    if (Peer* peer = touch(written.mapped())) peer->on_one_shot_over(now, stream, result);
 }
 
 Outbox::Entry& Outbox::entry_of(const Node& member) {
@@ -120,9 +124,9 @@ void Outbox::flush(TimePoint now, Wire& wire) {
 }
 
 Bytes Outbox::preface_of(TimePoint now, const Outgoing& packet) const {
-    if (!packet.takes_preface() || packet.lacks_room_for_preface) return {};
+    if (!packet.takes_preface() || packet.fit != Fit::with_preface) return {};
     const auto found = peers_.find(packet.to.name);
-    if (found == peers_.end() || !found->second.peer.reads_prefaces()) return {};
+    if (found == peers_.end() || !found->second.peer.capabilities().reads_prefaces()) return {};
     return encode_preface(
         {commons_.context.name, packet.to.name, packet.message.size(), packet.time_left(now)});
 }

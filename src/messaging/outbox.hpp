@@ -23,14 +23,16 @@ public:
     // Returns how many messages it has dropped.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
 
+    // Null if nothing is known, because no message to the member has needed a Peer.
+    Capabilities* capabilities_of(std::string_view member);
+
     // See Peer.
-    void check_run(TimePoint now, const Node& member);
-    bool knows_run(const std::string& member) const;
+    void check_for_restart(TimePoint now, const Node& member);
     void on_renewed(std::string_view member);
     void on_gone(TimePoint now, const std::string& member, bool has_left);
     void on_frame(TimePoint now, StreamId connection, BytesView frame);
     void on_closed(TimePoint now, StreamId connection, const Error& why);
-    void on_single_over(TimePoint now, OpId single, const Error& result);
+    void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
 
     void flush(TimePoint now, Wire& wire);
     bool has_work() const;  // for flush(), now
@@ -43,7 +45,7 @@ public:
     // For the caller to empty.
     MessageQueue& local() { return commons_.local; }
     std::deque<Outcome>& outcomes() { return commons_.outcomes; }
-    std::deque<PeerCommons::NewRun>& new_runs() { return commons_.new_runs; }
+    std::deque<PeerCommons::Restart>& restarts() { return commons_.restarts; }
 
 private:
     struct Entry {

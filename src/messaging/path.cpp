@@ -2,20 +2,42 @@
 
 namespace memberlist::messaging {
 
-Path choose_path(Kind kind, SendMode mode, Pressure pressure, Reach reach) {
-    if (kind == Kind::datagram) return Path::packet;
-    if (reach == Reach::self) return Path::local;
-    // Only a member that keeps connections recognizes a repeat. Another would handle it twice.
-    if (kind == Kind::repeat) return reach == Reach::single_streams ? Path::none : Path::stream;
-    if (mode != SendMode::automatic) return mode == SendMode::packet ? Path::packet : Path::stream;
+namespace {
 
-    if (reach == Reach::connected) return pressure == Pressure::none ? Path::packet : Path::stream;
-    if (pressure != Pressure::high || reach == Reach::packets_only || reach == Reach::single_streams)
-        return Path::packet;
-    if (reach == Reach::dialable || kind == Kind::message) return Path::stream;
+// Whether a message that fits a packet is worth a dial. Otherwise, a packet is better: a lone
+// request takes half the time of the connection.
+bool needs_connection(const MessageFacts& message, const LinkFacts& link) {
+    // Without a preface, another node at the member's address could take the packet for its own.
+    const bool would_lack_preface = message.fit == Fit::without_preface && link.reads_prefaces;
+    const bool must_not_be_lost = message.is_last_copy || message.is_queued;
+    if (would_lack_preface || must_not_be_lost || message.open_calls > calls_in_packets_max) return true;
+    const bool would_overtake = message.kind == Kind::message && link.has_queued_messages;
+    return link.can_have_stream && (link.is_congested || would_overtake);
+}
+
+}  // namespace
+
+Path choose_path(const MessageFacts& message, const LinkFacts& link) {
+    if (message.kind == Kind::datagram) return Path::packet;
+    if (link.reach == Reach::self) return Path::local;
+    // Only a member that keeps connections recognizes a repeat. Another would handle it twice.
+    if (message.kind == Kind::repeat)
+        return link.reach == Reach::one_shot_streams ? Path::none : Path::stream;
+    if (message.mode == SendMode::stream || message.fit == Fit::too_large) return Path::stream;
+    // Tables repair their own losses, and must keep no connections open while they are at rest.
+    const bool is_background = message.traffic == Traffic::background && message.kind != Kind::answer;
+    if (message.mode == SendMode::packet || is_background) return Path::packet;
+
+    if (!needs_connection(message, link)) {
+        const bool is_worth_a_batch =
+            link.reach == Reach::connected && message.open_calls > unbatched_calls_max;
+        return is_worth_a_batch ? Path::stream : Path::packet;
+    }
+    if (link.reach == Reach::packets_only || link.reach == Reach::one_shot_streams) return Path::packet;
+    if (link.reach != Reach::stalled || message.kind == Kind::message) return Path::stream;
     // Somebody waits for a call, so it goes around a stalled connection. A lost request is
     // repeated, but a lost answer to a confirmed request is not.
-    return kind == Kind::answer ? Path::both : Path::packet;
+    return message.kind == Kind::answer ? Path::both : Path::packet;
 }
 
 }  // namespace memberlist::messaging

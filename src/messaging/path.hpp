@@ -1,7 +1,9 @@
-// choose_path(): the one place that decides how a message travels to a member.
+// choose_path(): the one place that decides how a message travels to a member. Its inputs are
+// facts; nobody adjusts them to steer it.
 #pragma once
 
 #include "memberlist/topic.hpp"
+#include "messaging/host.hpp"
 
 namespace memberlist::messaging {
 
@@ -13,32 +15,50 @@ enum class Kind : std::uint8_t {
     answer,
 };
 
+// Whether a packet has room for a message.
+enum class Fit : std::uint8_t { with_preface, without_preface, too_large };
+
+struct MessageFacts {
+    Kind kind = Kind::message;
+    SendMode mode = SendMode::automatic;  ///< As its author has chosen.
+    Traffic traffic = Traffic::application;
+    Fit fit = Fit::with_preface;
+    bool is_last_copy = false;   ///< An answer for which its caller cannot ask again.
+    std::size_t open_calls = 0;  ///< For a request: ours to this member, including this one.
+    bool is_queued = false;      ///< It already waits for the connection.
+};
+
 // What the link to a member is good for now.
 enum class Reach : std::uint8_t {
     self,
     connected,
-    dialable,        ///< There is no connection yet, and nothing speaks against one.
-    stalled,         ///< The connection is late, or is busy with a large message.
-    packets_only,    ///< No connection was to be had lately.
-    single_streams,  ///< The member keeps no connections, as in Go.
+    dialable,          ///< There is no connection yet, and nothing speaks against one.
+    stalled,           ///< The connection is late, or is busy with a large message.
+    packets_only,      ///< No connection was to be had lately.
+    one_shot_streams,  ///< The member keeps no connections, as in Go.
 };
 
-// How much speaks against a packet. For a lone request, it takes half the time of the connection.
-enum class Pressure : std::uint8_t {
-    none,
-    some,  ///< Enough requests are open that batches would be cheaper.
-    high,  ///< Packets have been lost, or would be: a burst fills the member's socket buffer.
+struct LinkFacts {
+    Reach reach = Reach::connected;
+    bool reads_prefaces = false;
+    bool can_have_stream = true;       ///< One is open or free.
+    bool is_congested = false;         ///< A burst or a lost request was seen lately.
+    bool has_queued_messages = false;  ///< They wait for the connection.
 };
 
 enum class Path : std::uint8_t {
     local,
     packet,
-    stream,  ///< The connection, or a stream of its own with Reach::single_streams.
+    stream,  ///< The connection, or a stream of its own with Reach::one_shot_streams.
     both,    ///< A packet and the connection.
     none,
 };
 
-// `mode` is `automatic` only for what fits a packet.
-Path choose_path(Kind kind, SendMode mode, Pressure pressure, Reach reach);
+// Above this many open calls to a member, batches on an open connection are cheaper than packets.
+inline constexpr std::size_t unbatched_calls_max = 8;
+// Above this many, their packets could fill the member's socket buffer.
+inline constexpr std::size_t calls_in_packets_max = 64;
+
+Path choose_path(const MessageFacts& message, const LinkFacts& link);
 
 }  // namespace memberlist::messaging

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration pressed_time = 5s;
+constexpr Duration congestion_time = 5s;
 constexpr Duration retry_pause = 250ms;
 // A member refuses batches until it has heard of us. These attempts take about four seconds.
 constexpr unsigned refusals_max = 10;
@@ -30,15 +30,16 @@ void Peer::add(TimePoint now, Ticket ticket, Outgoing message) {
     }
     if (message.message.size() >= bulk_bytes) last_bulk_ = ticket;
     // The greeting tells whether our packets can name their addressee, and lets us see restarts.
-    const bool is_introduction = message.mode == SendMode::automatic && message.takes_preface() &&
-                                 link_.standing() == Link::Standing::unknown;
+    const bool is_introduction =
+        message.may_take_either_path() && message.takes_preface() && capabilities_.are_connections_unknown();
     if (is_introduction && (commons_.has_free_stream() || commons_.context.host.watches_restarts()))
-        check_run(now);
+        check_for_restart(now);
 
-    const Path path = choose_path(message.kind, message.mode, pressure_on(now, message), reach(now));
+    note_congestion(now, message);
+    const Path path = choose_path(message.facts(), link_facts(now));
     if (path == Path::local) return commons_.local.add(ticket, std::move(message));
     if (path == Path::packet) return commons_.packets.add(ticket, std::move(message));
-    if (path == Path::both) send_spare(message);
+    if (path == Path::both) send_duplicate(message);
     queue_.add(ticket, std::move(message));
     if (path == Path::none) queue_.end(ticket, {.error = Errc::incompatible_protocol});
 }
@@ -51,18 +52,23 @@ Reach Peer::reach(TimePoint now) const {
 }
 
 // Requests and answers need no limit on their rate, because Calls knows how many are under way.
-Pressure Peer::pressure_on(TimePoint now, const Outgoing& message) {
-    const bool is_small_message = message.kind == Kind::message && message.mode == SendMode::automatic;
+void Peer::note_congestion(TimePoint now, const Outgoing& message) {
+    const bool is_small_message = message.kind == Kind::message && message.may_take_either_path();
+    const bool is_in_burst = is_small_message && !packet_rate_.take(now);
     const bool shows_loss = message.kind == Kind::repeat && message.traffic == Traffic::application;
-    if (shows_loss || (is_small_message && !packet_rate_.take(now))) pressed_until_ = now + pressed_time;
-    if (message.lacks_room_for_preface && reads_prefaces()) return Pressure::high;
-    if (!connection_ && !commons_.has_free_stream()) return message.pressure;
-    // A small message does not overtake those that wait.
-    return now < pressed_until_ || (is_small_message && !queue_.empty()) ? Pressure::high : message.pressure;
+    if (is_in_burst || shows_loss) congested_until_ = now + congestion_time;
 }
 
-void Peer::send_spare(Outgoing& answer) {
-    if (!std::exchange(answer.is_spare, true)) commons_.add_copy(answer);
+LinkFacts Peer::link_facts(TimePoint now) const {
+    return {.reach = reach(now),
+            .reads_prefaces = capabilities_.reads_prefaces(),
+            .can_have_stream = connection_ || commons_.has_free_stream(),
+            .is_congested = now < congested_until_,
+            .has_queued_messages = !queue_.empty()};
+}
+
+void Peer::send_duplicate(Outgoing& answer) {
+    if (!std::exchange(answer.is_duplicate, true)) commons_.add_copy(answer);
 }
 
 // What may have arrived stays on its path, unless it is an answer, which may come twice.
@@ -71,40 +77,47 @@ void Peer::reroute(TimePoint now) {
     if (std::exchange(routed_for_, current) == current) return;
     for (auto next = queue_.messages().begin(); next != queue_.messages().end();) {
         auto& [ticket, message] = *next++;
-        const Path path = choose_path(message.kind, message.mode, Pressure::high, current);
+        if (message.stage == Stage::handed_over) continue;
+        MessageFacts facts = message.facts();
+        facts.is_queued = true;
+        const Path path = choose_path(facts, {.reach = current});
         if (path == Path::stream) continue;
         if (path == Path::none) {
             queue_.end(ticket, {.error = Errc::incompatible_protocol});
         } else if (path == Path::packet && message.stage == Stage::unsent) {
             queue_.move_to(commons_.packets, ticket);
         } else if (message.kind == Kind::answer) {
-            send_spare(message);
+            send_duplicate(message);
         }
     }
 }
 
 // --- what the node wants -------------------------------------------------------------------------
 
-void Peer::check_run(TimePoint now) { wants_run_ |= knows_run() || reach(now) == Reach::dialable; }
+void Peer::check_for_restart(TimePoint now) {
+    wants_greeting_ |= capabilities_.keeps_connections() || reach(now) == Reach::dialable;
+}
 
 void Peer::on_renewed() {
-    link_.on_renewed();
+    capabilities_.on_renewed();
+    link_.stop_avoiding();
     is_doubtful_ = false;
-    wants_run_ |= knows_run() && commons_.context.host.watches_restarts();
+    wants_greeting_ |= capabilities_.keeps_connections() && commons_.context.host.watches_restarts();
 }
 
 // A member that has left may still confirm what is under way.
 void Peer::on_gone(TimePoint now, bool has_left) {
     const Error why = about_member(Errc::no_response, member_.name, " has failed or left");
-    link_.on_gone();
-    wants_run_ = is_doubtful_ = false;
+    capabilities_.on_gone();
+    link_.stop_avoiding();
+    wants_greeting_ = is_doubtful_ = false;
     queue_.fail_if(why, [](const Outgoing& message) { return message.stage == Stage::unsent; });
     if (!has_left || queue_.empty()) give_up(now, why);
 }
 
 void Peer::give_up(TimePoint now, const Error& why) {
     queue_.fail_all(why);
-    wants_run_ = false;
+    wants_greeting_ = false;
     refusals_ = 0;
     abandon_connection();
     link_.enter(now, Link::State::closed);
@@ -121,36 +134,41 @@ void Peer::on_frame(TimePoint now, BytesView frame) {
 void Peer::on_greeting(TimePoint now, BytesView frame) {
     const auto greeting = decode_greeting(frame);
     if (!greeting || greeting->name != member_.name) {
-        if (!knows_run()) link_.avoid(now);  // or each small message would dial again
+        if (!capabilities_.keeps_connections()) link_.avoid(now);  // or each small message would dial again
         return give_up(
             now, greeting
                      ? about_member(Errc::no_response, member_.name, " has lost its address to another node")
                      : about_member(Errc::malformed_message, member_.name, " has sent a malformed greeting"));
     }
-    on_run(greeting->run);
+    const Capabilities before = capabilities_;
+    capabilities_.on_greeting(greeting->boot_id);
+    on_process_known(before);
     is_doubtful_ = false;
     if (connection_) commons_.slow_dials.erase(*connection_);
     batches_.on_greeting(now, *greeting, link_.time_in_state(now));
     link_.on_greeted(now);
 }
 
-void Peer::on_run(std::uint64_t run) {
-    if (run != run_) {
-        // An answer may be for the new run, and does no harm otherwise.
-        queue_.fail_if(
-            about_member(Errc::no_response, member_.name, " has restarted"), [run](const Outgoing& message) {
-                return message.stage != Stage::unsent && (run == 0 || message.kind != Kind::answer);
-            });
-        if (run_ != 0 && run != 0) commons_.new_runs.push_back({member_.name, run, knows_run()});
-    }
-    run_ = run;
-    wants_run_ = false;
+// Another process cannot tell whether its predecessor has handled a message, so what may have
+// arrived is not sent again.
+void Peer::on_process_known(const Capabilities& before) {
+    wants_greeting_ = false;
+    const std::uint64_t boot_id = capabilities_.boot_id();
+    if (boot_id == before.boot_id()) return;
+    queue_.fail_if(
+        about_member(Errc::no_response, member_.name, " has restarted"), [&](const Outgoing& message) {
+            // An answer may be for the new process, and does no harm otherwise.
+            const bool may_go_again = message.kind == Kind::answer && capabilities_.keeps_connections();
+            return message.stage != Stage::unsent && !may_go_again;
+        });
+    if (before.boot_id() != 0 && boot_id != 0)
+        commons_.restarts.push_back({member_.name, boot_id, before.keeps_connections()});
 }
 
 void Peer::on_confirmation(TimePoint now, BytesView frame) {
     link_.enter(now, Link::State::idle);
     const Batches::Reception reception = batches_.on_confirmation(now, frame);
-    wants_run_ = batches_.has_begun_message();
+    wants_greeting_ = batches_.has_begun_message();
     switch (reception) {
         case Batches::Reception::malformed:
             return give_up(
@@ -173,31 +191,34 @@ void Peer::on_closed(TimePoint now, const Error& why) {
     forget_connection();
     // Messaging::stop() counts what is queued.
     if (why.code == Errc::shutting_down) return link_.enter(now, Link::State::closed);
-    on_setback(now, link_.on_closed(now, why.code, run_ != 0), why);
+    const Capabilities before = capabilities_;
+    const Link::RetryDecision decision = link_.on_closed(now, why.code);
+    if (capabilities_.lacks_connections()) on_process_known(before);
+    on_setback(now, decision, why);
 }
 
-void Peer::on_single_over(TimePoint now, OpId single, const Error& result) {
-    if (singles_.on_written(single, result) || single != ping_ || link_.state() != Link::State::pinging)
+void Peer::on_one_shot_over(TimePoint now, OpId stream, const Error& result) {
+    if (one_shots_.on_written(stream, result) || stream != ping_ || link_.state() != Link::State::pinging)
         return;
     on_setback(now, link_.on_ping_over(now, !result.code),
                about_member(Errc::no_response, member_.name,
                             " does not answer, although its address accepts connections"));
 }
 
-void Peer::on_setback(TimePoint now, Link::Prospect prospect, const Error& why) {
-    if (link_.standing() == Link::Standing::lacks_connections) on_run(0);
+void Peer::on_setback(TimePoint now, Link::RetryDecision decision, const Error& why) {
     // An introduction alone is not worth more streams to a Go member.
-    if (link_.state() == Link::State::hung_up && !knows_run()) wants_run_ = false;
-    if (prospect == Link::Prospect::retry) return reroute(now);
+    if (link_.state() == Link::State::hung_up && !capabilities_.keeps_connections()) wants_greeting_ = false;
+    if (decision == Link::RetryDecision::retry) return reroute(now);
     // If streams have worked before, the member may be gone, and packets would vanish unreported.
-    if (knows_run())
+    if (capabilities_.keeps_connections())
         queue_.fail_if(why, [](const Outgoing& message) { return message.kind == Kind::message; });
     reroute(now);
     // A caller cannot learn that its answer has failed, so answers wait until their deadline.
     queue_.fail_if(why, [&](const Outgoing& message) {
-        return !knows_run() || message.is_spare || message.kind != Kind::answer;
+        const bool is_only_answer = message.kind == Kind::answer && !message.is_duplicate;
+        return !(is_only_answer && capabilities_.keeps_connections());
     });
-    wants_run_ = false;
+    wants_greeting_ = false;
     refusals_ = 0;
     if (has_work()) link_.pause_until(now + retry_pause);
 }
@@ -207,9 +228,10 @@ void Peer::on_setback(TimePoint now, Link::Prospect prospect, const Error& why) 
 bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
     // Such a member tells its deadlines from its first connection on. The few answers that it asked
     // for before cannot pile up, so they wait for as long as the connection lasts.
-    if (reads_prefaces() && link_.is_open()) queue_.extend_assumed(now, now + commons_.context.tcp_timeout);
+    if (capabilities_.reads_prefaces() && link_.is_open())
+        queue_.extend_assumed(now, now + commons_.context.tcp_timeout);
     queue_.expire(now);
-    singles_.cancel_unwanted(now, wire);
+    one_shots_.cancel_unwanted(now, wire);
     if (link_.is_slow_dial(now)) limit_slow_dial(now);
     if (link_.next(now, has_work()) == Link::Step::close_silent) {
         batches_.on_silence();
@@ -228,8 +250,8 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
             link_.enter(now, Link::State::closed);
             return !has_work();
         case Link::Step::dial:
-        case Link::Step::ping: return !singles_.empty() || open_stream(now, wire, step);
-        case Link::Step::send_singles: return singles_.send(now, wire);
+        case Link::Step::ping: return !one_shots_.empty() || open_stream(now, wire, step);
+        case Link::Step::send_one_shots: return one_shots_.send(now, wire);
         case Link::Step::send_batch: {
             const Batches::Frame frame = batches_.next(now);
             link_.on_batch_sent(now, frame.transfer_time);
@@ -243,7 +265,7 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
 }
 
 TimePoint Peer::next_deadline(TimePoint now) const {
-    return std::min({queue_.next_deadline(), link_.next_deadline(now), singles_.next_deadline(now)});
+    return std::min({queue_.next_deadline(), link_.next_deadline(now), one_shots_.next_deadline(now)});
 }
 
 bool Peer::open_stream(TimePoint now, Wire& wire, Link::Step step) {
@@ -254,7 +276,7 @@ bool Peer::open_stream(TimePoint now, Wire& wire, Link::Step step) {
     if (!commons_.has_free_stream()) return false;
     if (step == Link::Step::ping) {
         ping_ = wire.ping_over_stream(member_, link_.ping_timeout());
-        commons_.singles.emplace(ping_, member_.name);
+        commons_.one_shots.emplace(ping_, member_.name);
         link_.enter(now, Link::State::pinging);
     } else if (const auto dialed = wire.dial(member_)) {
         commons_.connections.emplace(*dialed, member_.name);
@@ -275,9 +297,9 @@ void Peer::limit_slow_dial(TimePoint now) {
         return void(commons_.slow_dials.insert(*connection_));
     abandon_connection();
     link_.enter(now, Link::State::closed);
-    if (link_.standing() != Link::Standing::unknown) return;
+    if (!capabilities_.are_connections_unknown()) return;
     link_.avoid(now);  // TCP may be blocked
-    wants_run_ = false;
+    wants_greeting_ = false;
 }
 
 void Peer::abandon_connection() {

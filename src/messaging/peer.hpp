@@ -8,7 +8,7 @@
 #include "base/rate_limit.hpp"
 #include "messaging/batches.hpp"
 #include "messaging/link.hpp"
-#include "messaging/singles.hpp"
+#include "messaging/one_shot_streams.hpp"
 
 namespace memberlist::messaging {
 
@@ -22,8 +22,8 @@ public:
 
     // Queues the message for the path that it takes.
     void add(TimePoint now, Ticket ticket, Outgoing message);
-    // Learns the member's run, even if there is nothing to send.
-    void check_run(TimePoint now);
+    // Asks for a greeting, which names the member's process, even if there is nothing to send.
+    void check_for_restart(TimePoint now);
     // Its incarnation has risen, perhaps because it has restarted.
     void on_renewed();
     void on_gone(TimePoint now, bool has_left);
@@ -31,7 +31,7 @@ public:
     void on_frame(TimePoint now, BytesView frame);
     void on_closed(TimePoint now, const Error& why);
     // A stream with one message or one ping has ended.
-    void on_single_over(TimePoint now, OpId single, const Error& result);
+    void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
 
     // Sends what can be sent. With `must_yield`, gives up a connection that has had a turn. Returns
     // false if it needs a stream and none is free.
@@ -41,21 +41,22 @@ public:
 
     MessageQueue& queue() { return queue_; }
     const MessageQueue& queue() const { return queue_; }
-    bool is_unused() const { return !connection_ && singles_.empty() && !has_work(); }
+    bool is_unused() const { return !connection_ && one_shots_.empty() && !has_work(); }
     bool is_idle() const { return link_.state() == Link::State::idle && !has_work(); }
-    bool knows_run() const { return link_.standing() == Link::Standing::keeps_connections; }
-    bool reads_prefaces() const { return knows_run() && dialect_of(run_) == Dialect::extended; }
+    Capabilities& capabilities() { return capabilities_; }
+    const Capabilities& capabilities() const { return capabilities_; }
 
 private:
-    bool has_work() const { return wants_run_ || !queue_.empty(); }
+    bool has_work() const { return wants_greeting_ || !queue_.empty(); }
     Reach reach(TimePoint now) const;
-    Pressure pressure_on(TimePoint now, const Outgoing& message);
-    void send_spare(Outgoing& answer);
+    void note_congestion(TimePoint now, const Outgoing& message);
+    LinkFacts link_facts(TimePoint now) const;
+    void send_duplicate(Outgoing& answer);
     void reroute(TimePoint now);
     void on_greeting(TimePoint now, BytesView frame);
     void on_confirmation(TimePoint now, BytesView frame);
-    void on_run(std::uint64_t run);
-    void on_setback(TimePoint now, Link::Prospect prospect, const Error& why);
+    void on_process_known(const Capabilities& before);
+    void on_setback(TimePoint now, Link::RetryDecision decision, const Error& why);
     void give_up(TimePoint now, const Error& why);
     bool open_stream(TimePoint now, Wire& wire, Link::Step step);
     void limit_slow_dial(TimePoint now);
@@ -65,19 +66,19 @@ private:
     PeerCommons& commons_;
     Node member_;
     MessageQueue queue_{commons_.outcomes};
-    Link link_{commons_.context.probe_timeout};
+    Capabilities capabilities_;
+    Link link_{capabilities_, commons_.context.probe_timeout};
     Batches batches_{commons_.context, queue_};
-    Singles singles_{commons_, queue_};
+    OneShotStreams one_shots_{commons_, queue_};
     std::optional<StreamId> connection_;
     OpId ping_{};
-    std::uint64_t run_ = 0;  // of its last greeting; 0: none
-    bool wants_run_ = false;
+    bool wants_greeting_ = false;
     bool is_doubtful_ = false;  // its last dial was slow, and brought no greeting
     unsigned refusals_ = 0;     // of batches, in a row
 
     Reach routed_for_ = Reach::dialable;  // the queue holds what takes a stream with this reach
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
-    TimePoint pressed_until_ = TimePoint::min();  // after a burst or a lost request
+    TimePoint congested_until_ = TimePoint::min();  // after a burst or a lost request
     Ticket last_bulk_ = 0;
 };
 

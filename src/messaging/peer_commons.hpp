@@ -13,34 +13,34 @@ struct PeerCommons {
     // only this many may be slow dials, and only as many may be one of several to the same member.
     static constexpr std::size_t doubtful_streams_max = 48;
 
-    struct NewRun {
+    struct Restart {
         std::string member;
-        std::uint64_t run = 0;
+        std::uint64_t boot_id = 0;
         bool is_news = false;  // no event has told the application
     };
 
     explicit PeerCommons(Context& shared) : context(shared) {}
-    bool has_free_stream() const { return connections.size() + singles.size() < streams_max; }
+    bool has_free_stream() const { return connections.size() + one_shots.size() < streams_max; }
     // Queues a copy of the message among the packets.
     void add_copy(const Outgoing& message) {
         packets.add(++last_ticket, {.to = message.to,
                                     .message = message.message,
                                     .kind = message.kind,
                                     .traffic = message.traffic,
-                                    .deadline = message.deadline,
-                                    .lacks_room_for_preface = message.lacks_room_for_preface});
+                                    .fit = message.fit,
+                                    .deadline = message.deadline});
     }
 
     Context& context;
     Ticket last_ticket = 0;
     std::deque<Outcome> outcomes;
-    std::deque<NewRun> new_runs;
+    std::deque<Restart> restarts;
     MessageQueue packets{outcomes};
     MessageQueue local{outcomes};  // to this node
     std::map<StreamId, std::string> connections;
-    std::set<StreamId> slow_dials;        // among the connections
-    std::vector<StreamId> abandoned;      // for the next flush to close
-    std::map<OpId, std::string> singles;  // streams that carry one message or one ping
+    std::set<StreamId> slow_dials;          // among the connections
+    std::vector<StreamId> abandoned;        // for the next flush to close
+    std::map<OpId, std::string> one_shots;  // streams that carry one message or one ping
 };
 
 }  // namespace memberlist::messaging

@@ -26,7 +26,7 @@ public:
           responder_(responder),
           deliveries_(deliveries) {}
 
-    // For what came in a packet or on a single stream. Returns false if it was a mere preface.
+    // For what came in a packet or on a one-shot stream. Returns false if it was a mere preface.
     bool on_user_message(TimePoint now, UserMessage& message);
     // May take the payload. Returns nullopt if the sender is unknown.
     std::optional<Verdict> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {});

@@ -89,7 +89,7 @@ bool Responder::is_known(TimePoint now, RequestId id, const Node& sender, const 
                           .message = std::move(answer),
                           .mode = SendMode::automatic,
                           .kind = Kind::answer,
-                          .pressure = Pressure::high,
+                          .is_last_copy = true,
                           .share = std::move(share),
                           .deadline = now + arrival.time_left.value_or(assumed_timeout(context_))});
     return true;
@@ -126,8 +126,8 @@ void Responder::answer(TimePoint now, RequestId id, Outgoing reply) {
     reply.deadline = open->second.deadline.value_or(now + assumed_timeout(context_));
     reply.is_deadline_assumed = !open->second.deadline;
     if (reply.deadline <= now) return;  // expire() ends it
-    // Nobody would ask again for a lost answer.
-    if (open->second.is_on_connection || is_draining_) reply.pressure = Pressure::high;
+    // A caller does not repeat a request that we have confirmed, and we are gone after a drain.
+    reply.is_last_copy = open->second.is_on_connection || is_draining_;
     close(now, open, reply.may_be_packet() ? BytesView(reply.message) : BytesView());
     if (reply.share && !reply.message.empty()) outbox_.add(now, std::move(reply));
 }
@@ -213,9 +213,9 @@ void Responder::begin_drain(TimePoint now) {
                           .message = entry.answer,
                           .mode = SendMode::automatic,
                           .kind = Kind::answer,
-                          .pressure = Pressure::high,
+                          .is_last_copy = true,
                           .deadline = now + repeat_time,
-                          .is_spare = true});
+                          .is_duplicate = true});
     });
 }
 

@@ -9,7 +9,7 @@
 
 namespace memberlist::tables {
 
-// Numbers requests, wishes for pulls, syncs and evidence in the order in which they happened.
+// Numbers requests, pending pulls, syncs and evidence in the order in which they happened.
 using Ticket = std::uint64_t;
 
 struct Outputs {
@@ -42,12 +42,23 @@ struct Timing {
     Duration pull_timeout{};    // the longest
 };
 
+// What the node knows of its members, for all of its tables. See Inquiries.
+struct MemberKnowledge {
+    virtual ~MemberKnowledge() = default;
+
+    virtual bool ignores_requests(const std::string& member) const = 0;
+    virtual void note_requests_ignored(const std::string& member) = 0;
+    // Whether a table has pings or questions open with the member.
+    virtual bool is_under_inquiry(const std::string& member) const = 0;
+};
+
 struct Context {
     std::string self;
     TableLimits limits;
     Timing timing;
     std::size_t packet_bytes = 0;  // of the largest news
     Rng rng;
+    MemberKnowledge* knowledge = nullptr;  // outlives the table; null if that stands alone
     Outputs out{};
     Ticket last_ticket = 0;
 };

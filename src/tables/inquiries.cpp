@@ -18,9 +18,24 @@ void Inquiries::send_due(TimePoint now) {
         if (!partners_.is_in_doubt(entry->first)) {
             inquiries_.erase(entry);
         } else if (now >= waiting->until) {
-            entry->second = FirstPing{.ping = send_ping(entry->first), .sent = now};
+            entry->second = begin(now, entry->first);
         }
     }
+}
+
+// The member has had its time to answer our compare, so an earlier result is not taken blindly.
+Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
+    if (const MemberKnowledge* const node = context_.knowledge) {
+        if (node->ignores_requests(member)) partners_.note_ignoring(member);
+        if (!partners_.is_in_doubt(member) || node->is_under_inquiry(member))
+            return Waiting{now + context_.timing.round};
+    }
+    return FirstPing{.ping = send_ping(member), .sent = now};
+}
+
+bool Inquiries::is_open(const std::string& member) const {
+    const auto found = inquiries_.find(member);
+    return found != inquiries_.end() && !std::holds_alternative<Waiting>(found->second);
 }
 
 void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
@@ -36,7 +51,10 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket pi
         }
     } else if (auto* const last = std::get_if<LastPing>(&stage);
                last != nullptr && last->ping.is_decided_by(ping, presence)) {
-        if (presence == Presence::acks) partners_.note_ignoring(member);
+        if (presence == Presence::acks) {
+            partners_.note_ignoring(member);
+            if (context_.knowledge != nullptr) context_.knowledge->note_requests_ignored(member);
+        }
         stage = Waiting{now};  // begins anew if the member is still in doubt
     }
 }

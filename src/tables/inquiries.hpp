@@ -4,8 +4,8 @@
 //
 // An inquiry puts questions between two pings. If both pings are acked, the member was there to
 // hear the questions. The pings also introduce us, because a holder that has missed the gossip
-// about us drops our requests. Without loss, a plain member pays once per table and holder: six
-// acks, two packets and a stream. Not thread-safe.
+// about us drops our requests. Without loss, a plain member pays once per holder: six acks, two
+// packets and a stream. The other tables of the node take that result. Not thread-safe.
 #pragma once
 
 #include "tables/partners.hpp"
@@ -29,6 +29,9 @@ public:
     void forget(const std::string& member) { inquiries_.erase(member); }
     void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence);
     void on_question_over(TimePoint now, const std::string& member, Ticket question, bool has_timed_out);
+
+    // Whether pings or questions to the member are under way.
+    bool is_open(const std::string& member) const;
 
     void send_due(TimePoint now);
     TimePoint next_deadline() const;
@@ -64,6 +67,7 @@ private:
     using Stage = std::variant<Waiting, FirstPing, Questioning, LastPing>;
 
     Duration first_wait() const { return context_.timing.answer_timeout / 3; }
+    Stage begin(TimePoint now, const std::string& member);
     Ping send_ping(const std::string& member);
     Ticket send_questions(const std::string& member);
 

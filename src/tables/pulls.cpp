@@ -9,7 +9,7 @@ namespace memberlist::tables {
 namespace {
 
 constexpr std::size_t sources_max = 32;  // without those that have stalled
-constexpr std::size_t wishes_per_pull = 4'096;
+constexpr std::size_t maps_per_pull = 4'096;
 // We turn to other members if a source seems slower than 8 Mbit/s.
 constexpr Duration usual_time_per_byte = std::chrono::microseconds(1);
 // The slow link may be our own, and then each further pull makes all the others late.
@@ -23,20 +23,20 @@ Duration time_for(std::size_t bytes, Duration per_byte) {
 
 }  // namespace
 
-std::optional<Ticket> Pulls::add(TimePoint now, std::string_view writer, Wish wish) {
-    wish.is_run_from_writer |= wish.source == writer && wish.run != 0;
-    if (!wish.is_news) wish.answered_version = wish.version;
-    const auto [found, is_new] = waiting_.try_emplace(std::string(writer), wish);
+std::optional<Ticket> Pulls::add(TimePoint now, std::string_view writer, PendingPull pending) {
+    pending.is_run_from_writer |= pending.source == writer && pending.run != 0;
+    if (!pending.is_news) pending.answered_version = pending.version;
+    const auto [found, is_new] = waiting_.try_emplace(std::string(writer), pending);
     if (is_new) return std::nullopt;
-    Wish& known = found->second;
+    PendingPull& known = found->second;
     // Runs have no order. A holder that was cut off may still name one that has ended.
-    const bool is_overruled = known.is_run_from_writer && !wish.is_run_from_writer && wish.run != 0;
+    const bool is_overruled = known.is_run_from_writer && !pending.is_run_from_writer && pending.run != 0;
     const bool promises_more =
-        known.run != 0 && (wish.run == known.run ? wish.version > known.version : !is_overruled);
-    if (!has_stalled(now, wish.source) && (promises_more || has_stalled(now, known.source)))
-        std::swap(known, wish);
+        known.run != 0 && (pending.run == known.run ? pending.version > known.version : !is_overruled);
+    if (!has_stalled(now, pending.source) && (promises_more || has_stalled(now, known.source)))
+        std::swap(known, pending);
 
-    const Wish& dropped = wish;
+    const PendingPull& dropped = pending;
     const bool is_same_run = dropped.run == known.run;
     known.ticket = std::min(known.ticket, dropped.ticket);
     known.is_news |= dropped.is_news;
@@ -66,39 +66,39 @@ Pulls::Load Pulls::load_at(TimePoint now) const {
 }
 
 // Zero for a change that fits a packet, which never waits for large ones.
-std::size_t Pulls::bulk_bytes_of(const Wishes::value_type& entry) const {
-    const auto& [writer, wish] = entry;
+std::size_t Pulls::bulk_bytes_of(const PendingPulls::value_type& entry) const {
+    const auto& [writer, pending] = entry;
     const std::size_t bytes = replicas_.missing_bytes(
-        {.writer = writer, .run = wish.run, .version = wish.version, .map_bytes = wish.map_bytes});
+        {.writer = writer, .run = pending.run, .version = pending.version, .map_bytes = pending.map_bytes});
     return bytes > context_.packet_bytes ? bytes : 0;
 }
 
 // In this order, no busy writer starves another, and a stalled pull is repeated last.
-std::vector<Pulls::Wishes::iterator> Pulls::oldest_first() {
-    std::vector<Wishes::iterator> all;
+std::vector<Pulls::PendingPulls::iterator> Pulls::oldest_first() {
+    std::vector<PendingPulls::iterator> all;
     for (auto entry = waiting_.begin(); entry != waiting_.end(); ++entry) {
         if (!open_.contains(entry->second.source)) all.push_back(entry);
     }
-    std::ranges::sort(all, {}, [](Wishes::iterator entry) { return entry->second.ticket; });
+    std::ranges::sort(all, {}, [](PendingPulls::iterator entry) { return entry->second.ticket; });
     return all;
 }
 
-// Decides which wishes are pulled now, and adds their bytes to `load`.
+// Decides which pending pulls are pulled now, and adds their bytes to `load`.
 Pulls::BySource Pulls::take_due(TimePoint now, Load& load) {
     BySource due;
     for (const auto entry : oldest_first()) {
-        const auto& [writer, wish] = *entry;
-        if (load.busy_sources + due.size() >= sources_max && !due.contains(wish.source)) continue;
-        if (replicas_.has(writer, wish.run, wish.version)) {
+        const auto& [writer, pending] = *entry;
+        if (load.busy_sources + due.size() >= sources_max && !due.contains(pending.source)) continue;
+        if (replicas_.has(writer, pending.run, pending.version)) {
             waiting_.erase(entry);
             continue;
         }
         const std::size_t bytes = bulk_bytes_of(*entry);
         if ((bytes > 0 && load.awaited_bytes >= Replicas::answer_bytes) || is_under_way(now, writer))
             continue;
-        Pull& pull = due[wish.source];
-        if (pull.wishes.size() == wishes_per_pull) continue;
-        pull.wishes.insert(waiting_.extract(entry));
+        Pull& pull = due[pending.source];
+        if (pull.wanted.size() == maps_per_pull) continue;
+        pull.wanted.insert(waiting_.extract(entry));
         pull.bulk_bytes += bytes;
         load.awaited_bytes += bytes;
     }
@@ -109,11 +109,11 @@ Pulls::BySource Pulls::take_due(TimePoint now, Load& load) {
 void Pulls::send(TimePoint now, const std::string& source, Pull pull, const Load& load) {
     Bytes request = begin_message(Message::pull);
     std::size_t most_bytes = 0;  // the source may have to send whole maps after all
-    for (auto& [writer, wish] : pull.wishes) {
+    for (auto& [writer, pending] : pull.wanted) {
         const Section position = replicas_.position(writer);
-        wish.pulled_run = position.run;
+        pending.pulled_run = position.run;
         append_section(position, request);
-        if (most_bytes < Replicas::answer_bytes) most_bytes += wish.map_bytes;
+        if (most_bytes < Replicas::answer_bytes) most_bytes += pending.map_bytes;
     }
     const Timing& timing = context_.timing;
     const Load ahead = pull.bulk_bytes > 0 ? load : Load{};
@@ -141,13 +141,13 @@ TimePoint Pulls::next_deadline(TimePoint now) const {
     return next;
 }
 
-Pulls::Wishes Pulls::finish(TimePoint now, const std::string& source, std::error_code error) {
+Pulls::PendingPulls Pulls::finish(TimePoint now, const std::string& source, std::error_code error) {
     ++timeouts_[source];
     if (error != Errc::timed_out) timeouts_.erase(source);
     auto pull = open_.extract(source);
     if (pull.empty()) return {};
     if (!error && pull.mapped().bulk_bytes > 0) last_progress_ = now;
-    return std::move(pull.mapped().wishes);
+    return std::move(pull.mapped().wanted);
 }
 
 bool Pulls::is_open(const std::string& source, Ticket request) const {
@@ -155,7 +155,7 @@ bool Pulls::is_open(const std::string& source, Ticket request) const {
     return pull != open_.end() && pull->second.request == request;
 }
 
-void Pulls::note_failure(const Wishes::value_type& entry) {
+void Pulls::note_failure(const PendingPulls::value_type& entry) {
     Failures& failures = failures_[entry.first];
     failures.last_source = entry.second.source;
     ++failures.in_a_row;
@@ -171,23 +171,23 @@ void Pulls::on_gone(const std::string& member) {
 }
 
 // A writer that we cannot reach may have been confirmed by others.
-bool Pulls::is_dispensable(const Wishes::value_type& entry) const {
-    const auto& [writer, wish] = entry;
-    const std::uint64_t run = wish.run != 0 ? wish.run : replicas_.position(writer).run;
-    return replicas_.has(writer, run, wish.version) || replicas_.is_former(writer, run);
+bool Pulls::is_dispensable(const PendingPulls::value_type& entry) const {
+    const auto& [writer, pending] = entry;
+    const std::uint64_t run = pending.run != 0 ? pending.run : replicas_.position(writer).run;
+    return replicas_.has(writer, run, pending.version) || replicas_.is_former(writer, run);
 }
 
 bool Pulls::lacks_any_up_to(TimePoint now, Ticket ticket) const {
-    const auto is_lacking = [&](const Wishes::value_type& entry) {
-        const auto& [writer, wish] = entry;
-        return wish.ticket <= ticket && !replicas_.has(writer, wish.run, wish.version) &&
-               !(has_stalled(now, wish.source) && is_dispensable(entry));
+    const auto is_lacking = [&](const PendingPulls::value_type& entry) {
+        const auto& [writer, pending] = entry;
+        return pending.ticket <= ticket && !replicas_.has(writer, pending.run, pending.version) &&
+               !(has_stalled(now, pending.source) && is_dispensable(entry));
     };
     return has_any(is_lacking);
 }
 
 bool Pulls::is_far_behind(std::string_view except) const {
-    return failures_.size() > failures_.count(except) || has_any([&](const Wishes::value_type& entry) {
+    return failures_.size() > failures_.count(except) || has_any([&](const PendingPulls::value_type& entry) {
                return entry.first != except && !replicas_.shows(entry.first);
            });
 }
@@ -205,9 +205,9 @@ std::vector<std::string> Pulls::sources() const {
     return {sources.begin(), sources.end()};
 }
 
-bool Pulls::has_any(FunctionRef<bool(const Wishes::value_type&)> is_chosen) const {
+bool Pulls::has_any(FunctionRef<bool(const PendingPulls::value_type&)> is_chosen) const {
     return std::ranges::any_of(waiting_, is_chosen) || std::ranges::any_of(open_, [&](const auto& pull) {
-               return std::ranges::any_of(pull.second.wishes, is_chosen);
+               return std::ranges::any_of(pull.second.wanted, is_chosen);
            });
 }
 
@@ -218,7 +218,7 @@ bool Pulls::has_stalled(TimePoint now, const std::string& source) const {
 
 bool Pulls::is_under_way(TimePoint now, const std::string& writer) const {
     return std::ranges::any_of(open_, [&](const auto& pull) {
-        return now < pull.second.stalls_at && pull.second.wishes.contains(writer);
+        return now < pull.second.stalls_at && pull.second.wanted.contains(writer);
     });
 }
 

@@ -12,7 +12,7 @@ namespace memberlist::tables {
 
 class Pulls {
 public:
-    struct Wish {
+    struct PendingPull {
         std::string source;
         // What the source is said to have. Run 0 asks the writer for whatever it has.
         std::uint64_t run = 0;
@@ -24,29 +24,29 @@ public:
         bool is_run_from_writer = false;     // the writer itself has named `run`
         std::uint64_t answered_version = 0;  // the highest in an answer, as opposed to news
     };
-    using Wishes = std::map<std::string, Wish, std::less<>>;  // by writer
+    using PendingPulls = std::map<std::string, PendingPull, std::less<>>;  // by writer
 
     // Both outlive this object.
     Pulls(Context& context, const Replicas& replicas) : context_(context), replicas_(replicas) {}
 
-    // A writer has one wish, for a source that has not stalled if possible. If that is for less
-    // than an answer has named, returns the ticket of the wish that was dropped.
-    std::optional<Ticket> add(TimePoint now, std::string_view writer, Wish wish);
+    // A writer has one pending pull, for a source that has not stalled if possible. If that is for
+    // less than an answer has named, returns the ticket of the pending pull that was dropped.
+    std::optional<Ticket> add(TimePoint now, std::string_view writer, PendingPull pending);
     void send_due(TimePoint now);
-    // When the next pull stalls, if a wish may be waiting for that.
+    // When the next pull stalls, if a pending pull may be waiting for that.
     TimePoint next_deadline(TimePoint now) const;
     // The pull from `source` has ended. Returns what it was for.
-    Wishes finish(TimePoint now, const std::string& source, std::error_code error);
+    PendingPulls finish(TimePoint now, const std::string& source, std::error_code error);
     // When a pull of large maps was last answered, if ever.
     std::optional<TimePoint> last_progress() const { return last_progress_; }
     bool is_open(const std::string& source, Ticket request) const;
-    // A pull has ended without what this wish was for.
-    void note_failure(const Wishes::value_type& entry);
+    // A pull has ended without what this pending pull was for.
+    void note_failure(const PendingPulls::value_type& entry);
     // We have received the writer's map, or there is none to receive.
     void forget_failures(std::string_view writer);
     void on_gone(const std::string& member);
-    // Whether a sync may do without this wish, whose source has failed us.
-    bool is_dispensable(const Wishes::value_type& entry) const;
+    // Whether a sync may do without this pending pull, whose source has failed us.
+    bool is_dispensable(const PendingPulls::value_type& entry) const;
     // Whether we still lack something that we knew of at `ticket`.
     bool lacks_any_up_to(TimePoint now, Ticket ticket) const;
     // Whether we lack more than the latest changes, apart from the map of `except`.
@@ -64,8 +64,8 @@ private:
     struct Pull {
         Ticket request = 0;
         TimePoint stalls_at{};
-        Wishes wishes{};
-        std::size_t bulk_bytes = 0;  // the sum of bulk_bytes_of() its wishes
+        PendingPulls wanted{};
+        std::size_t bulk_bytes = 0;  // the sum of bulk_bytes_of() its pending pulls
     };
 
     using BySource = std::map<std::string, Pull>;
@@ -77,17 +77,17 @@ private:
     };
 
     Load load_at(TimePoint now) const;
-    std::size_t bulk_bytes_of(const Wishes::value_type& entry) const;
-    std::vector<Wishes::iterator> oldest_first();
+    std::size_t bulk_bytes_of(const PendingPulls::value_type& entry) const;
+    std::vector<PendingPulls::iterator> oldest_first();
     BySource take_due(TimePoint now, Load& load);
     void send(TimePoint now, const std::string& source, Pull pull, const Load& load);
-    bool has_any(FunctionRef<bool(const Wishes::value_type&)> is_chosen) const;
+    bool has_any(FunctionRef<bool(const PendingPulls::value_type&)> is_chosen) const;
     bool has_stalled(TimePoint now, const std::string& source) const;
     bool is_under_way(TimePoint now, const std::string& writer) const;
 
     Context& context_;
     const Replicas& replicas_;
-    Wishes waiting_;
+    PendingPulls waiting_;
     BySource open_;
     std::optional<TimePoint> last_progress_;
     std::map<std::string, std::size_t> timeouts_;            // in a row, by source

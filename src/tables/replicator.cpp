@@ -115,39 +115,41 @@ bool Replicator::is_of_unlisted_writer(const Section& section) const {
 }
 
 void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
-    Pulls::Wishes unmet = pulls_.finish(now, reply.sender, reply.error);
+    Pulls::PendingPulls unmet = pulls_.finish(now, reply.sender, reply.error);
     if (reply.answer) {
         for (const Section& section : reply.answer->sections) {
-            const auto wish = unmet.find(section.writer);
-            if (wish != unmet.end() && take_pulled(now, reply, section, wish->second)) unmet.erase(wish);
+            const auto pending = unmet.find(section.writer);
+            if (pending != unmet.end() && take_pulled(now, reply, section, pending->second))
+                unmet.erase(pending);
         }
     } else if (const auto own = unmet.find(reply.sender); reply.is_refusal() && own != unmet.end()) {
         on_refused(reply, own->second.pulled_run);
     }
-    std::erase_if(unmet, [&](const auto& wish) {
-        return !partners_.contains(wish.first) || (!reply.answer && pulls_.is_dispensable(wish));
+    std::erase_if(unmet, [&](const auto& pending) {
+        return !partners_.contains(pending.first) || (!reply.answer && pulls_.is_dispensable(pending));
     });
     if (unmet.empty()) return;
     syncs_.on_pull_failed(now);
     // A source that has answered or refused no longer has the map, and perhaps nobody has.
     if (reply.answer || reply.is_refusal()) return;
-    for (const auto& wish : unmet) pulls_.note_failure(wish);
+    for (const auto& pending : unmet) pulls_.note_failure(pending);
     ++context_.out.failed_pulls;
 }
 
-// Returns false if the section does not meet the wish, and no further pull would.
+// Returns false if the section does not meet the pending pull, and no further pull would.
 bool Replicator::take_pulled(TimePoint now, const Reply& reply, const Section& section,
-                             const Pulls::Wish& wish) {
-    if (accept(now, section, {reply.sender, wish.pulled_run}, wish.is_news) != Outcome::lacking) return true;
+                             const Pulls::PendingPull& pending) {
+    if (accept(now, section, {reply.sender, pending.pulled_run}, pending.is_news) != Outcome::lacking)
+        return true;
     if (reply.is_cut) {
-        pulls_.add(now, section.writer, wish);
+        pulls_.add(now, section.writer, pending);
         return true;
     }
     if (reply.sender == section.writer) return false;
     pulls_.add(now, section.writer,
                {.source = std::string(section.writer),
-                .is_news = wish.is_news,
-                .ticket = wish.ticket,
+                .is_news = pending.is_news,
+                .ticket = pending.ticket,
                 .map_bytes = section.map_bytes});
     return true;
 }
@@ -195,9 +197,9 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
 Outputs Replicator::advance(TimePoint now) {
     erase_expired(now);
     replicas_.expire(now);
+    inquiries_.send_due(now);  // first, because it may learn what a sync is waiting for
     syncs_.advance(now);
     send_compares(now);
-    inquiries_.send_due(now);
     pulls_.send_due(now);
     news_.send_due(now);
     auto obstacle = syncs_.lasting_obstacle(now);

@@ -36,6 +36,7 @@ public:
     void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
         inquiries_.on_ping_over(now, member, ping, presence);
     }
+    bool is_inquiring(const std::string& member) const { return inquiries_.is_open(member); }
 
     Outputs advance(TimePoint now);
     TimePoint next_deadline(TimePoint now) const;
@@ -61,7 +62,8 @@ private:
     bool is_of_unlisted_writer(const Section& section) const;
     void on_compare_over(TimePoint now, const Reply& reply, std::uint64_t run);
     void on_pull_over(TimePoint now, const Reply& reply);
-    bool take_pulled(TimePoint now, const Reply& reply, const Section& section, const Pulls::Wish& wish);
+    bool take_pulled(TimePoint now, const Reply& reply, const Section& section,
+                     const Pulls::PendingPull& pending);
     void on_refused(const Reply& reply, std::uint64_t run);
     void erase_expired(TimePoint now);
     void send_compares(TimePoint now);

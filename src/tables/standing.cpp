@@ -8,10 +8,10 @@ Need need_of(const Evidence& member, const Poll& poll, Ticket last_settled, Time
     // Rule 2: if latecomers counted, no sync would end in a cluster that keeps growing.
     if (!member.is<Holder>() && member.joined > poll.skips_from) return Need::nothing;
     // Rule 3: it may be the only one with the entries.
-    if (last_settled <= poll.begun) return member.is<Unnamed>() ? Need::patience : Need::its_answer;
+    if (last_settled <= poll.begun) return member.is<Unnamed>() ? Need::waiting : Need::its_answer;
     // Rules 4 and 5: the holder that is caught up has told us what it has of this member.
     if (const auto* const unnamed = std::get_if<Unnamed>(&member.standing))
-        return now < unnamed->awaited_until ? Need::patience : Need::nothing;
+        return now < unnamed->awaited_until ? Need::waiting : Need::nothing;
     if (member.failed > poll.begun && now >= poll.skips_from) return Need::nothing;
     // Rule 6: only the member itself has its latest changes.
     return Need::its_answer;

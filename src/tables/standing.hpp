@@ -49,7 +49,7 @@ struct Poll {
 enum class Need : std::uint8_t {
     nothing,
     its_answer,  // the sync asks the member, and waits for it
-    patience,    // the sync waits without asking, because a holder is expected to speak for it
+    waiting,     // the sync waits without asking, because a holder is expected to speak for it
 };
 
 // `last_settled`: the last compare that got a settled answer, from any member.

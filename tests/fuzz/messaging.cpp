@@ -55,7 +55,7 @@ void check_node(BytesView frame, const std::optional<Batch>& batch, bool is_exte
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, {});
     node.outbox().on_frame(now, StreamId{host.streams},
-                           encode_frame(Greeting{1, is_extended ? extended_run(1) : 1, "b"}));
+                           encode_frame(Greeting{1, is_extended ? extended_boot_id(1) : 1, "b"}));
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, answering(host.last_frame, frame));
     take_turn();

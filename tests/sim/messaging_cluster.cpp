@@ -269,7 +269,8 @@ private:
         const Duration timeout = draw_timeout();
         const SendMode mode =
             kind == Sent::request || kind == Sent::note ? SendMode::automatic : SendMode::stream;
-        const bool is_greeted = api::RunningNode::of(node).messenger().core().outbox().knows_run(to);
+        const auto* const known = api::RunningNode::of(node).messenger().core().outbox().capabilities_of(to);
+        const bool is_greeted = known != nullptr && known->keeps_connections();
         sent_.push_back({.from = run,
                          .kind = kind,
                          .faults = faults_,

@@ -31,13 +31,13 @@ struct MessagingHost : messaging::Host, messaging::Wire {
         last_preface = to_bytes(preface);
         last_packet = to_bytes(message);
     }
-    OpId send_single(const Node&, Bytes, std::optional<TimePoint> wanted_until) override {
+    OpId send_one_shot(const Node&, Bytes, std::optional<TimePoint> wanted_until) override {
         last_wanted_until = wanted_until;
-        ++singles;
+        ++one_shots;
         return OpId{++streams};
     }
     OpId ping_over_stream(const Node&, Duration) override { return OpId{++streams}; }
-    void cancel_single(OpId) override {}
+    void cancel_one_shot(OpId) override {}
     std::optional<StreamId> dial(const Node&) override { return StreamId{++streams}; }
     void send_frame(StreamId, BytesView frame, bool) override { last_frame = to_bytes(frame); }
     void close(StreamId) override { ++closed; }
@@ -49,7 +49,7 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     std::uint64_t streams = 0;
     std::size_t packets = 0;
     std::size_t closed = 0;
-    std::size_t singles = 0;
+    std::size_t one_shots = 0;
     std::optional<TimePoint> last_wanted_until;
     Bytes last_frame;
     Bytes last_preface;

@@ -42,10 +42,10 @@ struct Bench {
     }
 
     // These act on the newest stream.
-    void greet(std::uint64_t run = extended_run(1)) {
+    void greet(std::uint64_t boot_id = extended_boot_id(1)) {
         take_turn();
         node.outbox().on_frame(now, StreamId{host.streams}, {});
-        node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, run, "b"}));
+        node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, boot_id, "b"}));
         take_turn();
     }
     Batch batch() const { return decode_batch(host.last_frame, 1).value(); }
@@ -63,7 +63,7 @@ struct Bench {
         now += 300ms;
         take_turn();
     }
-    void end_ping(Errc result) { node.outbox().on_single_over(now, OpId{host.streams}, result); }
+    void end_ping(Errc result) { node.outbox().on_one_shot_over(now, OpId{host.streams}, result); }
     void accept() {
         node.inbox().on_frame(now, StreamId{++host.streams}, {}, {});
         node.flush(now, host);

@@ -74,7 +74,7 @@ TEST_CASE_METHOD(Bench, "requests and answers take packets while the connection 
                         SendMode::automatic,
                         role == CallPart::reply ? Kind::answer : Kind::request,
                         {},
-                        Pressure::high});
+                        true});
     take_turn();
     node.outbox().on_frame(now, StreamId{1}, {});
     CHECK(host.packets == 0);
@@ -85,11 +85,11 @@ TEST_CASE_METHOD(Bench, "requests and answers take packets while the connection 
 }
 
 TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches a new run of its caller") {
-    const auto records_for = [&](std::uint64_t run) {
+    const auto records_for = [&](std::uint64_t boot_id) {
         take_turn();
         host.last_frame.clear();
         node.outbox().on_frame(now, StreamId{host.streams}, {});
-        node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, run, "b"}));
+        node.outbox().on_frame(now, StreamId{host.streams}, encode_frame(Greeting{1, boot_id, "b"}));
         take_turn();
         return decode_batch(host.last_frame, 1).value_or(Batch{}).records.size();
     };

@@ -3,28 +3,86 @@
 
 namespace memberlist::messaging::link_test {
 
-// One letter for each Reach: self, connected, dialable, stalled, packets_only, single_streams.
-std::string paths(Kind kind, SendMode mode, Pressure pressure) {
-    std::string letters;
-    for (int reach = 0; reach < 6; ++reach)
-        letters += std::string_view("lpsb-").at(
-            static_cast<std::size_t>(choose_path(kind, mode, pressure, static_cast<Reach>(reach))));
-    return letters;
+TEST_CASE("the path of a message follows from facts about it and its link") {
+    using enum Kind;
+    using enum Reach;
+    constexpr Path packet = Path::packet;
+    constexpr Path stream = Path::stream;
+    constexpr MessageFacts last_answer{.kind = answer, .is_last_copy = true};
+    constexpr MessageFacts crowded_request{.kind = request, .open_calls = 65};
+    struct Row {
+        const char* rule;
+        MessageFacts message;
+        LinkFacts link;
+        Path right;
+    };
+    for (const Row& row : std::initializer_list<Row>{
+             {"a datagram goes to its address, even ours", {datagram}, {self}, packet},
+             {"a message to ourselves stays here", {message, SendMode::packet}, {self}, Path::local},
+             {"a repeat takes the connection", {repeat}, {packets_only}, stream},
+             {"Go would handle a repeat twice", {repeat}, {one_shot_streams}, Path::none},
+             {"the author may choose a stream", {message, SendMode::stream}, {packets_only}, stream},
+             {"or a packet", {message, SendMode::packet}, {.is_congested = true}, packet},
+             {"a large message needs a stream", {.fit = Fit::too_large}, {packets_only}, stream},
+             {"a lone request takes a packet", {.kind = request, .open_calls = 8}, {}, packet},
+             {"more requests are batched", {.kind = request, .open_calls = 9}, {}, stream},
+             {"but are not worth a dial", {.kind = request, .open_calls = 64}, {dialable}, packet},
+             {"a crowd of requests is", crowded_request, {dialable}, stream},
+             {"a request goes around a stalled link", crowded_request, {stalled}, packet},
+             {"a last answer takes the connection", last_answer, {dialable}, stream},
+             {"and also goes around a stalled link", last_answer, {stalled}, Path::both},
+             {"a small answer is not worth a stream to Go", last_answer, {one_shot_streams}, packet},
+             {"a burst waits for the connection", {}, {.reach = stalled, .is_congested = true}, stream},
+             {"unless TCP is blocked", {}, {.reach = packets_only, .is_congested = true}, packet},
+             {"or no stream is free",
+              {},
+              {.reach = dialable, .can_have_stream = false, .is_congested = true},
+              packet},
+             {"a message does not overtake", {}, {.has_queued_messages = true}, stream},
+             {"a request may", {request}, {.has_queued_messages = true}, packet},
+             {"a queued message stays queued", {.is_queued = true}, {stalled}, stream},
+             {"a packet must have room for its preface",
+              {.fit = Fit::without_preface},
+              {.reads_prefaces = true},
+              stream},
+             {"if the member reads that", {.fit = Fit::without_preface}, {}, packet},
+             {"tables keep no connections", {.traffic = Traffic::background}, {.is_congested = true}, packet},
+             {"but their answers may use one",
+              {.kind = answer, .traffic = Traffic::background, .is_last_copy = true},
+              {},
+              stream}}) {
+        INFO(row.rule);
+        CHECK(choose_path(row.message, row.link) == row.right);
+    }
 }
 
-TEST_CASE("the path of a message follows from its kind, its mode, the pressure and the link") {
-    using enum SendMode;
-    CHECK(paths(Kind::datagram, packet, Pressure::high) == "pppppp");
-    CHECK(paths(Kind::repeat, stream, Pressure::none) == "lssss-");
-    for (const Kind kind : {Kind::message, Kind::request, Kind::answer}) {
-        CHECK(paths(kind, packet, Pressure::high) == "lppppp");
-        CHECK(paths(kind, stream, Pressure::none) == "lsssss");
-        CHECK(paths(kind, automatic, Pressure::none) == "lppppp");
-        CHECK(paths(kind, automatic, Pressure::some) == "lspppp");
+TEST_CASE("what speaks against a member is forgotten when it may have been replaced") {
+    Capabilities member;
+    member.on_hang_up_confirmed();
+    member.on_requests_ignored();
+    REQUIRE((member.lacks_connections() && member.ignores_requests()));
+    SECTION("a new incarnation") { member.on_renewed(); }
+    SECTION("its end") { member.on_gone(); }
+    SECTION("a greeting") { member.on_greeting(1); }
+    SECTION("a failure, and an answer") {
+        member.on_connection_failed();
+        member.on_request_or_answer();
     }
-    CHECK(paths(Kind::message, automatic, Pressure::high) == "lssspp");
-    CHECK(paths(Kind::request, automatic, Pressure::high) == "lssppp");
-    CHECK(paths(Kind::answer, automatic, Pressure::high) == "lssbpp");
+    CHECK_FALSE(member.lacks_connections());
+    CHECK_FALSE(member.ignores_requests());
+}
+
+TEST_CASE("a refused dial keeps bursts in packets for five seconds, and longer only if it recurs") {
+    Capabilities member;
+    Link link(member, 500ms);
+    TimePoint now{1h};
+    for (const Duration avoided : {5s, 10s, 20s, 40s, 60s}) {
+        link.enter(now, Link::State::dialing);
+        link.on_closed(now, std::make_error_code(std::errc::connection_refused));
+        now += avoided;
+        CHECK(link.reach(now - 1ms) == Reach::packets_only);
+        CHECK(link.reach(now) == Reach::dialable);
+    }
 }
 
 TEST_CASE_METHOD(Bench, "a proxy that hangs up for a dead member is not taken for Go") {
@@ -34,7 +92,7 @@ TEST_CASE_METHOD(Bench, "a proxy that hangs up for a dead member is not taken fo
         end_ping(Errc::no_response);
     }
     take_turn();
-    CHECK(host.singles == 0);
+    CHECK(host.one_shots == 0);
     CHECK(host.finished == std::vector{make_error_code(Errc::no_response)});
 }
 
@@ -49,19 +107,19 @@ TEST_CASE_METHOD(Bench, "a member lacks connections if it answers between hang-u
     send(message);
     for (int i = 0; i < (is_rollback ? 4 : 1); ++i) {
         hang_up();
-        CHECK(host.singles == 0);
+        CHECK(host.one_shots == 0);
         end_ping(Errc::ok);
     }
     hang_up();
-    CHECK(host.singles == 1);
+    CHECK(host.one_shots == 1);
 }
 
-TEST_CASE_METHOD(Bench, "a single stream is wanted until the deadline that its caller has told") {
+TEST_CASE_METHOD(Bench, "a one-shot stream is wanted until the deadline that its caller has told") {
     send(message);
     hang_up();
     end_ping(Errc::ok);
     hang_up();
-    REQUIRE(host.singles == 1);
+    REQUIRE(host.one_shots == 1);
     CHECK_FALSE(host.last_wanted_until);
 
     const auto timeout = GENERATE(std::optional<Duration>(2s), std::optional<Duration>());
@@ -72,7 +130,7 @@ TEST_CASE_METHOD(Bench, "a single stream is wanted until the deadline that its c
     reply.share = context.stream_quota.take("b", message.size());
     node.responder().answer(now, host.requests.at(0), std::move(reply));
     take_turn();
-    REQUIRE(host.singles == 2);
+    REQUIRE(host.one_shots == 2);
     CHECK(host.last_wanted_until == (timeout ? std::optional(asked + *timeout) : std::nullopt));
 }
 
@@ -89,7 +147,7 @@ TEST_CASE_METHOD(Bench, "only a member that has shown that it reads prefaces get
         return decode_preface(host.last_preface).value_or(Preface{});
     };
     CHECK(ask(OpId{1}).addressee.empty());
-    greet(is_extended ? extended_run(1) : 1);
+    greet(is_extended ? extended_boot_id(1) : 1);
     const Preface preface = ask(OpId{2});
     CHECK(preface.addressee == (is_extended ? "b" : ""));
     CHECK(preface.time_left.value_or(0s) == (is_extended ? 3s : 0s));
@@ -236,7 +294,7 @@ TEST_CASE_METHOD(Bench, "an ack from before a failed dial is no evidence") {
     take_turn();
     node.outbox().on_closed(now, StreamId{host.streams}, std::make_error_code(std::errc::connection_reset));
     hang_up();
-    CHECK(host.singles == 0);
+    CHECK(host.one_shots == 0);
 }
 
 TEST_CASE_METHOD(Bench,
@@ -266,14 +324,14 @@ TEST_CASE_METHOD(Bench, "a request that may have arrived does not fail as one th
     CHECK(host.finished == std::vector{make_error_code(Errc::no_response)});
 }
 
-TEST_CASE_METHOD(Bench, "single streams to dead Go members leave places for live ones") {
+TEST_CASE_METHOD(Bench, "one-shot streams to dead Go members leave places for live ones") {
     for (int i = 0; i < 10; ++i) {
         for (int k = 0; k < 20; ++k) node.send(now, {member(std::to_string(i)), message, SendMode::stream});
         hang_up();
         end_ping(Errc::ok);
         hang_up();
     }
-    CHECK(host.singles == PeerCommons::doubtful_streams_max + 7);
+    CHECK(host.one_shots == PeerCommons::doubtful_streams_max + 7);
 }
 
 TEST_CASE_METHOD(Bench, "dials of dead members leave places for a live one") {

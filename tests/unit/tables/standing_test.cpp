@@ -16,7 +16,7 @@ TimePoint at_second(int second) { return TimePoint(std::chrono::seconds(second))
 
 TEST_CASE("a sync needs of a member what the cases of both languages say") {
     const std::map<std::string, Need> needs{
-        {"nothing", Need::nothing}, {"answer", Need::its_answer}, {"patience", Need::patience}};
+        {"nothing", Need::nothing}, {"answer", Need::its_answer}, {"waiting", Need::waiting}};
     const Poll poll{.begun = 10, .skips_from = at_second(100)};
     std::set<std::size_t> covered;
     std::ifstream cases(MEMBERLIST_SYNC_NEEDS);

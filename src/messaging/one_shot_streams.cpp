@@ -1,27 +1,27 @@
-#include "messaging/singles.hpp"
+#include "messaging/one_shot_streams.hpp"
 
 namespace memberlist::messaging {
 
-bool Singles::send(TimePoint now, Wire& wire) {
+bool OneShotStreams::send(TimePoint now, Wire& wire) {
     while (empty() ||
-           (open_.size() < open_max && commons_.singles.size() < PeerCommons::doubtful_streams_max)) {
+           (open_.size() < open_max && commons_.one_shots.size() < PeerCommons::doubtful_streams_max)) {
         const auto next = queue_.messages().upper_bound(last_);
         if (next == queue_.messages().end()) break;
         if (!commons_.has_free_stream()) return !empty();
         auto& [ticket, message] = *next;
         last_ = ticket;
-        message.stage = Stage::sent;
-        message.mode = SendMode::stream;  // its bytes are gone, so it can take no other path
-        const OpId single = wire.send_single(message.to, std::move(message.message), message.wanted_until());
-        commons_.singles.emplace(single, message.to.name);
-        open_.emplace(single, ticket);
+        message.stage = Stage::handed_over;
+        const OpId stream =
+            wire.send_one_shot(message.to, std::move(message.message), message.wanted_until());
+        commons_.one_shots.emplace(stream, message.to.name);
+        open_.emplace(stream, ticket);
         stalls_at_ = now + 2 * commons_.context.probe_timeout;
     }
     return true;
 }
 
-bool Singles::on_written(OpId single, const Error& result) {
-    const auto written = open_.extract(single);
+bool OneShotStreams::on_written(OpId stream, const Error& result) {
+    const auto written = open_.extract(stream);
     if (written.empty()) return false;
     queue_.end(written.mapped(), {.error = result});
     // The member takes no streams, and its queue must not crowd out the others.
@@ -31,10 +31,10 @@ bool Singles::on_written(OpId single, const Error& result) {
 }
 
 // A stream that makes progress may finish, because Go logs one that breaks off.
-void Singles::cancel_unwanted(TimePoint now, Wire& wire) {
+void OneShotStreams::cancel_unwanted(TimePoint now, Wire& wire) {
     if (now < stalls_at_) return;
-    for (const auto& [single, ticket] : open_) {
-        if (!queue_.messages().contains(ticket)) wire.cancel_single(single);
+    for (const auto& [stream, ticket] : open_) {
+        if (!queue_.messages().contains(ticket)) wire.cancel_one_shot(stream);
     }
 }
 

@@ -1,23 +1,23 @@
-// Singles: sends the queued messages of a member that keeps no connections, each on a stream of its
-// own. Nothing confirms them. Not thread-safe.
+// OneShotStreams: sends the queued messages of a member that keeps no connections, each on a stream
+// of its own. Nothing confirms them. Not thread-safe.
 #pragma once
 
 #include "messaging/peer_commons.hpp"
 
 namespace memberlist::messaging {
 
-class Singles {
+class OneShotStreams {
 public:
     // A member may refuse a crowd (NodeLimits::accepted_streams_per_source).
     static constexpr std::size_t open_max = 16;
 
     // Both outlive this object.
-    Singles(PeerCommons& commons, MessageQueue& queue) : commons_(commons), queue_(queue) {}
+    OneShotStreams(PeerCommons& commons, MessageQueue& queue) : commons_(commons), queue_(queue) {}
 
     // Returns false if it has no stream open, and none is free.
     bool send(TimePoint now, Wire& wire);
     // Returns false if the operation is not one of these streams.
-    bool on_written(OpId single, const Error& result);
+    bool on_written(OpId stream, const Error& result);
     // Ends the streams whose messages are no longer queued, once they stall.
     void cancel_unwanted(TimePoint now, Wire& wire);
     TimePoint next_deadline(TimePoint now) const {
