@@ -142,6 +142,10 @@ void attach_layer(const Memberlist& node, LayerConfig config) {
     });
 }
 
+std::shared_ptr<Turns> schedule_turns(const Memberlist& node, TurnTaker taker) {
+    return std::make_shared<api::TurnScheduler>(api::RunningNode::of(node), std::move(taker));
+}
+
 void report_metrics(const Memberlist& node, std::function<void(const Metrics&)> report) {
     api::RunningNode& running = api::RunningNode::of(node);
     running.engine().post([&running, report = std::move(report)](std::error_code refused) {

@@ -19,9 +19,6 @@ using messaging::Outgoing;
 
 namespace {
 
-// How long one turn may keep calling handlers, and how many if the clock stands still.
-constexpr Duration turn_time = std::chrono::milliseconds(1);
-constexpr int handlers_per_turn = 256;
 constexpr Duration longest_timer = std::chrono::hours(24 * 365);
 
 Error wrong_length(std::string_view what, std::string_view text, std::string_view allowed) {
@@ -40,7 +37,8 @@ Messenger::Messenger(RunningNode& node, const Config& config, const frame::Frame
       requires_node_names_(config.require_node_names),
       clock_(config.clock),
       context_(config, hash_key, *this, std::move(telemetry)),
-      core_(context_, gossip_bytes_max()) {
+      core_(context_, gossip_bytes_max()),
+      turns_(std::make_shared<TurnScheduler>(node, TurnTaker{[this] { return take_turn(); }})) {
     for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
     for (const auto& [topic, handler] : config.on_request) set_request_handler(topic, handler);
 }
@@ -190,38 +188,40 @@ net::Engine& Messenger::engine() { return node_.engine(); }
 
 // --- turns ---------------------------------------------------------------------------------------
 
-// After a lack of memory, the node's next step calls it again.
-void Messenger::wake() try {
-    const TimePoint due = core_.next_deadline();
-    if (has_turn_ || due == TimePoint::max()) return;
-    if (due >= timer_due_ && !core_.is_drained(engine().now())) return;
-    has_turn_ = true;
-    engine().post([this](std::error_code refused) {
-        if (!refused) take_turn();
-    });
-} catch (const std::bad_alloc&) {
-    has_turn_ = false;
+// A turn that is running says itself when the next one is due.
+void Messenger::wake() {
+    if (!turns_->is_running()) turns_->wake_at(next_turn());
 }
 
-void Messenger::take_turn() try {
+TimePoint Messenger::next_turn() {
+    const bool may_announce_leave = core_.is_draining() && core_.is_drained(engine().now());
+    return may_announce_leave || !finished_.empty() ? TimePoint::min() : core_.next_deadline();
+}
+
+TimePoint Messenger::take_turn() {
     // The answer of one slow handler must not wait for the next.
-    if (is_behind_ && core_.outbox().has_work()) flush();
-    TimePoint now = engine().now();
+    if (slice_.is_out_of_time() && core_.outbox().has_work()) flush();
+    slice_ = Slice(engine().now());
     // Not after the handlers, whose replies are queued only when the turn is over.
-    if (core_.is_drained(now)) node_.announce_leaves();
-    const TimePoint end = now + turn_time;
-    int handled = 0;
-    for (; handled < handlers_per_turn && now < end && core_.deliver_next(now); ++handled)
-        now = engine().now();
-    is_behind_ = now >= end;
-    if (handled > 0) node_.wake_gossip_if_needed();
-    core_.advance(now);
-    flush();
-    core_.advance(now);
-    has_turn_ = false;
-    wake();
-} catch (const std::bad_alloc&) {
-    has_turn_ = false;
+    if (core_.is_drained(slice_.now())) node_.announce_leaves();
+    while (slice_.has_room() && (complete_next() || core_.deliver_next(slice_.now())))
+        slice_.note_call(engine().now());
+    core_.advance(slice_.now());
+    if (core_.has_output(slice_.now())) {
+        flush();
+        core_.advance(slice_.now());
+    }
+    if (slice_.has_calls()) node_.wake_gossip_if_needed();
+    return next_turn();
+}
+
+// Returns false if no completion was waiting.
+bool Messenger::complete_next() {
+    if (finished_.empty()) return false;
+    endpoint::Finish next = std::move(finished_.front());
+    finished_.pop_front();
+    node_.complete(std::move(next));
+    return true;
 }
 
 // Programs discard what they keep for a member when it leaves. But the node answers no pings
@@ -230,25 +230,19 @@ void Messenger::deliver_last_of(const std::string& member) try {
     TimePoint now = engine().now();
     if (now >= time_for_leavers_.renewed)
         time_for_leavers_ = {context_.probe_timeout / 5, now + context_.probe_timeout};
-    while (time_for_leavers_.left > Duration::zero() && core_.receiver().deliver_next_of(now, member)) {
+    while (time_for_leavers_.left > Duration::zero() &&
+           (complete_next() || core_.receiver().deliver_next_of(now, member))) {
         const TimePoint began = std::exchange(now, engine().now());
         time_for_leavers_.left -= now - began;
     }
 } catch (const std::bad_alloc&) {  // the rest follows the event
 }
 
-// The timer is never postponed: under load, that would cost more than an early turn now and then.
 void Messenger::flush() {
     bool is_complete = false;
     engine().step([&](endpoint::Endpoint& endpoint, TimePoint now, endpoint::Actions& out) {
         EndpointWire wire(node_, endpoint, now, out);
         core_.flush(now, wire);
-        if (const TimePoint due = core_.next_deadline(); due > now && due < timer_due_) {
-            if (timer_due_ != TimePoint::max()) endpoint.cancel(now, timer_, out);
-            timer_ = node_.reserve();
-            timer_due_ = std::min(due, now + longest_timer);
-            endpoint.begin(now, timer_, endpoint::Timer{.time = timer_due_}, out);
-        }
         is_complete = true;
     });
     if (!is_complete) throw std::bad_alloc();  // the engine has caught it
@@ -275,16 +269,16 @@ void Messenger::on_kept(endpoint::KeptReport& report) {
 }
 
 void Messenger::on_finish(const endpoint::Finish& finish) {
-    if (finish.operation == timer_) timer_due_ = TimePoint::max();
     core_.outbox().on_one_shot_over(engine().now(), finish.operation, finish.error);
     wake();
 }
 
 void Messenger::stop() try {
-    has_turn_ = true;  // for good
+    turns_->stop();
     message_handlers_.forget_all();
     request_handlers_.forget_all();
     restart_handlers_.forget_all();
+    while (!finished_.empty()) complete_next();
     core_.stop();
 } catch (const std::bad_alloc&) {  // the node ends the operations that are left
 }
@@ -337,8 +331,18 @@ void Messenger::on_restart(std::string_view member) {
     (*handler)(node, restarted->to_node());
 }
 
+// One failure can end thousands of operations. Their completions keep their order.
 void Messenger::finish(OpId operation, Error error, Bytes reply) {
-    node_.complete({.operation = operation, .error = std::move(error), .reply = std::move(reply)});
+    endpoint::Finish result{.operation = operation, .error = std::move(error), .reply = std::move(reply)};
+    const bool is_in_turn = turns_->is_running();
+    const bool must_wait = !finished_.empty() || (is_in_turn && !slice_.has_room());
+    try {
+        if (must_wait) return finished_.push_back(std::move(result));
+    } catch (const std::bad_alloc&) {  // better early than never
+    }
+    // NOLINTNEXTLINE(bugprone-use-after-move): a failed push_back() leaves it alone.
+    node_.complete(std::move(result));
+    if (is_in_turn) slice_.note_call(engine().now());
 }
 
 }  // namespace memberlist::api

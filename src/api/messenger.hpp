@@ -1,13 +1,15 @@
 // Messenger: runs src/messaging on a node's engine, and calls the application's handlers.
 //
 // The calling thread checks and encodes a message and takes its share of a quota; the engine's
-// thread queues it. Sending and delivering happen in short turns, between the engine's other work.
+// thread queues it. Sending, handlers and completions run in short turns (TurnScheduler).
 #pragma once
 
 #include <atomic>
+#include <list>
 #include <new>
 
 #include "api/handler_table.hpp"
+#include "api/turn_scheduler.hpp"
 #include "frame/packet_budget.hpp"
 #include "messaging/messaging.hpp"
 #include "net/engine.hpp"
@@ -105,7 +107,9 @@ private:
     messaging::Fit fit_of(const messaging::Outgoing& message, std::size_t bytes) const;
     Result<void> admit(messaging::Outgoing& message, std::size_t bytes) const;
     net::Engine& engine();
-    void take_turn();
+    TimePoint take_turn();
+    TimePoint next_turn();
+    bool complete_next();
     void flush();
 
     RunningNode& node_;
@@ -122,10 +126,9 @@ private:
     // Shared with tasks, which the engine may hold for longer than this object lives.
     const std::shared_ptr<std::atomic<std::uint64_t>> never_queued_ =
         std::make_shared<std::atomic<std::uint64_t>>(0);
-    bool has_turn_ = false;   // one is posted or running
-    bool is_behind_ = false;  // the handlers have used up the last one
-    OpId timer_{};
-    TimePoint timer_due_ = TimePoint::max();
+    const std::shared_ptr<TurnScheduler> turns_;
+    Slice slice_;                           // of the current or the last turn
+    std::list<endpoint::Finish> finished_;  // operations whose completions wait for a slice
     struct {
         Duration left{};
         TimePoint renewed = TimePoint::min();

@@ -44,7 +44,9 @@ std::shared_ptr<RunningTable> OpenTables::make(std::string_view name, const Tabl
                             .rng = Rng(shared.hash(topic) + closed_),
                             .knowledge = this};
     const std::string_view label = tables_.size() < labels_max ? name : std::string_view();
-    return std::make_shared<RunningTable>(node_, name, label, std::move(context), std::move(status));
+    auto table = std::make_shared<RunningTable>(node_, name, label, std::move(context), std::move(status));
+    table->schedule_turns();
+    return table;
 }
 
 std::shared_ptr<RunningTable> OpenTables::handle_to(const std::shared_ptr<RunningTable>& table) const {

@@ -18,6 +18,14 @@ RunningTable::RunningTable(RunningNode& node, std::string_view name, std::string
       status_(std::move(status)),
       core_(std::move(context)) {}
 
+void RunningTable::schedule_turns() {
+    const auto take_turn = [weak = weak_from_this()] {
+        const auto table = weak.lock();
+        return table != nullptr && !table->is_closed_ ? table->take_turn() : TimePoint::max();
+    };
+    turns_ = std::make_shared<TurnScheduler>(node_, TurnTaker{take_turn});
+}
+
 // --- on the calling thread -----------------------------------------------------------------------
 
 Result<void> RunningTable::status() const {
@@ -100,15 +108,6 @@ void RunningTable::close() {
     });
 }
 
-void RunningTable::wake() try {
-    if (has_turn_.exchange(true)) return;
-    node_.engine().post([table = shared_from_this()](std::error_code refused) {
-        if (!refused && !table->is_closed_) table->take_turn();
-    });
-} catch (const std::bad_alloc&) {
-    has_turn_ = false;  // the next input tries again
-}
-
 // --- on the engine's thread ----------------------------------------------------------------------
 
 void RunningTable::apply(FunctionRef<void(TimePoint)> input) {
@@ -150,22 +149,19 @@ bool RunningTable::cancel_sync(OpId id) {
     return syncs_.erase(id) > 0;
 }
 
-void RunningTable::take_turn() try {
-    has_turn_ = false;
+TimePoint RunningTable::take_turn() {
     TimePoint due;
     apply([&](TimePoint now) {
         if (!unsent_) unsent_ = core_.advance(now);
-        due = std::max(now, core_.next_deadline(now));
+        due = core_.next_deadline(now);
     });
     for (; sent_ < unsent_->sends.size(); ++sent_) send(unsent_->sends[sent_]);
     const tables::Outputs outputs = *std::exchange(unsent_, std::nullopt);
     sent_ = 0;
-    wake_at(due);
     report(outputs);
     call_watchers();
     end_fetched_syncs();
-} catch (const std::bad_alloc&) {
-    wake();
+    return due;
 }
 
 template <class Input>
@@ -231,14 +227,11 @@ void RunningTable::report(const tables::Outputs& outputs) {
 }
 
 void RunningTable::call_watchers() {
-    constexpr Duration slice = std::chrono::milliseconds(1);
-    constexpr int steps_max = 256;  // for a clock that stands still
     if (watchers_.is_empty()) return;
     const auto latest = view();
-    const TimePoint end = node_.engine().now() + slice;
-    for (int steps = 0; steps < steps_max && !is_closed_; ++steps) {
+    for (Slice slice(node_.engine().now()); slice.has_room() && !is_closed_;
+         slice.note_call(node_.engine().now())) {
         if (!watchers_.step(latest)) return;
-        if (node_.engine().now() >= end) break;
     }
     wake();
 }
@@ -265,17 +258,6 @@ void RunningTable::end_fetched_syncs() {
 void RunningTable::end_sync(OpId id, Error result) {
     syncs_.erase(id);
     node_.complete({.operation = id, .error = std::move(result)});
-}
-
-void RunningTable::wake_at(TimePoint due) {
-    if (!timers_.empty() && *timers_.begin() <= due) return;
-    node_.begin({}, endpoint::Timer{.time = due},
-                [this, kept = shared_from_this(), due](std::error_code error, const endpoint::Finish&) {
-                    if (error == Errc::shutting_down) return;
-                    timers_.erase(due);
-                    wake();
-                });
-    timers_.insert(due);
 }
 
 // While the node stops, close() may call this on another thread.

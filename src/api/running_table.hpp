@@ -5,9 +5,9 @@
 #pragma once
 
 #include <atomic>
-#include <set>
 
 #include "api/table_watchers.hpp"
+#include "api/turn_scheduler.hpp"
 #include "base/fork.hpp"
 #include "endpoint/actions.hpp"
 #include "memberlist/config.hpp"
@@ -27,6 +27,8 @@ public:
     // `label`: its name in Stats::tables.
     RunningTable(RunningNode& node, std::string_view name, std::string_view label, tables::Context context,
                  Result<void> status);
+    // Call it once, as soon as a shared_ptr owns the table.
+    void schedule_turns();
 
     // --- for any thread; see Table ---
     RunningNode& node() const { return node_; }
@@ -43,7 +45,7 @@ public:
     // For OpenTables, which no longer passes anything to this table.
     void close();
     // Has a turn taken soon.
-    void wake();
+    void wake() { turns_->wake(); }
 
     // --- for the engine's thread ---
     void on_event(const Event& event);
@@ -67,7 +69,7 @@ private:
     };
 
     void apply(FunctionRef<void(TimePoint now)> input);
-    void take_turn();
+    TimePoint take_turn();
     void send(const tables::Outputs::Send& message);
     void ping(const std::string& member, tables::Ticket ticket);
     // Returns a completion that applies `input` to the result, unless the table has stopped.
@@ -78,7 +80,6 @@ private:
     void on_sync_over(OpId id, const Error& result);
     void end_fetched_syncs();
     void end_sync(OpId id, Error result);
-    void wake_at(TimePoint due);
 
     RunningNode& node_;
     const std::string name_;
@@ -86,7 +87,7 @@ private:
     const std::string topic_;
     const Result<void> status_;
     std::atomic<bool> is_closed_{false};
-    std::atomic<bool> has_turn_{false};
+    std::shared_ptr<TurnScheduler> turns_;
     std::atomic<std::uint64_t> failed_pulls_{0};
     // Of a turn that has run out of memory. The core awaits a result for each request in them.
     std::optional<tables::Outputs> unsent_;
@@ -97,7 +98,6 @@ private:
     bool knows_members_ = false;
     TableWatchers watchers_;
     std::map<OpId, Sync> syncs_;
-    std::set<TimePoint> timers_;
 };
 
 }  // namespace memberlist::api

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -77,6 +78,26 @@ struct LayerConfig {
 
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
+
+// A part of a node that works in turns, between the node's other work.
+struct TurnTaker {
+    /// Runs on the node's thread, and returns when the next turn is due.
+    std::function<TimePoint()> take_turn;
+    /// The node has stopped while a turn was due or planned. May be called twice, on any thread.
+    std::function<void()> on_stopped = [] {};
+};
+
+// Thread-safe.
+struct Turns {
+    virtual ~Turns() = default;
+
+    // Has a turn taken no later than `due`. TimePoint::min() means now, and max() never. With a
+    // node that has stopped, it may call TurnTaker::on_stopped.
+    virtual void wake_at(TimePoint due) = 0;
+};
+
+// The result must not be used after the last handle of `node` is gone.
+MEMBERLIST_API std::shared_ptr<Turns> schedule_turns(const Memberlist& node, TurnTaker taker);
 
 // Whether a fork has left the node's thread in the parent.
 MEMBERLIST_API bool is_left_behind(const Memberlist& node);

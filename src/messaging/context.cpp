@@ -27,6 +27,10 @@ void Context::drop(const Error& error, const SocketAddress& from) {
     const auto reason = static_cast<Errc>(error.code.value());
     telemetry.log.debug("a message on a topic was dropped: {reason}: {error} (from: {from})",
                         {{"reason", errc_name(reason)}, {"error", error}, {"from", from}});
+    count_drop(reason);
+}
+
+void Context::count_drop(Errc reason) {
     telemetry.metrics.count("memberlist.drops", {"reason", errc_name(reason)});
     const std::lock_guard lock(drops_mutex_);
     drops_.count(reason);

@@ -33,6 +33,7 @@ public:
 
     // Counts a received message that is not handled.
     void drop(const Error& error, const SocketAddress& from);
+    void count_drop(Errc reason);
     void drop_unhandled(const std::string& topic, const SocketAddress& from);
     DropCounters drops() const;
 

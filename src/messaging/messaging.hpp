@@ -1,7 +1,7 @@
 // Messaging: messages, requests and broadcasts on topics, without sockets, threads or a clock.
 //
 // The shell reports inputs as they come. When next_deadline() has passed, it takes a turn: it calls
-// deliver_next() for as long as it can afford, then advance() and flush(). Not thread-safe.
+// deliver_next() for as long as it can afford, then advance(), and flush() if has_output(). Not thread-safe.
 #pragma once
 
 #include "messaging/inbox.hpp"
@@ -26,6 +26,7 @@ public:
 
     // Refuses new requests, and waits until `deadline` at most for the work that is open now.
     void begin_drain(TimePoint now, TimePoint deadline);
+    bool is_draining() const { return drain_.has_value(); }
     // Whether a drain has begun, and has nothing more to wait for.
     bool is_drained(TimePoint now);
     // If the deadline has passed, drops, counts and logs what the drain was still waiting for.
@@ -43,6 +44,7 @@ public:
     bool deliver_next(TimePoint now) { return receiver_.deliver_next(now); }
     // Acts on deadlines and outcomes.
     void advance(TimePoint now);
+    bool has_output(TimePoint now) const { return outbox_.next_deadline() <= now || inbox_.has_work(); }
     void flush(TimePoint now, Wire& wire);
     // TimePoint::max() if there is nothing to do.
     TimePoint next_deadline() const;

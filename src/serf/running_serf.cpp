@@ -92,6 +92,14 @@ void RunningSerf::attach(const Memberlist& node) {
     {
         const std::lock_guard lock(mutex_);
         if (node_) return;
+        const auto take_turn = [weak = weak_from_this()] {
+            const auto self = weak.lock();
+            return self != nullptr ? self->take_turn() : TimePoint::max();
+        };
+        const auto on_stopped = [weak = weak_from_this()] {
+            if (const auto self = weak.lock()) self->release();
+        };
+        turns_ = schedule_turns(node, {take_turn, on_stopped});
         node_.emplace(node);
         core_.start(now());
         core_.on_joined(now(), node.local_node());
@@ -182,7 +190,7 @@ std::optional<bool> RunningSerf::has_state_to_hand_over() {
     return look([](const Core& core) { return core.context().broadcasts.events() > 0; });
 }
 
-// Only metrics follow from it, which are not worth a timer.
+// Only metrics follow from it, which are not worth a turn.
 void RunningSerf::on_ping_complete(const Node& peer, Duration round_trip, BytesView payload) {
     Outputs outputs = with_core([&](Core& core, TimePoint) {
         const bool has_others = core.has_outputs();
@@ -192,7 +200,7 @@ void RunningSerf::on_ping_complete(const Node& peer, Duration round_trip, BytesV
     if (!outputs.empty()) perform(outputs);
 }
 
-// What follows from a message waits for the timer, which fires after the rest of the packet.
+// What follows from a message waits for a turn, which comes after the rest of the packet.
 void RunningSerf::handle(const ::memberlist::Event& event) {
     bool waits = std::holds_alternative<UserMessage>(event);
     if (const auto* message = std::get_if<UserMessage>(&event); message != nullptr)
@@ -230,27 +238,16 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
 
 // --- what the core has to do ---------------------------------------------------------------------
 
-// Makes sure that a timer is set for what the core has to do next. Without the lock, because a node
-// that has stopped calls the completion at once.
+// Without the lock, because a node that has stopped has release() called at once.
 void RunningSerf::schedule() {
     wake_gossip();
-    OpId replaced{};
-    OpId timer{};
-    TimePoint time{};
-    {
-        const std::lock_guard lock(mutex_);
-        if (!node_ || pending_.is_closed() || is_left_behind(*node_)) return;
-        const auto due = core_.has_outputs() ? now() : core_.next_deadline();
-        if (!due || (due_ && *due_ <= *due)) return;
-        due_ = due;
-        replaced = std::exchange(timer_, node_->reserve());
-        timer = timer_;
-        time = *due;
-    }
-    if (replaced != OpId{}) node_->cancel(replaced);
-    node_->start_timer_at(
-        time, [self = shared_from_this(), timer](std::error_code error) { self->on_timer(timer, error); },
-        timer);
+    if (const TimePoint due = next_turn(); due != TimePoint::max()) turns_->wake_at(due);
+}
+
+TimePoint RunningSerf::next_turn() const {
+    const std::lock_guard lock(mutex_);
+    if (!node_ || pending_.is_closed() || is_left_behind(*node_)) return TimePoint::max();
+    return core_.has_outputs() ? TimePoint::min() : core_.next_deadline().value_or(TimePoint::max());
 }
 
 void RunningSerf::wake_gossip() {
@@ -261,20 +258,14 @@ void RunningSerf::wake_gossip() {
     node_->wake_gossip();
 }
 
-void RunningSerf::on_timer(OpId timer, std::error_code error) {
-    if (error == Errc::operation_canceled) return;
-    if (error == Errc::shutting_down) return release();
+TimePoint RunningSerf::take_turn() {
     {
         const std::lock_guard lock(mutex_);
-        if (timer == timer_) {
-            timer_ = {};
-            due_.reset();
-        }
-        if (error) return;  // no memory for a timer; the next packet that we send tries again
         core_.on_deadline(now());
     }
     perform_outputs();
-    schedule();
+    wake_gossip();
+    return next_turn();
 }
 
 void RunningSerf::perform_outputs() {
@@ -299,7 +290,7 @@ void RunningSerf::perform(Outputs& outputs) {
         }
     }
     report_counters();
-    if (!had_memory) throw std::bad_alloc();  // the engine counts it
+    if (!had_memory) throw std::bad_alloc();  // the node counts it
 }
 
 void RunningSerf::perform(Output& output) {

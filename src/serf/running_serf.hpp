@@ -101,7 +101,8 @@ private:
     void attach(const Memberlist& node);
     void schedule();
     void wake_gossip();
-    void on_timer(OpId timer, std::error_code error);
+    TimePoint next_turn() const;
+    TimePoint take_turn();
     void perform_outputs();
     void perform(Outputs& outputs);
     void perform(Output& output);
@@ -131,8 +132,7 @@ private:
     Core core_;
     OwnName own_name_;
     std::optional<Memberlist> node_;  // absent only within create()
-    OpId timer_{};                    // not set if `due_` is absent
-    std::optional<TimePoint> due_;
+    std::shared_ptr<Turns> turns_;    // set together with `node_`
     PendingCalls pending_;
     ReplayWindow replay_;
     bool skips_own_join_ = true;     // attach() has reported it

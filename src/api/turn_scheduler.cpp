@@ -1,0 +1,82 @@
+#include "api/turn_scheduler.hpp"
+
+#include <algorithm>
+#include <new>
+#include <utility>
+
+#include "api/running_node.hpp"
+
+namespace memberlist::api {
+
+namespace {
+
+constexpr Duration pause_after_lack_of_memory = std::chrono::milliseconds(10);
+
+}  // namespace
+
+void TurnScheduler::wake() try {
+    State state = state_;
+    do {
+        if (state == State::posted || state == State::stopped) return;
+    } while (!state_.compare_exchange_weak(state, State::posted));
+    node_.engine().post([self = shared_from_this()](std::error_code refused) {
+        refused ? self->taker_.on_stopped() : self->take_turn();
+    });
+} catch (const std::bad_alloc&) {
+    change_state(State::posted, State::idle);  // the next input tries again
+}
+
+// The timer is never postponed: under load, that would cost more than an early turn now and then.
+void TurnScheduler::wake_at(TimePoint due) {
+    if (due >= timer_due_.load() || state_ == State::stopped) return;
+    if (due == TimePoint::min() || due <= node_.engine().now()) return wake();
+    set_timer(due);
+}
+
+void TurnScheduler::take_turn() {
+    if (!change_state(State::posted, State::running)) return;
+    TimePoint next;
+    try {
+        next = taker_.take_turn();
+    } catch (const std::bad_alloc&) {
+        next = node_.engine().now() + pause_after_lack_of_memory;
+        node_.messenger().context().count_drop(Errc::limit_exceeded);
+    }
+    change_state(State::running, State::idle);
+    wake_at(next);
+}
+
+// The node is called without the lock, because one that has stopped ends the timer at once.
+void TurnScheduler::set_timer(TimePoint due) {
+    std::unique_lock lock(timer_mutex_);
+    if (due >= timer_due_.load()) return;
+    const OpId timer = node_.reserve();
+    const OpId replaced = std::exchange(timer_, timer);
+    timer_due_ = due;
+    lock.unlock();
+    try {
+        if (replaced != OpId{}) node_.cancel(replaced);
+        node_.begin(timer, endpoint::Timer{.time = due},
+                    [self = shared_from_this(), timer](std::error_code error, const endpoint::Finish&) {
+                        self->on_timer(timer, error);
+                    });
+    } catch (const std::bad_alloc&) {
+        forget_timer(timer);  // the next input tries again
+    }
+}
+
+// After any other failure, the turn sets the timer anew.
+void TurnScheduler::on_timer(OpId timer, std::error_code error) {
+    if (error == Errc::shutting_down) return taker_.on_stopped();
+    forget_timer(timer);
+    if (error != Errc::operation_canceled) wake();
+}
+
+void TurnScheduler::forget_timer(OpId timer) {
+    const std::lock_guard lock(timer_mutex_);
+    if (timer != timer_) return;
+    timer_ = {};
+    timer_due_ = TimePoint::max();
+}
+
+}  // namespace memberlist::api

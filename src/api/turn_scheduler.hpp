@@ -1,0 +1,70 @@
+// TurnScheduler: wakes messaging, a table or Serf when it has work, now or at a deadline.
+//
+// A turn is a command of its own on the engine's thread, so packets are handled between turns.
+// Each part has at most one turn posted and one timer set. After a lack of memory, the turn is
+// repeated. Go has goroutines instead. Thread-safe.
+#pragma once
+
+#include <atomic>
+
+#include "base/fork.hpp"
+#include "base/upper_layer.hpp"
+#include "net/engine.hpp"
+
+namespace memberlist::api {
+
+class RunningNode;
+
+class TurnScheduler final : public Turns, public std::enable_shared_from_this<TurnScheduler> {
+public:
+    // `node` outlives every call.
+    TurnScheduler(RunningNode& node, TurnTaker taker) : node_(node), taker_(std::move(taker)) {}
+
+    void wake();
+    void wake_at(TimePoint due) override;
+    // No turn begins after this.
+    void stop() { state_ = State::stopped; }
+    // Whether a turn runs, and nobody has asked for another yet.
+    bool is_running() const { return state_ == State::running; }
+
+private:
+    enum class State : std::uint8_t { idle, posted, running, stopped };
+
+    bool change_state(State from, State to) { return state_.compare_exchange_strong(from, to); }
+    void take_turn();
+    void set_timer(TimePoint due);
+    void on_timer(OpId timer, std::error_code error);
+    void forget_timer(OpId timer);
+
+    RunningNode& node_;
+    const TurnTaker taker_;
+    std::atomic<State> state_ = State::idle;
+    Mutex timer_mutex_;  // guards changes of the members below
+    OpId timer_{};
+    std::atomic<TimePoint> timer_due_ = TimePoint::max();  // max() while no timer is set
+};
+
+// Slice: how long one turn may call the application. The node answers no pings meanwhile.
+class Slice {
+public:
+    explicit Slice(TimePoint now = {}) : now_(now), end_(now + std::chrono::milliseconds(1)) {}
+
+    bool has_room() const { return calls_ < calls_max && !is_out_of_time(); }
+    bool is_out_of_time() const { return now_ >= end_; }
+    bool has_calls() const { return calls_ > 0; }
+    // A call has returned at `now`.
+    void note_call(TimePoint now) {
+        ++calls_;
+        now_ = now;
+    }
+    TimePoint now() const { return now_; }
+
+private:
+    static constexpr int calls_max = 256;  // for a clock that stands still
+
+    TimePoint now_;
+    TimePoint end_;
+    int calls_ = 0;
+};
+
+}  // namespace memberlist::api
