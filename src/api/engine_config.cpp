@@ -26,6 +26,9 @@ endpoint::StreamLimits to_stream_limits(const Config& config) {
     endpoint::StreamLimits streams;
     streams.timeout = config.tcp_timeout;
     streams.accepted_max = config.limits.accepted_streams;
+    streams.connections_max = 1'024;
+    // A limit that the application has chosen holds in a cluster of any size.
+    streams.may_accept_more = config.limits.accepted_streams == NodeLimits{}.accepted_streams;
     streams.accepted_per_source_max = config.limits.accepted_streams_per_source;
     streams.push_pulls_max = config.limits.push_pulls;
     streams.held_bytes_max = config.limits.held_bytes;

@@ -67,6 +67,7 @@ public:
     explicit StoppedEngine(net::EngineListener& listener) : listener_(listener) {}
 
     const SocketAddress& bound_address() const override { return address_; }
+    const endpoint::StreamLimits& stream_limits() const override { return stream_limits_; }
     TimePoint now() const override { return {}; }
     Result<void> start(const std::shared_ptr<void>&) override {
         listener_.on_stopped();
@@ -82,6 +83,7 @@ public:
 private:
     net::EngineListener& listener_;
     const SocketAddress address_;
+    const endpoint::StreamLimits stream_limits_{};
     net::Refusals refusals_;
 };
 

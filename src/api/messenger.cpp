@@ -291,6 +291,12 @@ std::optional<core::CompactNode> Messenger::find_member(std::string_view name) c
 std::size_t Messenger::member_count() const { return node_.view().member_count(); }
 bool Messenger::has_left() const { return node_.view().has_left(); }
 
+// The protocol needs the rest of what a node may dial.
+std::size_t Messenger::streams_max() const {
+    const endpoint::StreamLimits& limits = node_.engine().stream_limits();
+    return endpoint::StreamLimits::usual_connections + limits.added_places(member_count());
+}
+
 bool Messenger::handle_message(const TopicMessage& message) {
     const auto handler = message_handlers_.find(message.topic);
     if (handler == nullptr) return false;

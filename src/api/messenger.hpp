@@ -87,6 +87,7 @@ public:
 private:
     std::optional<core::CompactNode> find_member(std::string_view name) const override;
     std::size_t member_count() const override;
+    std::size_t streams_max() const override;
     bool has_left() const override;
     std::chrono::system_clock::time_point time_of_day() const override {
         return clock_ != nullptr ? clock_->time_of_day() : std::chrono::system_clock::now();

@@ -32,6 +32,20 @@ struct StreamLimits {
     std::size_t push_pulls_per_source_max() const { return std::max<std::size_t>(1, push_pulls_max / 4); }
     /// Dialed streams that are open at a time. More fail with `limit_exceeded`.
     std::size_t dialed_max = 256;
+    /// Both limits above leave room for connections with this many members.
+    static constexpr std::size_t usual_connections = 128;
+    /// In a larger cluster, they grow by one place for each further member, up to this number.
+    std::size_t connections_max = usual_connections;
+    bool may_accept_more = false;  ///< Otherwise, only `dialed_max` grows.
+
+    std::size_t added_places(std::size_t members) const {
+        return std::clamp(members, usual_connections, connections_max) - usual_connections;
+    }
+    std::size_t accepted_max_among(std::size_t members) const {
+        return accepted_max + (may_accept_more ? added_places(members) : 0);
+    }
+    std::size_t dialed_max_among(std::size_t members) const { return dialed_max + added_places(members); }
+
     /// Bytes that all streams together hold: received and not yet a message, or written and not yet
     /// read by the peer. Beyond it, the largest accepted stream of the heaviest source is closed.
     std::size_t held_bytes_max = 256 * 1024 * 1024;

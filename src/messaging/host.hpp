@@ -40,6 +40,8 @@ struct Host {
     // The members as the application knows them.
     virtual std::optional<core::CompactNode> find_member(std::string_view name) const = 0;
     virtual std::size_t member_count() const = 0;
+    // How many streams messaging may have dialed at a time. It grows with the cluster.
+    virtual std::size_t streams_max() const = 0;
     virtual bool has_left() const = 0;
     virtual std::chrono::system_clock::time_point time_of_day() const = 0;
     virtual Traffic traffic_of(std::string_view topic) const = 0;

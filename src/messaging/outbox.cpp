@@ -1,6 +1,7 @@
 #include "messaging/outbox.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "messaging/topic_envelope.hpp"
 
@@ -135,10 +136,21 @@ void Outbox::advance(TimePoint now, Entry& entry, Wire& wire) {
     if (!entry.peer.advance(now, wire, !starved_.empty()) && !entry.is_starved) {
         starved_.push_back(&entry);
         entry.is_starved = true;
+        warn_of_redials();
     }
     timers_.cancel(entry.timer);
     const TimePoint due = entry.peer.next_deadline(now);
     if (due != TimePoint::max()) entry.timer = timers_.schedule(due, &entry);
+}
+
+// With a place for each member, streams are short only for a moment.
+void Outbox::warn_of_redials() {
+    const Host& host = commons_.context.host;
+    if (host.member_count() <= host.streams_max() || std::exchange(has_warned_of_redials_, true)) return;
+    commons_.context.telemetry.log.warn(
+        "members take turns at {streams} connections, which is the limit: an eighth of the files that the "
+        "process may open (RLIMIT_NOFILE), from 128 to 1024",
+        {{"streams", host.streams_max()}});
 }
 
 // An idle connection makes room at once, and a busy one after its current batch.

@@ -64,6 +64,7 @@ private:
     Peer* touch(std::string_view member);
     Bytes preface_of(TimePoint now, const Outgoing& packet) const;
     void advance(TimePoint now, Entry& entry, Wire& wire);
+    void warn_of_redials();
     void serve_starved(TimePoint now, Wire& wire);
 
     PeerCommons commons_;
@@ -71,6 +72,7 @@ private:
     std::deque<Entry*> due_;
     std::deque<Entry*> starved_;  // they wait for a free stream
     DeadlineIndex<Entry*> timers_;
+    bool has_warned_of_redials_ = false;
 };
 
 }  // namespace memberlist::messaging

@@ -7,8 +7,6 @@
 namespace memberlist::messaging {
 
 struct PeerCommons {
-    // Half of what a node may dial. The protocol needs the other half.
-    static constexpr std::size_t streams_max = 128;
     // Streams to dead members last until their timeouts. So that places are left for live ones,
     // only this many may be slow dials, and only as many may be one of several to the same member.
     static constexpr std::size_t doubtful_streams_max = 48;
@@ -20,7 +18,9 @@ struct PeerCommons {
     };
 
     explicit PeerCommons(Context& shared) : context(shared) {}
-    bool has_free_stream() const { return connections.size() + one_shots.size() < streams_max; }
+    bool has_free_stream() const {
+        return connections.size() + one_shots.size() < context.host.streams_max();
+    }
     // Queues a copy of the message among the packets.
     void add_copy(const Outgoing& message) {
         packets.add(++last_ticket, {.to = message.to,

@@ -25,6 +25,7 @@ public:
     ~AsioEngine() override;
 
     const SocketAddress& bound_address() const override;
+    const endpoint::StreamLimits& stream_limits() const override;
     TimePoint now() const override;
     Result<void> start(const std::shared_ptr<void>& owner) override;
     void post(Completion<> command) override;
@@ -103,6 +104,8 @@ Result<BoundCarrier> bind_carrier(const Strand& strand, const std::shared_ptr<Ma
         config.log.warn(
             "detect_closed_ports has no effect with a transport, disable_tcp_pings or unreachable_first");
     wait_for_parent_to_free(strand, config.bind);
+    std::size_t& connections_max = config.endpoint.streams.connections_max;
+    connections_max = fit_connections(connections_max, os::descriptors_max());
     if (config.transport != nullptr) {
         auto carrier = std::make_unique<TransportCarrier>(
             std::move(config.transport), config.endpoint.streams, config.transport_packet_bytes, mailbox,
@@ -147,6 +150,7 @@ struct AsioEngine::Parts {
     const std::shared_ptr<Mailbox> mailbox;
     std::string node_name;
     SocketAddress bound;
+    endpoint::StreamLimits stream_limits;
     std::shared_ptr<const NodeClock> clock;
     std::shared_ptr<StepLoop> loop;
 
@@ -166,6 +170,7 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
     carrier->carrier->set_advertised(*advertised);
     parts->node_name = config.endpoint.local.name;
     parts->bound = carrier->bound;
+    parts->stream_limits = config.endpoint.streams;
     if (config.bind.port == 0)
         config.log.debug("Using dynamic bind port {port}", {{"port", carrier->bound.port}});
     config.endpoint.local.address = *advertised;
@@ -197,6 +202,7 @@ AsioEngine::~AsioEngine() {
 }
 
 const SocketAddress& AsioEngine::bound_address() const { return parts_->bound; }
+const endpoint::StreamLimits& AsioEngine::stream_limits() const { return parts_->stream_limits; }
 
 TimePoint AsioEngine::now() const { return parts_->clock->now(); }
 

@@ -12,9 +12,14 @@ endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::si
     return limits;
 }
 
+std::size_t fit_connections(std::size_t wanted, std::size_t descriptors) {
+    return std::clamp(descriptors / 8, endpoint::StreamLimits::usual_connections, wanted);
+}
+
 std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_t descriptors) {
     constexpr std::size_t socket_buffer_bytes = 128 * 1024;  // Linux's default
-    const std::size_t spare = descriptors / 2 - std::min(descriptors / 2, limits.accepted_max);
+    const std::size_t accepted = limits.accepted_max_among(limits.connections_max);
+    const std::size_t spare = descriptors / 2 - std::min(descriptors / 2, accepted);
     return std::min(spare, limits.held_bytes_max / socket_buffer_bytes);
 }
 

@@ -13,6 +13,9 @@ namespace memberlist::net {
 // push/pulls shrink in proportion.
 endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::size_t descriptors);
 
+// Our connections to members take at most an eighth of `descriptors`, but never less than usual.
+std::size_t fit_connections(std::size_t wanted, std::size_t descriptors);
+
 // How many more streams may wait unread. They share that half of `descriptors`, and the system's
 // buffers for them hold about as much as StreamLimits::held_bytes_max.
 std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_t descriptors);

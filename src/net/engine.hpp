@@ -72,6 +72,8 @@ public:
     Engine& operator=(const Engine&) = delete;
 
     virtual const SocketAddress& bound_address() const = 0;
+    // Those of the configuration, as far as the process has descriptors for them.
+    virtual const endpoint::StreamLimits& stream_limits() const = 0;
     // The current time on the clock of all the node's TimePoints.
     virtual TimePoint now() const = 0;
 

@@ -14,6 +14,7 @@ public:
     ~VirtualEngine() override;
 
     const SocketAddress& bound_address() const override { return world_->world().host(host_).address; }
+    const endpoint::StreamLimits& stream_limits() const override { return stream_limits_; }
     TimePoint now() const override { return world_->world().now_at(host_); }
     Result<void> start(const std::shared_ptr<void>& owner) override;
     void post(Completion<> command) override;
@@ -34,6 +35,7 @@ private:
     const std::shared_ptr<VirtualWorld> world_;
     const sim::HostId host_;
     net::EngineConfig config_;  // empty once the process has started
+    const endpoint::StreamLimits stream_limits_ = config_.endpoint.streams;
     net::EngineListener& listener_;
     std::weak_ptr<void> owner_;
     bool is_stopped_ = false;

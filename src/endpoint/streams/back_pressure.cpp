@@ -20,10 +20,11 @@ auto busy_since(const SessionTable& table, TimePoint since) {
 Admission BackPressure::admission(const IpAddress& from) const {
     const StreamPlaces& places = table.accepted();
     const auto is_busy = busy_since(table, now - limits.accepted_grace);
-    if (places.of_source(from) < limits.accepted_per_source_max && places.total() < limits.accepted_max) {
+    const std::size_t accepted_max = limits.accepted_max_among(members);
+    if (places.of_source(from) < limits.accepted_per_source_max && places.total() < accepted_max) {
         // The last quarter of the places is for addresses that have few busy streams.
         constexpr int few = 4;
-        const bool is_crowded = places.total() >= limits.accepted_max - limits.accepted_max / 4;
+        const bool is_crowded = places.total() >= accepted_max - accepted_max / 4;
         return is_crowded && std::ranges::count_if(places.of_address(from), is_busy) >= few ? Admission::busy
                                                                                             : Admission::open;
     }

@@ -23,6 +23,7 @@ struct BackPressure {
     const StreamLimits& limits;
     const SessionTable& table;
     TimePoint now;
+    std::size_t members = 1;
 
     Admission admission(const IpAddress& from) const;
     // The stream that would make room for one from `from`: the oldest that is not busy.

@@ -58,7 +58,7 @@ std::optional<StreamId> StreamDriver::accept(TimePoint now, const SocketAddress&
         (places.of_source(from.ip) < limits.accepted_per_source_max ||
          make_room(now, pressure(now).candidate(from.ip), from, "Too many pending streams from one source",
                    out)) &&
-        (places.total() < limits.accepted_max ||
+        (places.total() < limits.accepted_max_among(members()) ||
          make_room(now, pressure(now).candidate(from.ip), from, "Too many pending streams", out));
     if (!has_place) {
         swim_.state().metrics.count(metric_of<&Stats::streams_accepted>);  // Go counts it, too
@@ -74,7 +74,7 @@ std::optional<StreamId> StreamDriver::open(TimePoint now, const SocketAddress& t
                                            std::unique_ptr<Conversation> conversation, Actions& out) {
     Session session(config_.frame, cipher_, frame::StreamRole::dialed, to, std::move(name),
                     std::move(conversation));
-    if (table_.dialed() >= config_.streams.dialed_max) {
+    if (table_.dialed() >= config_.streams.dialed_max_among(members())) {
         session.opened = now;
         report_failure(now, {}, session, {Errc::limit_exceeded, "too many streams are open"}, out);
         return std::nullopt;
@@ -444,6 +444,7 @@ bool StreamDriver::make_room(TimePoint now, std::optional<StreamPlaces::Candidat
     const Session* session = candidate ? table_.find(candidate->id) : nullptr;
     // Its peer dials again, and repeats what we have not confirmed.
     if (session != nullptr && session->conversation->is_kept()) {
+        warn_of_redials(newcomer.ip);
         abort(candidate->id, out);
         return true;
     }
@@ -453,6 +454,16 @@ bool StreamDriver::make_room(TimePoint now, std::optional<StreamPlaces::Candidat
     swim_.peer_log().drop_error(Errc::limit_exceeded, LogLevel::error, complaint, closed);
     if (is_made) abort(candidate->id, out);
     return is_made;
+}
+
+void StreamDriver::warn_of_redials(const IpAddress& newcomer) {
+    if (std::exchange(has_warned_of_redials_, true)) return;
+    const bool is_source_full =
+        table_.accepted().of_source(newcomer) >= config_.streams.accepted_per_source_max;
+    const std::string_view limit =
+        is_source_full ? "limits.accepted_streams_per_source" : "limits.accepted_streams";
+    swim_.state().log.warn("connections of members are closed to make room, because {limit} is reached",
+                           {{"limit", limit}});
 }
 
 // Go: net.go handleConn. A push/pull takes a place from its first byte on. One that arrives

@@ -95,7 +95,7 @@ public:
     StreamDriver(const EndpointConfig& config, core::Swim& swim, security::MessageCipher& cipher,
                  core::Effects& effects);
 
-    BackPressure pressure(TimePoint now) const { return {config_.streams, table_, now}; }
+    BackPressure pressure(TimePoint now) const { return {config_.streams, table_, now, members()}; }
     bool may_read(TimePoint now, StreamId id);
 
     // The shell's reports. An id that we no longer know is ignored.
@@ -128,6 +128,8 @@ public:
     void give_up(TimePoint now, StreamId id, Actions& out);
 
 private:
+    std::size_t members() const { return swim_.state().members.live_count(); }
+    void warn_of_redials(const IpAddress& newcomer);
     friend class StreamHandle;
 
     void run(TimePoint now, StreamId id, Actions& out);
@@ -161,6 +163,7 @@ private:
     StateBlocks state_blocks_;
     StateRelay state_relay_{swim_, effects_};
     SessionTable table_;
+    bool has_warned_of_redials_ = false;
     WorkQueue work_;
     TimePoint work_due_{};  // of the first stream in `work_`: it is due at once
 };

@@ -34,7 +34,7 @@ TEST_CASE_METHOD(Bench, "a repeat is refused if its request may have been forgot
 }
 
 TEST_CASE_METHOD(Bench, "more members than streams take turns") {
-    constexpr std::uint64_t count = 2 * PeerCommons::streams_max;
+    const std::uint64_t count = 2 * host.streams_max();
     for (std::uint64_t i = 1; i <= count; ++i)
         node.send(now, {.to = member(std::to_string(i)),
                         .message = message,
@@ -43,7 +43,7 @@ TEST_CASE_METHOD(Bench, "more members than streams take turns") {
     const auto settle = [&] {
         for (int i = 0; i < 8; ++i) take_turn();
         REQUIRE(node.next_deadline() > now);
-        REQUIRE(host.streams - host.closed <= PeerCommons::streams_max);
+        REQUIRE(host.streams - host.closed <= host.streams_max());
     };
     settle();
     for (std::uint64_t i = 1; i <= count; ++i) {

@@ -69,6 +69,10 @@ TEST_CASE("waiting and accepted streams together take at most half of the descri
     CHECK(waiting_streams_max({}, 64) == 0);
     CHECK(waiting_streams_max({}, 1'024) == 256);
     CHECK(waiting_streams_max({}, 65'536) == 2'048);
+    CHECK(fit_connections(1'024, 64) == 128);
+    CHECK(fit_connections(1'024, 65'536) == 1'024);
+    CHECK(waiting_streams_max({.connections_max = fit_connections(1'024, 4'096), .may_accept_more = true},
+                              4'096) == 1'408);
 }
 
 TEST_CASE("messages on more sockets than there are places all arrive") {
