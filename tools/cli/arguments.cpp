@@ -58,7 +58,10 @@ ClosestWord closest_word(std::string_view word, const std::vector<std::string>& 
 // "--rpc-auth" of "--rpc-auth=KEY", and "-k" of "-kKEY".
 std::string without_value(const std::string& option) {
     const char* const name_letters = "abcdefghijklmnopqrstuvwxyz0123456789-_";
-    return option.substr(0, option.starts_with("--") ? option.find_first_not_of(name_letters) : 2);
+    const std::string name =
+        option.substr(0, option.starts_with("--") ? option.find_first_not_of(name_letters) : 2);
+    // What begins with a capital may be a secret, too.
+    return name == "--" && option != name ? option.substr(0, 3) + "..." : name;
 }
 
 bool is_about_secrets(std::span<const char* const> arguments) {
@@ -82,7 +85,9 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
         before += command->get_name() + ' ';
     }
     if (first.starts_with("--")) {
-        const std::string name = without_value(first).substr(2);
+        const std::string whole = first.substr(2, first.find('=') - 2);
+        const bool differs_in_case_only = closest_word(whole, option_names(*command)).changes == 0;
+        const std::string name = differs_in_case_only ? whole : without_value(first).substr(2);
         const ClosestWord closest = closest_word(name, option_names(*command));
         if (closest.match != ClosestWord::Match::near_miss || closest.word == name) return {};
         return "there is no option --" + name + "; did you mean --" + closest.word + '?';

@@ -30,6 +30,8 @@ std::string error_for(std::vector<const char*> arguments, bool needs_command = f
 
 TEST_CASE("a misspelled option gets the closest one of its command", "[tools]") {
     CHECK(error_for({"--jion", "a"}) == "there is no option --jion; did you mean --join?");
+    CHECK(error_for({"--JOIN=a"}) == "there is no option --JOIN; did you mean --join?");
+    CHECK(error_for({"--Hunter2"}) == "there is no option --H...");
     CHECK(error_for({"--seed=a"}) == "there is no option --seed; did you mean --seeds?");
     CHECK(error_for({"--log_level", "a"}) == "there is no option --log_level; did you mean --log-level?");
     CHECK(error_for({"members", "--stat", "a"}) == "there is no option --stat; did you mean --state?");
