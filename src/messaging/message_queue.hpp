@@ -41,7 +41,7 @@ struct Outgoing {
     OpId operation{};        // that waits for the outcome, if any
     TimePoint first_sent{};  // of the request that this message repeats
     Stage stage = Stage::unsent;
-    bool is_duplicate = false;         // an answer that has also gone out in a packet; its failure is no loss
+    bool is_duplicate = false;         // an answer that also took a packet; its failure is no loss
     bool is_deadline_assumed = false;  // an answer whose caller has told us none
 
     MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, open_calls}; }

@@ -1,7 +1,8 @@
 // Messaging: messages, requests and broadcasts on topics, without sockets, threads or a clock.
 //
 // The shell reports inputs as they come. When next_deadline() has passed, it takes a turn: it calls
-// deliver_next() for as long as it can afford, then advance(), and flush() if has_output(). Not thread-safe.
+// deliver_next() for as long as it can afford, then advance(), and flush() if has_output(). Not
+// thread-safe.
 #pragma once
 
 #include "messaging/inbox.hpp"

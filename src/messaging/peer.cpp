@@ -134,7 +134,8 @@ void Peer::on_frame(TimePoint now, BytesView frame) {
 void Peer::on_greeting(TimePoint now, BytesView frame) {
     const auto greeting = decode_greeting(frame);
     if (!greeting || greeting->name != member_.name) {
-        if (!capabilities_.keeps_connections()) link_.avoid(now);  // or each small message would dial again
+        // Otherwise, each small message would dial again.
+        if (!capabilities_.keeps_connections()) link_.avoid(now);
         return give_up(
             now, greeting
                      ? about_member(Errc::no_response, member_.name, " has lost its address to another node")

@@ -27,8 +27,9 @@ void Inquiries::send_due(TimePoint now) {
 Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
     if (const MemberKnowledge* const node = context_.knowledge) {
         if (node->ignores_requests(member)) partners_.note_ignoring(member);
-        if (!partners_.is_in_doubt(member) || node->is_under_inquiry(member))
-            return Waiting{now + context_.timing.round};
+        // A sync may be waiting for this result, so the next turn follows at once.
+        if (!partners_.is_in_doubt(member)) return Waiting{now};
+        if (node->is_under_inquiry(member)) return Waiting{now + context_.timing.round};
     }
     return FirstPing{.ping = send_ping(member), .sent = now};
 }

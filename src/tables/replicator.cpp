@@ -197,9 +197,9 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
 Outputs Replicator::advance(TimePoint now) {
     erase_expired(now);
     replicas_.expire(now);
-    inquiries_.send_due(now);  // first, because it may learn what a sync is waiting for
     syncs_.advance(now);
     send_compares(now);
+    inquiries_.send_due(now);
     pulls_.send_due(now);
     news_.send_due(now);
     auto obstacle = syncs_.lasting_obstacle(now);

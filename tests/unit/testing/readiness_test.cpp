@@ -265,6 +265,21 @@ TEST_CASE("the first holder among plain Go members waits for them once", "[ready
     CHECK(site.table("a").sync(1ms));
 }
 
+TEST_CASE("a plain Go member costs one inquiry, however many tables are open", "[ready][tables]") {
+    const auto streams_for = [](int tables) {
+        Site site;
+        Memberlist node = site.start("a");
+        site.add_plain_go_members(1, "a");
+        const std::uint64_t before = node.stats().streams_dialed;
+        for (int i = 0; i < tables; ++i) std::ignore = node.table(std::to_string(i));
+        site.network.run_for(1'600ms);
+        for (int i = 0; i < tables; ++i) CHECK(node.table(std::to_string(i)).is_caught_up());
+        CHECK(node.table("later").sync(510ms));
+        return node.stats().streams_dialed - before;
+    };
+    CHECK(streams_for(4) == streams_for(1));
+}
+
 TEST_CASE("a later sync covers the members that a founder has met since", "[ready][tables]") {
     Site site;
     site.add_holder("founder", {"founder"});
