@@ -250,6 +250,16 @@ TEST_CASE("a write of health that finds another check is followed by a sync at o
     CHECK(run.count_reports<Registrar::NewFailure>() == 0);
 }
 
+TEST_CASE("a write of health is not confirmed by an answer that does not show the check") {
+    Registration run({web(critical)});
+    run.run_for(1s);
+    run.set(passing);
+    run.run_until(Purpose::replace_check);
+    run.registrar.on_answer(Json::object());
+    run.run_for(0s);
+    CHECK(run.consul.web_check("Status") == "passing");
+}
+
 TEST_CASE("a stop ends a registration at once, unless it has just added a service") {
     Registration run({web(passing), {.name = "db", .port = 1}});
     SECTION("while it reads") {
