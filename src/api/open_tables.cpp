@@ -155,6 +155,7 @@ void OpenTables::note_request_or_answer(const std::string& member) {
 
 void OpenTables::note_requests_ignored(const std::string& member) {
     if (auto* const known = capabilities_of(member)) known->on_requests_ignored();
+    wake_all();
 }
 
 bool OpenTables::is_under_inquiry(const std::string& member) const {

@@ -13,6 +13,10 @@ void Inquiries::on_asked(TimePoint now, const std::string& member) {
 void Inquiries::send_due(TimePoint now) {
     for (auto next = inquiries_.begin(); next != inquiries_.end();) {
         const auto entry = next++;
+        if (std::holds_alternative<Following>(entry->second)) {
+            entry->second = begin(now, entry->first);
+            continue;
+        }
         const auto* const waiting = std::get_if<Waiting>(&entry->second);
         if (waiting == nullptr) continue;
         if (!partners_.is_in_doubt(entry->first)) {
@@ -26,17 +30,19 @@ void Inquiries::send_due(TimePoint now) {
 // The member has had its time to answer our compare, so an earlier result is not taken blindly.
 Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
     if (const MemberKnowledge* const node = context_.knowledge) {
+        if (node->is_under_inquiry(member)) return Following{now + context_.timing.round};
         if (node->ignores_requests(member)) partners_.note_ignoring(member);
-        // A sync may be waiting for this result, so the next turn follows at once.
-        if (!partners_.is_in_doubt(member)) return Waiting{now};
-        if (node->is_under_inquiry(member)) return Waiting{now + context_.timing.round};
     }
+    // A sync may be waiting for that result, so the next turn follows at once.
+    if (!partners_.is_in_doubt(member)) return Waiting{now};
     return FirstPing{.ping = send_ping(member), .sent = now};
 }
 
 bool Inquiries::is_open(const std::string& member) const {
     const auto found = inquiries_.find(member);
-    return found != inquiries_.end() && !std::holds_alternative<Waiting>(found->second);
+    if (found == inquiries_.end()) return false;
+    return !std::holds_alternative<Waiting>(found->second) &&
+           !std::holds_alternative<Following>(found->second);
 }
 
 void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
@@ -78,6 +84,8 @@ TimePoint Inquiries::next_deadline() const {
     TimePoint next = TimePoint::max();
     for (const auto& [member, stage] : inquiries_) {
         if (const auto* const waiting = std::get_if<Waiting>(&stage)) next = std::min(next, waiting->until);
+        if (const auto* const following = std::get_if<Following>(&stage))
+            next = std::min(next, following->next_look);
     }
     return next;
 }

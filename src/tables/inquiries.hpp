@@ -41,6 +41,10 @@ private:
     struct Waiting {
         TimePoint until;
     };
+    // Another table is inquiring. Its result counts even if our compare has timed out by then.
+    struct Following {
+        TimePoint next_look;
+    };
     // Each ping goes out in copies with one ticket, so that a lost packet does not void an inquiry.
     struct Ping {
         Ticket ticket = 0;
@@ -64,7 +68,7 @@ private:
     struct LastPing {
         Ping ping;
     };
-    using Stage = std::variant<Waiting, FirstPing, Questioning, LastPing>;
+    using Stage = std::variant<Waiting, Following, FirstPing, Questioning, LastPing>;
 
     Duration first_wait() const { return context_.timing.answer_timeout / 3; }
     Stage begin(TimePoint now, const std::string& member);

@@ -272,7 +272,7 @@ TEST_CASE("a plain Go member costs one inquiry, however many tables are open", "
         site.add_plain_go_members(1, "a");
         const std::uint64_t before = node.stats().streams_dialed;
         for (int i = 0; i < tables; ++i) std::ignore = node.table(std::to_string(i));
-        site.network.run_for(1'600ms);
+        site.network.run_for(1'520ms);
         for (int i = 0; i < tables; ++i) CHECK(node.table(std::to_string(i)).is_caught_up());
         CHECK(node.table("later").sync(510ms));
         return node.stats().streams_dialed - before;
