@@ -64,7 +64,8 @@ type Node struct {
 	cancel      context.CancelFunc
 	created     chan struct{} // closed once Memberlist is set
 	joined      signal
-	suspects    unlistedSuspects
+	suspects    disputedNames // those of the disputed that memberlist adds only once they have refuted
+	disputed    disputedNames
 
 	streams, handlers, tableHandlers semaphore
 	introductions, closingStreams    semaphore
@@ -80,16 +81,17 @@ type Node struct {
 	openWork   atomic.Int64 // the handlers, requests and sends that Leave waits for
 
 	// mu guards the fields below. The order of locks is memberlist's, this one, a table's.
-	mu       sync.Mutex
-	members  map[string]*member
-	former   map[string]*member
-	early    []earlyMessage
-	calls    map[callID]chan envelope
-	refusals rateLimit
-	gossip   gossip
-	tables   map[string]*Table // by topic
-	joins    int               // unready seedings, and calls of Join that began without a member
-	seedings []*seeding
+	mu            sync.Mutex
+	members       map[string]*member
+	former        map[string]*member
+	early         []earlyMessage
+	calls         map[callID]chan envelope
+	refusals      rateLimit
+	gossip        gossip
+	tables        map[string]*Table // by topic
+	hasMergedJoin bool
+	joins         int // unready seedings, and calls of Join that began without a member
+	seedings      []*seeding
 }
 
 // member lasts from one join of a node until the next.

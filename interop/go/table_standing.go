@@ -48,7 +48,8 @@ func (t *Table) noteSettledAnswer(sent sentCompare) {
 	// A member may have opened the table a moment ago, and its own answer may be just behind this one.
 	until := time.Now().Add(min(time.Since(sent.time), t.node.config.GossipInterval/4))
 	for _, p := range t.withStanding(unknown) {
-		if !p.isReturning { // or else we may have ignored the section that named it
+		// We may have ignored the section that named a returning member.
+		if !p.isReturning && !t.node.disputed.has(p.name) {
 			p.standing, p.awaitedUntil = unnamed, until
 		}
 	}

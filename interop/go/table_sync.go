@@ -156,7 +156,9 @@ func (t *Table) backOff(s *tableSync) {
 // that is no member, because the news of its join may be under way.
 func (t *Table) noteUnlistedWriter(named section) {
 	isRemembered := func(p *peer) bool { return p.name == named.writer && (p.run == named.run || p.isFormer(named.run)) }
-	if named.kind == sectionEnded || named.size == 0 {
+	// A disputed writer may have entries that the holder has not heard of.
+	mayHaveEntries := named.size > 0 || t.node.disputed.has(named.writer)
+	if named.kind == sectionEnded || !mayHaveEntries {
 		return
 	}
 	for s := range t.syncs {

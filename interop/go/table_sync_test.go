@@ -120,6 +120,40 @@ func TestSyncWaitsForAHolderThatTheSeedSuspects(t *testing.T) {
 	})
 }
 
+func TestNoHolderSpeaksForAMemberThatOnlySomeSeedsList(t *testing.T) {
+	for _, order := range []string{"ls", "sl"} {
+		simulate(t, func(w *network) {
+			w.publisher("v", "seed")
+			left, near := w.create("left", Options{}, patient), w.create("near", Options{}, patient)
+			w.joinOnly(near, "left")
+			w.sync(w.open(left))
+			w.sync(w.open(near))
+			// The writer is heard by nobody at first, and then only by the newcomer.
+			w.isolate("a")
+			time.AfterFunc(300*time.Millisecond, func() {
+				w.drop(func(from, to string, _ []byte) bool { return (from == "a" || to == "a") && from != "b" && to != "b" })
+			})
+			node := w.create("b", Options{}, patient)
+			_, err := node.Join(append(seed(order[:1]), seed(order[1:])...))
+			w.ok(err)
+			w.syncsTo(w.open(node), Entry{"a", "k", "v"})
+		})
+	}
+}
+
+func TestSyncWaitsForNoPlainMemberOnWhomTheSeedsAgree(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.plain("pq")
+		_, others := w.publisher("v", "seed")
+		w.sync(w.open(others[0]))
+		time.Sleep(time.Minute)
+		node := w.create("b", Options{})
+		_, err := node.Join(append(seed("seed"), seed("p")...))
+		w.ok(err)
+		w.ok(w.open(node).Sync(w.within(100 * time.Millisecond)))
+	})
+}
+
 func TestTwoNewcomersDoNotVouchForEachOther(t *testing.T) {
 	simulate(t, func(w *network) {
 		_, nodes := w.publisher("v", "b", "c")

@@ -119,9 +119,9 @@ void OpenTables::on_event(const Event& event) const {
     for (const auto& table : all()) table->on_event(event);
 }
 
-void OpenTables::set_unlisted_suspects(const UnlistedSuspects& suspects) {
-    if (suspects == unlisted_suspects_) return;
-    unlisted_suspects_ = suspects;
+void OpenTables::set_disputed_members(const DisputedMembers& members) {
+    if (members == disputed_members_) return;
+    disputed_members_ = members;
     wake_all();
 }
 

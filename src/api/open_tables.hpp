@@ -25,8 +25,8 @@ public:
 
     // --- for the engine's thread ---
     void on_event(const Event& event) const;
-    void set_unlisted_suspects(const UnlistedSuspects& suspects);
-    const UnlistedSuspects& unlisted_suspects() const { return unlisted_suspects_; }
+    void set_disputed_members(const DisputedMembers& members);
+    const DisputedMembers& disputed_members() const { return disputed_members_; }
     // See RunningTable::cancel_sync().
     bool cancel_sync(OpId id) const;
     void stop() const;
@@ -46,7 +46,7 @@ private:
 
     RunningNode& node_;
     const tables::Timing timing_;
-    UnlistedSuspects unlisted_suspects_;
+    DisputedMembers disputed_members_;
     mutable Mutex mutex_;  // guards the members below
     std::map<std::string, std::shared_ptr<RunningTable>, std::less<>> tables_;
     std::uint64_t closed_ = 0;

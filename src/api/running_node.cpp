@@ -233,7 +233,7 @@ void RunningNode::on_step(const core::NodeContext& state, std::uint64_t over_lim
     const TimePoint now = engine_->now();
     view_.follow_incarnations(state,
                               [&](std::string_view name) { messenger_.core().outbox().on_renewed(name); });
-    tables_.set_unlisted_suspects(state.unlisted_suspects);
+    tables_.set_disputed_members(state.disputed_members);
     messenger_.core().expire(now);
     delegate_.expire(now);
     messenger_.wake();

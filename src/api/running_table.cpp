@@ -118,7 +118,7 @@ void RunningTable::apply(FunctionRef<void(TimePoint)> input) {
         knows_members_ = true;
     }
     if (node_.is_ready()) core_.syncs().on_node_ready();
-    core_.syncs().expect(node_.tables().unlisted_suspects());
+    core_.set_disputed(node_.tables().disputed_members());
     input(now);
 }
 

@@ -145,7 +145,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
         case TimerKind::probe_tick:
             tick_again(due, now, timer.kind, context_.config.probe_interval);
             context_.peer_log.renew();
-            std::erase_if(context_.unlisted_suspects, [&](const auto& any) { return any.second <= now; });
+            std::erase_if(context_.disputed_members, [&](const auto& any) { return any.second <= now; });
             // An empty round, so that metrics and the times for catching up go on.
             if (context_.is_gossip_asleep && !needs_gossip_ticks()) gossip_round(now, out);
             prober_.on_tick(now, out);

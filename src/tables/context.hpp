@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/disputed_members.hpp"
 #include "base/rng.hpp"
 #include "memberlist/table.hpp"
 
@@ -59,6 +60,7 @@ struct Context {
     std::size_t packet_bytes = 0;  // of the largest news
     Rng rng;
     MemberKnowledge* knowledge = nullptr;  // outlives the table; null if that stands alone
+    DisputedMembers disputed{};
     Outputs out{};
     Ticket last_ticket = 0;
 };

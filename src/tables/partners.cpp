@@ -48,7 +48,7 @@ void Partners::note_all_named(TimePoint now, std::string_view holder) {
     if (asked == nullptr || !asked->open) return;
     const TimePoint until = now + std::min(now - asked->open->sent, context_.timing.round);
     for (auto& [name, partner] : partners_) {
-        if (partner.is<Unknown>()) partner.standing = Unnamed{until};
+        if (partner.is<Unknown>() && !context_.disputed.contains(name)) partner.standing = Unnamed{until};
     }
 }
 

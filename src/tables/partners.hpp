@@ -33,7 +33,8 @@ public:
     // Returns false if the member has become a holder since we sent `request`.
     bool note_refusal(std::string_view member, Ticket request);
     void note_ignoring(std::string_view member);
-    // The open compare with `holder` has a settled answer, so the unknown members become unnamed.
+    // The open compare with `holder` has a settled answer, so the unknown members become unnamed,
+    // unless they are disputed.
     void note_all_named(TimePoint now, std::string_view holder);
 
     // Returns the compares to send now. on_compared() hears how each of them ends.

@@ -21,7 +21,7 @@ Result<void> Replicator::write(std::string_view key, std::optional<std::string_v
 void Replicator::on_joined(TimePoint now, const std::string& member) {
     if (member == context_.self || partners_.contains(member)) return;
     // A suspect that has refuted is no latecomer, but has been a member all along.
-    partners_.add(syncs_.expects(member) ? TimePoint::min() : now, member);
+    partners_.add(context_.disputed.contains(member) ? TimePoint::min() : now, member);
     syncs_.on_joined();
     if (replicas_.on_return(now, member))
         pulls_.add(now, member, {.source = member, .ticket = ++context_.last_ticket});
@@ -108,9 +108,11 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
         syncs_.on_unlisted_writer(now);
 }
 
-// A run that we remember is of a member that we have seen go.
+// A run that we remember is of a member that we have seen go. A disputed writer may have entries that
+// the holder has not heard of.
 bool Replicator::is_of_unlisted_writer(const Section& section) const {
-    return section.kind != Section::ended && section.map_bytes > 0 && section.writer != context_.self &&
+    const bool may_have_entries = section.map_bytes > 0 || context_.disputed.contains(section.writer);
+    return section.kind != Section::ended && may_have_entries && section.writer != context_.self &&
            !partners_.contains(section.writer) && replicas_.position(section.writer).run != section.run;
 }
 

@@ -26,6 +26,9 @@ public:
     Syncs& syncs() { return syncs_; }
 
     // --- what the cluster did ---
+    void set_disputed(const DisputedMembers& members) {
+        if (members != context_.disputed) context_.disputed = members;
+    }
     void on_joined(TimePoint now, const std::string& member);
     void on_gone(TimePoint now, const std::string& member);
     void on_news(TimePoint now, const std::string& sender, BytesView payload);

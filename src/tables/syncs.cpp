@@ -126,11 +126,11 @@ std::vector<Poll> Syncs::polls() const {
     return polls;
 }
 
-// Rule 3, for the members that we do not list yet.
+// Rule 3, for the disputed members that we do not list yet. They count as silent.
 std::vector<std::string> Syncs::awaited_suspects(const Poll& poll) const {
     std::vector<std::string> names;
     if (partners_.has_settled_answer(poll)) return names;
-    for (const auto& [name, until] : suspects_) {
+    for (const auto& [name, until] : context_.disputed) {
         if (!partners_.contains(name)) names.push_back(name);
     }
     return names;

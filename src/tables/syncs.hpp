@@ -4,7 +4,6 @@
 // application asks. Not thread-safe.
 #pragma once
 
-#include "base/unlisted_suspects.hpp"
 #include "tables/partners.hpp"
 #include "tables/pulls.hpp"
 
@@ -28,11 +27,6 @@ public:
     }
     bool was_node_ready_at(Ticket request) const { return ready_since_ && request > *ready_since_; }
     void on_joined();
-    // These nodes count as silent members, although we cannot ask them.
-    void expect(const UnlistedSuspects& suspects) {
-        if (suspects != suspects_) suspects_ = suspects;
-    }
-    bool expects(std::string_view member) const { return suspects_.contains(member); }
     // A pull has not brought what a sync may be waiting for.
     void on_pull_failed(TimePoint now);
     // An answer has named a version that no pull will fetch.
@@ -81,7 +75,6 @@ private:
     const Pulls& pulls_;
     Replicas& replicas_;
     std::map<Caller, Sync> syncs_{{the_table, Sync{}}};
-    UnlistedSuspects suspects_;
     std::optional<Ticket> ready_since_;
     bool has_met_a_member_ = false;
 };

@@ -50,6 +50,10 @@ foreach(checker messaging_cluster tables_cluster)
     target_link_libraries(${checker} PRIVATE memberlist::testing memberlist_warnings)
 endforeach()
 memberlist_test(sim "sim: replicas of a table follow their writers" tables_cluster 1 ${small_band})
+# In these runs, a node starts just as a partition heals.
+foreach(seed 918 1025 1559 1806 1824)
+    memberlist_test(sim "sim: a sync covers both sides of a partition, seed ${seed}" tables_cluster ${seed} ${seed})
+endforeach()
 memberlist_test(sim "sim: a table of 100 members converges" tables_cluster 100)
 memberlist_test(sim "sim: messages and requests arrive or are reported" messaging_cluster 1 ${small_band})
 

@@ -70,13 +70,13 @@ void FailureRules::on_suspected_elsewhere(TimePoint now, const wire::Suspect& su
     corrections_.warn_suspect(now, member, out);
 }
 
-void FailureRules::on_unlisted_suspect(TimePoint now, std::string_view name, std::size_t members) {
-    constexpr std::size_t suspects_max = 64;  // further ones are decided at about the same time
+void FailureRules::on_disputed(TimePoint now, std::string_view name, std::size_t members) {
+    constexpr std::size_t disputed_max = 64;  // the holders among these name the others
     const SwimConfig& config = context_.config;
-    if (context_.unlisted_suspects.size() == suspects_max || name.size() > config.name_bytes_max) return;
+    if (context_.disputed_members.size() == disputed_max || name.size() > config.name_bytes_max) return;
     const SuspicionTimeouts theirs = suspicion_timeouts(
         config.suspicion_mult, config.suspicion_max_timeout_mult, members, config.probe_interval);
-    context_.unlisted_suspects.emplace(name, now + theirs.max);
+    context_.disputed_members.emplace(name, now + theirs.max);
 }
 
 void FailureRules::confirm_suspicion(TimePoint now, MemberId id, const wire::Suspect& suspect) {
@@ -268,7 +268,7 @@ void FailureRules::doubt_verdict(TimePoint now, MemberId id, const wire::Dead& d
 void FailureRules::on_dead(TimePoint now, const wire::Dead& dead, Effects& out, std::optional<OpId> waiter) {
     const auto id = context_.members.find(dead.node);
     const bool is_graceful = dead.node == dead.from;
-    if (!context_.unlisted_suspects.empty()) context_.unlisted_suspects.erase(std::string(dead.node));
+    if (!context_.disputed_members.empty()) context_.disputed_members.erase(std::string(dead.node));
     if (is_graceful) stop_looking_for(now, dead, !id || context_.members[*id].is_gone());
     if (!id) return;
     if (dead.incarnation < context_.members[*id].incarnation) {

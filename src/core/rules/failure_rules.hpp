@@ -49,8 +49,8 @@ public:
     bool remove_failed_node(TimePoint now, std::string_view name, Effects& out);
     // Ends the member's suspicion, if any: the member is alive or gone.
     void end_suspicion(Member& member);
-    // See UnlistedSuspects. `members`: how many the node has that suspects it.
-    void on_unlisted_suspect(TimePoint now, std::string_view name, std::size_t members);
+    // See DisputedMembers. `members`: how many the list has that raises the dispute.
+    void on_disputed(TimePoint now, std::string_view name, std::size_t members);
 
 private:
     bool believes(const Member& member, std::uint32_t incarnation, std::string_view from);

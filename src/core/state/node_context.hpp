@@ -13,11 +13,11 @@
 
 #include "base/counters.hpp"
 #include "base/deadline_index.hpp"
+#include "base/disputed_members.hpp"
 #include "base/drop_counters.hpp"
 #include "base/own_name.hpp"
 #include "base/rng.hpp"
 #include "base/telemetry.hpp"
-#include "base/unlisted_suspects.hpp"
 #include "base/upper_layer.hpp"
 #include "core/state/accusations.hpp"
 #include "core/state/address_policy.hpp"
@@ -135,12 +135,13 @@ struct NodeContext {
     MemberTable members;
     Successor successor{members, local.name};
     bool needs_room = false;  // the table has refused a member, and forgotten none since
-    UnlistedSuspects unlisted_suspects;
+    DisputedMembers disputed_members;
     LostMembers lost;
     LostMembers former;             // those that failed or left, even if they are back
     MemberId self{};                // valid after start(); our own record is never removed
     std::uint32_t incarnation = 0;  // ours, as last announced
     bool is_leaving = false;
+    bool has_merged_join_reply = false;
     bool has_member_list = false;  // see TableMerge::is_from_our_cluster()
     OwnName own_name;
     Awareness awareness;

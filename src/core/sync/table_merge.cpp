@@ -76,6 +76,7 @@ Result<bool> TableMerger::advance(TimePoint now, const SocketAddress& peer, cons
         context_.questions.delegate->merge_remote_state(remote.user_state, merge.join_);
     context_.counters.count<&Stats::states_merged>();
     context_.has_member_list |= merge.is_from_our_cluster();
+    if (merge.is_join_reply()) note_disputes(now, remote.nodes.size(), merge);
     return true;
 }
 
@@ -169,16 +170,21 @@ bool TableMerger::apply(TimePoint now, const wire::PushPull& remote, TableMerge&
         const auto known = context_.members.find(name);
         if (!merge.marks_.empty() && is_repeated(remote, known, merge)) continue;
         if (known && is_known(node, *known)) {
+            note_agreement(*known, true, merge);
             if (merge.seeks_partner()) note_answer(node, merge);
             continue;
         }
         const std::uint64_t news = context_.counters.news();
+        const bool was_live = known && !context_.members[*known].is_gone();
         if (merge.join_ && !known && state_of(node) == NodeState::suspect)
-            failure_rules_.on_unlisted_suspect(now, node.name, remote.nodes.size());
+            failure_rules_.on_disputed(now, node.name, remote.nodes.size());
         apply_entry(now, node, name, known, out);
         if (merge.seeks_partner()) note_answer(node, merge);
         merge.had_news_ = merge.had_news_ || context_.counters.news() != news;
-        if (const auto id = known ? known : context_.members.find(name)) mark_seen(*id, merge);
+        const auto id = known ? known : context_.members.find(name);
+        if (!id) continue;
+        mark_seen(*id, merge);
+        if (state_of(node) == NodeState::alive) note_agreement(*id, was_live, merge);
     }
     if (merge.skipped_ > 0) context_.drops.count(Errc::limit_exceeded, std::exchange(merge.skipped_, 0));
     return merge.next_ == remote.nodes.size();
@@ -226,6 +232,24 @@ void TableMerger::mark_seen(MemberId id, TableMerge& merge) {
     const auto index = static_cast<std::size_t>(id);
     if (index >= merge.marks_.size()) merge.marks_.resize(index + 1, TableMerge::unseen);
     merge.marks_[index] = TableMerge::seen;
+}
+
+// The peer has this member as alive. If that is news after another reply, the other has lacked it.
+void TableMerger::note_agreement(MemberId id, bool was_live, TableMerge& merge) const {
+    if (!merge.is_join_reply() || (!was_live && context_.has_merged_join_reply)) return;
+    const auto index = static_cast<std::size_t>(id);
+    if (index >= merge.agreed_.size()) merge.agreed_.resize(index + 1);
+    merge.agreed_[index] = true;
+}
+
+void TableMerger::note_disputes(TimePoint now, std::size_t listed, const TableMerge& merge) {
+    context_.has_merged_join_reply = true;
+    for (const MemberId id : context_.members.live()) {
+        const auto index = static_cast<std::size_t>(id);
+        const bool is_agreed = index < merge.agreed_.size() && merge.agreed_[index];
+        if (!is_agreed && id != context_.self)
+            failure_rules_.on_disputed(now, context_.members[id].name(), listed);
+    }
 }
 
 // A peer that we dialed has answered at that address. That proves one member, however many the peer

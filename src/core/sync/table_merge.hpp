@@ -50,6 +50,7 @@ private:
 
     enum class Stage : std::uint8_t { check, apply, apply_repeated };
 
+    bool is_join_reply() const { return join_ && role_ == StreamRole::dialed; }
     bool seeks_partner() const { return !partner_ && (join_ || role_ == StreamRole::dialed); }
 
     bool join_;
@@ -61,6 +62,9 @@ private:
     std::optional<OwnRecord> own_record_;
     bool lists_others_ = false;
     bool had_news_ = false;
+    // Of a reply to our join, by MemberId: the members that it has as alive, and whom no earlier
+    // reply has lacked.
+    std::vector<bool> agreed_;
 
     // The check.
     bool has_compatible_ = false;
@@ -110,6 +114,8 @@ private:
     bool is_known(const wire::PushNodeState& node, MemberId known) const;
     void apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
                      const std::optional<MemberId>& known, Effects& out);
+    void note_agreement(MemberId id, bool was_live, TableMerge& merge) const;
+    void note_disputes(TimePoint now, std::size_t listed, const TableMerge& merge);
     void note_answer(const wire::PushNodeState& node, TableMerge& merge) const;
 
     NodeContext& context_;

@@ -209,6 +209,33 @@ TEST_CASE("a sync waits for a holder that its seed suspects, although it does no
     CHECK(table.snapshot().size() == (returns ? 1 : 0));
 }
 
+TEST_CASE("no holder speaks for a member that only some of the seeds list", "[ready][tables]") {
+    Site site;
+    site.add_holder("left");
+    site.add_holder("near", {"left"});
+    site.start("right");
+    site.add_plain_go_members(8, "right");
+    site.add_holder("far", {"right"});
+    // The reply of the second seed comes later.
+    const auto [first, second] = GENERATE(std::pair("left", "right"), std::pair("right", "left"));
+    Table table = site.start("a", {first, second}).table("t");
+    site.set_link(second, "a", {.delay = 5ms});
+    site.set_link("far", "a", {.delay = 300ms});
+    site.cut("far", "left");
+    site.cut("far", "near");
+    REQUIRE(table.sync(5s));
+    CHECK(table.snapshot().size() == 3);
+}
+
+TEST_CASE("a sync waits for no plain member on whom the seeds agree", "[ready][tables]") {
+    Site site;
+    site.add_holder("one");
+    site.add_holder("other", {"one"});
+    site.add_plain_go_members(8, "one");
+    CHECK(site.start("a", {"one", "other", "go0"}).table("t").sync(100ms));
+    CHECK(site.table("a").snapshot().size() == 2);
+}
+
 TEST_CASE("a sync reaches a holder that has missed the gossip about the newcomer", "[ready][tables]") {
     Site site(GENERATE(range(1U, 4U)));
     site.start("seed");
