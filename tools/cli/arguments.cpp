@@ -136,6 +136,12 @@ std::vector<std::string> reversed_arguments(int argc, const char* const* argv) {
     return arguments;
 }
 
+std::optional<bool> read_switch(const std::string& text) {
+    bool is_on = false;
+    if (text.empty() || !CLI::detail::lexical_cast(text, is_on)) return std::nullopt;
+    return is_on;
+}
+
 std::string closest_name(const std::vector<std::string>& names, std::string_view word) {
     return closest_word(word, names).word;
 }
@@ -162,7 +168,11 @@ std::string explain_parse_error(const CLI::App& app, const CLI::ParseError& erro
                                  dynamic_cast<const CLI::RequiresError*>(&error) != nullptr;
     std::string text = has_extras || lacks_something ? explain_misspelling(app, arguments) : "";
     if (text.empty()) text = has_extras ? explain_unexpected(app.remaining(true), arguments) : error.what();
-    for (const std::string argument : arguments) {
+    return without_keys(std::move(text), argc, argv);
+}
+
+std::string without_keys(std::string text, int argc, const char* const* argv) {
+    for (const std::string argument : std::span(argv, static_cast<std::size_t>(argc)).subspan(1)) {
         const std::string value =
             argument.starts_with('-') ? argument.substr(argument.find('=') + 1) : argument;
         if (!has_form_of_key(value)) continue;

@@ -1,6 +1,7 @@
 // Command lines as CLI11 has to be given them, and its errors as we show them.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,9 @@ namespace memberlist::tools {
 // argument.
 std::vector<std::string> reversed_arguments(int argc, const char* const* argv);
 
+// Reads the value of a switch as the command line does: "true", "no", "1" and so on.
+std::optional<bool> read_switch(const std::string& text);
+
 // Returns the one of `names` that is closest to `word`; case does not count, and '_' is '-'.
 // Prefers a near miss, then a name that is a part of the word, as `join` is of Serf's `retry_join`.
 std::string closest_name(const std::vector<std::string>& names, std::string_view word);
@@ -29,5 +33,8 @@ std::vector<std::string> option_names(const CLI::App& app);
 // If an unknown option or command is a near miss of a known one, the text suggests that one.
 std::string explain_parse_error(const CLI::App& app, const CLI::ParseError& error, int argc,
                                 const char* const* argv);
+
+// Hides in `text` each argument that has the form of a key.
+std::string without_keys(std::string text, int argc, const char* const* argv);
 
 }  // namespace memberlist::tools

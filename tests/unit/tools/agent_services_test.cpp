@@ -5,6 +5,7 @@
 
 #include "../net/silent_listener.hpp"
 #include "agent/node/service_checker.hpp"
+#include "agent/options/option_parser.hpp"
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/tcp_listener.hpp"

@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 #include "agent/node/consul_hints.hpp"
 #include "agent/options/flag_values.hpp"
+#include "agent/options/option_parser.hpp"
 #include "agent/options/options.hpp"
 #include "agent/options/serf_config.hpp"
 #include "endpoint/seed.hpp"

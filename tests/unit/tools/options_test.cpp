@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agent/options/option_parser.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
 #include "support/catch.hpp"

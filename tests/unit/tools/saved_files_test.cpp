@@ -9,6 +9,7 @@
 #include "agent/options/json_files.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/meta_file.hpp"
+#include "agent/options/option_parser.hpp"
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"

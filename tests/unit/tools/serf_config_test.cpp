@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include <CLI/CLI.hpp>
+#include "agent/options/option_parser.hpp"
 #include "agent/options/option_sources.hpp"
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"

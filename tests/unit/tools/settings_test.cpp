@@ -6,6 +6,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "agent/options/option_parser.hpp"
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "api/settings.hpp"

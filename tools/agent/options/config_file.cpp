@@ -2,10 +2,11 @@
 
 #include <toml++/toml.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
+#include <stdexcept>
 #include <vector>
 
+#include "agent/options/option_table.hpp"
 #include "agent/system/error_output.hpp"
 #include "cli/arguments.hpp"
 #include "files/saved_text.hpp"
@@ -14,6 +15,10 @@
 namespace memberlist::agent {
 
 namespace {
+
+struct BadToml : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
 
 std::string with_dashes(std::string name) {
     std::replace(name.begin(), name.end(), '_', '-');
@@ -49,12 +54,12 @@ void check_nesting(std::string_view text) {
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] == '\n' || text[i] == ',') dots = 0;
         if (text[i] == '.' && ++dots > dots_max)
-            throw CLI::ConfigError(line_at(text, i) + ": the key has too many parts");
+            throw BadToml(line_at(text, i) + ": the key has too many parts");
     }
 }
 
-CLI::ConfigError error_at(const toml::source_region& place, const std::string& text) {
-    return CLI::ConfigError("line " + std::to_string(place.begin.line) + ": " + text);
+BadToml error_at(const toml::source_region& place, const std::string& text) {
+    return BadToml("line " + std::to_string(place.begin.line) + ": " + text);
 }
 
 // Returns the value as it would be written on the command line.
@@ -65,37 +70,37 @@ std::string text_of(const toml::node& value) {
     throw error_at(value.source(), "the value must be a quoted string, an integer, true or false");
 }
 
-const CLI::Option& option_for(const CLI::App& app, const toml::key& key, const toml::node& value) {
+const OptionRow& option_for(const OptionTable& table, const toml::key& key, const toml::node& value) {
     const std::string name(key.str());
     if (!is_like_a_name(name)) throw error_at(key.source(), "this is not the name of an option");
     if (value.is_table() || value.is_array_of_tables())
         throw error_at(key.source(),
                        "remove the section '" + name + "'; all options belong to the top level");
-    const CLI::Option* const option = app.get_option_no_throw("--" + with_dashes(name));
-    if (option != nullptr && option->get_configurable()) return *option;
-    if (option != nullptr) throw error_at(key.source(), "'" + name + "' works only on the command line");
+    const OptionRow* const row = table.find("--" + with_dashes(name));
+    if (row != nullptr && !row->rules.is_only_typed) return *row;
+    if (row != nullptr || name == "help" || name == "version")
+        throw error_at(key.source(), "'" + name + "' works only on the command line");
     std::vector<std::string> names;
-    for (const CLI::Option* other : app.get_options()) {
-        if (other->get_configurable()) names.push_back(other->get_single_name());
+    for (const OptionRow& other : table.rows()) {
+        if (!other.rules.is_only_typed) names.push_back(other.name().substr(2));
     }
     throw error_at(key.source(), "there is no option '" + name + "'; did you mean '" +
                                      tools::closest_name(names, name) + "'?");
 }
 
-std::vector<std::string> values_for(const CLI::Option& option, const toml::key& key,
-                                    const toml::node& value) {
+std::vector<std::string> values_for(const OptionRow& option, const toml::key& key, const toml::node& value) {
     std::vector<std::string> values;
     if (const toml::array* const list = value.as_array()) {
         for (const toml::node& entry : *list) values.push_back(text_of(entry));
     } else {
         values.push_back(text_of(value));
     }
-    if (option.get_expected_min() > 0 || values.empty()) return values;
-    // CLI11 would count a flag that is false as given, and refuse the options that it excludes.
-    bool is_set = false;
-    if (values.size() > 1 || values.front().empty() || !CLI::detail::lexical_cast(values.front(), is_set))
+    if (!option.is_switch() || values.empty()) return values;
+    // A switch that is false is left out, because it would still exclude other options.
+    const std::optional<bool> is_set = tools::read_switch(values.front());
+    if (values.size() > 1 || !is_set)
         throw error_at(value.source(), "'" + std::string(key.str()) + "' must be true or false");
-    return std::vector<std::string>(is_set ? 1 : 0, "true");
+    return std::vector<std::string>(*is_set ? 1 : 0, "true");
 }
 
 // Whether the agent is less protected without this option.
@@ -106,19 +111,19 @@ bool is_protection(const std::string& option) {
     return option.starts_with("--tls-") || std::ranges::count(names, option) > 0;
 }
 
-ConfigEntries toml_entries(const CLI::App& app, const std::string& text, const std::string& path) {
+ConfigEntries toml_entries(const OptionTable& table, const std::string& text, const std::string& path) {
     check_nesting(text);
     ConfigEntries entries;
-    std::map<const CLI::Option*, std::string> keys;
+    std::map<const OptionRow*, std::string> keys;
     try {
         for (const auto& [key, value] : toml::parse(text)) {
-            const CLI::Option& option = option_for(app, key, value);
+            const OptionRow& option = option_for(table, key, value);
             if (const auto [other, is_new] = keys.try_emplace(&option, key.str()); !is_new)
                 throw error_at(key.source(),
                                "'" + other->second + "' sets the same option; remove one of them");
             if (auto values = values_for(option, key, value); !values.empty())
-                entries.push_back({option.get_name(), std::move(values), key_in_file(key.str(), path)});
-            else if (is_protection(option.get_name()))
+                entries.push_back({option.name(), std::move(values), key_in_file(key.str(), path)});
+            else if (is_protection(option.name()))
                 complain(key_in_file(key.str(), path) + " is empty, so it is ignored and protects nothing");
         }
     } catch (const toml::parse_error& error) {
@@ -132,10 +137,10 @@ ConfigEntries toml_entries(const CLI::App& app, const std::string& text, const s
 }  // namespace
 
 // CLI11's own reader cuts a text at a '#' and does not know escapes.
-Result<ConfigEntries> read_toml(const CLI::App& app, const std::string& text, const std::string& path) {
+Result<ConfigEntries> read_toml(const OptionTable& table, const std::string& text, const std::string& path) {
     try {
-        return toml_entries(app, text, path);
-    } catch (const CLI::ConfigError& error) {
+        return toml_entries(table, text, path);
+    } catch (const BadToml& error) {
         return Error{Errc::invalid_argument, path + ": " + error.what()};
     }
 }

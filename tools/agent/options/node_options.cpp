@@ -22,9 +22,19 @@ OptionValue takes_networks(std::optional<std::vector<IpNetwork>> Config::*list) 
     });
 }
 
-void use_bind_address(Options& to, const BindAddress& bind) {
-    to.config.bind_host = bind.host;
-    to.config.bind_port = bind.port;
+Result<void> read_bind_address(Options& to, const std::string& text) {
+    const auto bind = parse_bind_address(text, to.addresses.port);
+    if (!bind) return bind.error();
+    to.config.bind_host = bind->host;
+    to.config.bind_port = bind->port;
+    return {};
+}
+
+Result<void> read_seeds(Options& to, const std::string& text) {
+    const auto seeds = parse_seeds(text, to.addresses.port, to.addresses.requires_names);
+    if (!seeds) return seeds.error();
+    to.config.seeds.insert(to.config.seeds.end(), seeds->begin(), seeds->end());
+    return {};
 }
 
 void use_versions(Options& to, const DelegateVersions& versions) {
@@ -40,16 +50,8 @@ Result<std::uint64_t> parse_random_seed(const std::string& text) {
 }  // namespace
 
 // clang-format off
-OptionRows address_options(const std::function<std::uint16_t()>& port,
-                           const std::function<bool()>& requires_names) {
-    const auto parse_bind = [port](const std::string& text) { return parse_bind_address(text, port()); };
-    const auto parse_join = [port, requires_names](const std::string& text) {
-        return parse_seeds(text, port(), requires_names());
-    };
-    const auto add_seed = [](Options& to, const std::vector<std::string>& seeds) {
-        to.config.seeds.insert(to.config.seeds.end(), seeds.begin(), seeds.end());
-    };
-    OptionValue bind = takes("HOST[:PORT]", parse_bind, use_bind_address);
+OptionRows address_options() {
+    OptionValue bind{"HOST[:PORT]", read_bind_address};
     bind.usual = Config::lan().bind_host + ':' + flag_text(Config::lan().bind_port);
     return {
         {"Addresses", "--name", takes("NAME", parse_name, &Config::name),
@@ -64,7 +66,7 @@ OptionRows address_options(const std::function<std::uint16_t()>& port,
          "Address at which other nodes reach this one. A rule chooses one of this host's addresses: "
          "interface:eth0 or cidr:10.0.0.0/8. The default is the bound address and port; for 0.0.0.0 and ::, "
          "a private address, preferably on the interface of the default route", {.is_common = true}},
-        {"Addresses", "--join,--seeds", takes_each("[NAME/]HOST[:PORT]", parse_join, add_seed),
+        {"Addresses", "--join,--seeds", {.name = "[NAME/]HOST[:PORT]", .read = read_seeds, .is_list = true},
          "Seed to join, with retries until it succeeds. The default port is 7946, 8301 with --consul, or the "
          "bound one with Serf's defaults. Names such as _gossip._tcp.example.com are looked up as SRV records. "
          "Commas and the prefixes dns+, dnssrv+ and dnssrvnoa+ mean what they do in dskit", {.is_common = true}},

@@ -28,6 +28,7 @@ struct OptionRules {
     std::vector<std::string> excludes = {};
     std::string field = {};  ///< The field that it sets, if that is not its last name.
     std::string environment_variable = {};
+    bool is_only_typed = false;  ///< No file may set it.
 };
 
 struct OptionRow {
@@ -36,13 +37,17 @@ struct OptionRow {
     OptionValue value;
     std::string help;  ///< docs/configuration.md shows the first sentence.
     OptionRules rules = {};
+
+    std::string name() const { return names.substr(0, names.find(',')); }
+    std::vector<std::string> all_names() const;
+    bool is_switch() const { return value.name.empty(); }
 };
 
 using OptionRows = std::vector<OptionRow>;
 
 // The rows of each subject.
-OptionRows address_options(const std::function<std::uint16_t()>& port,  // returns the default port
-                           const std::function<bool()>& requires_names);
+OptionRows source_options();
+OptionRows address_options();
 OptionRows node_options();
 OptionRows transport_options();
 OptionRows output_options();

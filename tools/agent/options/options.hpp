@@ -1,19 +1,16 @@
-// The command line of memberlist-agent. It is checked before anything is opened.
+// What the options of memberlist-agent have set. They are checked before anything is opened.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
-#include "agent/options/config_file.hpp"
 #include "agent/options/flag_values.hpp"
+#include "agent/options/given_options.hpp"
 #include "agent/options/http_options.hpp"
 #include "agent/options/serf_options.hpp"
 #include "agent/system/stop_request.hpp"
-#include "cli/manual.hpp"
 #include "cli/route_options.hpp"
 #include "memberlist/table.hpp"
 #include "memberlist/text.hpp"
@@ -23,8 +20,16 @@ namespace memberlist::agent {
 // The group of the options that --help shows.
 inline constexpr const char* common_group = "Common options";
 
+// How --bind and --join are read. Other options decide that.
+struct AddressRules {
+    std::uint16_t port = 0;  ///< Of an address that has none.
+    bool requires_names = false;
+};
+
 struct Options {
     Config config;
+    AddressRules addresses;
+    std::optional<std::string> interface_name;
     std::string meta;
     OutputFormat event_format = OutputFormat::text;
     OutputFormat log_format = OutputFormat::text;
@@ -54,8 +59,8 @@ struct Options {
     TableLimits table_limits;
     SerfOptions serf;
     ConfigSources sources;
-    /// The options that were given, by the flag_of() of their field: "--metadata" leads to "--meta"
-    /// or "--meta-file PATH".
+    /// The options that were given, by the flag_of() of their field: "--metadata" leads to the
+    /// origin of "--meta", or to that of "--meta-file" with its path.
     std::map<std::string, std::string> given;
 
     bool is_given(std::string_view field) const { return given.contains(flag_of(field)); }
@@ -71,16 +76,8 @@ struct Options {
     }
 };
 
-// Adds the options of a running agent. Call the result once, after parse_arguments(); it checks
-// what concerns several options.
-std::function<Result<Options>()> add_agent_options(CLI::App& app);
-
-// Returns an exit code if the program is to end. Help and version go to standard output. An error
-// goes to standard error as one line that names the flag and its allowed values.
-std::optional<ExitCode> parse_arguments(CLI::App& app, int argc, const char* const* argv);
-
-// Both of these, for a command line without a command.
-std::variant<Options, ExitCode> parse_command_line(int argc, const char* const* argv,
-                                                   const tools::Manual& manual = {});
+// Fills in what follows from the options that were given, and checks what concerns several of them.
+// Error: `invalid_argument`.
+Result<void> complete_options(Options& options);
 
 }  // namespace memberlist::agent

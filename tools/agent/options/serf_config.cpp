@@ -1,9 +1,6 @@
 #include "agent/options/serf_config.hpp"
 
-#include <CLI/CLI.hpp>
-
 #include "agent/options/flag_values.hpp"
-#include "agent/options/option_sources.hpp"
 #include "base/go_duration.hpp"
 #include "probe/endpoints.hpp"
 #include "text/text_codec.hpp"
@@ -74,28 +71,57 @@ constexpr SerfSetting serf_setting_rows[] = {
     {"msgpackusenewtimeformat", "", SerfKind::flag, ""},
 };
 
-// Replaces each value of the option by what `change` returns for it.
-void change_values(CLI::Option& option, const std::function<std::string(const std::string&)>& change) {
-    const std::vector<std::string> values = option.results();
-    option.clear();
-    for (const std::string& value : values) option.add_result(change(value));
-}
-
 // In Go, ":7946" stands for all addresses.
 std::string with_any_host(const std::string& address) {
     return address.starts_with(':') && address.rfind(':') == 0 ? "0.0.0.0" + address : address;
 }
 
 // Leaves malformed text to the option's parser. Go: config.go AddrParts.
-std::string with_ip_address(const std::string& option, const std::string& address) {
+Result<void> resolve_host(ConfigEntry& entry) {
+    std::string& address = entry.values.front();
     const auto parts = HostPort::parse(address);
-    if (!parts || IpAddress::parse(parts->host)) return address;
+    if (!parts || IpAddress::parse(parts->host)) return {};
     asio::io_context io;
     const auto resolved = tools::resolve(io, parts->host);
-    if (!resolved) throw CLI::ValidationError(option, "the host name cannot be resolved");
+    if (!resolved) return Error{Errc::invalid_argument, entry.origin + ": the host name cannot be resolved"};
     SocketAddress first = resolved->front();
     first.port = parts->port.value_or(0);
-    return parts->port ? first.to_string() : first.ip.to_string();
+    address = parts->port ? first.to_string() : first.ip.to_string();
+    return {};
+}
+
+// Returns the port of --bind, or zero if it names none.
+Result<std::uint16_t> read_bind_as_serf_does(GivenOptions& given) {
+    ConfigEntry* const bind = given.find("--bind");
+    if (bind == nullptr) return std::uint16_t{0};
+    bind->values.front() = with_any_host(bind->values.front());
+    if (auto resolved = resolve_host(*bind); !resolved) return resolved.error();
+    const auto parts = HostPort::parse(bind->values.front());
+    return parts ? parts->port.value_or(0) : std::uint16_t{0};
+}
+
+// Without a port, Go advertises Serf's usual one, not the bound one.
+Result<void> read_advertise_as_serf_does(GivenOptions& given, std::uint16_t bound_port) {
+    ConfigEntry* const advertise = given.find("--advertise");
+    if (advertise == nullptr) return {};
+    std::string& address = advertise->values.front();
+    if (address.starts_with("interface:") || address.starts_with("cidr:")) return {};
+    if (auto resolved = resolve_host(*advertise); !resolved) return resolved;
+    const auto parts = HostPort::parse(address);
+    if (bound_port != 0 && parts && !parts->port) address = parse_seed(address).value_or(address);
+    return {};
+}
+
+// Without a port, Go looks for a seed at the bound one.
+void read_seeds_as_serf_does(GivenOptions& given, std::uint16_t bound_port) {
+    ConfigEntry* const join = given.find("--join");
+    if (join == nullptr || bound_port == 0) return;
+    for (std::string& list : join->values) {
+        std::string complete;
+        for (const std::string& seed : tools::split_seeds(list, given.is_on("--require-node-names")))
+            complete += (complete.empty() ? "" : ",") + parse_seed(seed, bound_port).value_or(seed);
+        list = complete;
+    }
 }
 
 }  // namespace
@@ -113,36 +139,24 @@ bool SerfSetting::supplies_key() const {
 
 std::span<const SerfSetting> serf_settings() { return serf_setting_rows; }
 
-void use_serf_defaults(CLI::App& app) {
-    const std::pair<const char*, const char*> defaults[] = {{"--serf", "true"},
-                                                            {"--rpc", "127.0.0.1:7373"},
-                                                            {"--leave-on-terminate", "false"},
-                                                            {"--seed-rejoin-interval", "0"}};
-    for (const auto& [name, value] : defaults) {
-        if (CLI::Option* const option = app.get_option(name); option->empty()) option->add_result(value);
-    }
-    change_values(*app.get_option("--rpc"), with_any_host);
-    std::uint16_t port = 0;
-    change_values(*app.get_option("--bind"), [&](const std::string& text) {
-        std::string address = with_ip_address("--bind", with_any_host(text));
-        if (const auto parts = HostPort::parse(address)) port = parts->port.value_or(0);
-        return address;
-    });
-    // Without a port, Go advertises Serf's usual one, and looks for seeds at the bound one.
-    change_values(*app.get_option("--advertise"), [&](const std::string& text) {
-        if (text.starts_with("interface:") || text.starts_with("cidr:")) return text;
-        const std::string address = with_ip_address("--advertise", text);
-        const auto parts = HostPort::parse(address);
-        const bool lacks_port = port != 0 && parts && !parts->port;
-        return lacks_port ? parse_seed(address).value_or(address) : address;
-    });
-    if (port == 0) return;
-    change_values(*app.get_option("--join"), [&](const std::string& list) {
-        std::string complete;
-        for (const std::string& seed : tools::split_seeds(list, requires_node_names(app)))
-            complete += (complete.empty() ? "" : ",") + parse_seed(seed, port).value_or(seed);
-        return complete;
-    });
+Result<void> use_serf_defaults(GivenOptions& given) {
+    const auto use_default = [&](const std::string& option, const std::string& value,
+                                 const std::string& origin) {
+        if (given.find(option) == nullptr) given.replace({option, {value}, origin});
+    };
+    // If another option excludes --serf, the message names what has implied it.
+    const ConfigEntry* const cause = given.find(serf_defaults_option);
+    const bool is_from_file = cause != nullptr && cause->origin != serf_defaults_option;
+    use_default("--serf", "true", is_from_file ? cause->origin : "--serf");
+    use_default("--rpc", "127.0.0.1:7373", "--rpc");
+    use_default("--leave-on-terminate", "false", "--leave-on-terminate");
+    use_default("--seed-rejoin-interval", "0", "--seed-rejoin-interval");
+
+    for (std::string& address : given.find("--rpc")->values) address = with_any_host(address);
+    const auto port = read_bind_as_serf_does(given);
+    if (!port) return port.error();
+    read_seeds_as_serf_does(given, *port);
+    return read_advertise_as_serf_does(given, *port);
 }
 
 }  // namespace memberlist::agent

@@ -2,6 +2,7 @@
 #include <signal.h>
 #include "agent/client/manual.hpp"
 #include "agent/client/subcommands.hpp"
+#include "agent/options/option_parser.hpp"
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/user_signals.hpp"
@@ -16,7 +17,7 @@ std::variant<Options, ExitCode> follow_command_line(const std::vector<std::strin
     tools::Parser app("", "memberlist-agent");
     const auto run_command = add_subcommands(app);
     tools::set_manual(app, agent_manual());
-    const auto completed = add_agent_options(app);
+    const OptionsReader read = add_agent_options(app);
     const std::vector<std::string> words = translate_serf_arguments(app, typed);
     std::vector<const char*> argv;
     argv.reserve(words.size());
@@ -27,7 +28,7 @@ std::variant<Options, ExitCode> follow_command_line(const std::vector<std::strin
         ::pthread_sigmask(SIG_SETMASK, &usual_signals, nullptr);
         return run_command();
     }
-    auto options = completed();
+    auto options = read(static_cast<int>(argv.size()), argv.data());
     if (options) return std::move(*options);
     complain(options.error().message());
     return ExitCode::bad_input;

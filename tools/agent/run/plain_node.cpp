@@ -128,7 +128,9 @@ public:
 private:
     Result<void> open_table(const std::string& name) {
         const auto opened = tables_.open(*list_, name);
-        if (!opened) return Error{opened.error().code, "--table: " + opened.error().message()};
+        if (!opened)
+            return Error{opened.error().code,
+                         options_.sources.origin_of("--table") + ": " + opened.error().message()};
         configured_tables_.push_back(*opened);
         process_.readiness.require([name, table = opened->get()] {
             if (table->is_caught_up()) return std::string();

@@ -26,7 +26,7 @@ std::string explain_refusal(const Error& error, const Options& options) {
     std::string text = error.message();
     if (error.code == Errc::bind_failed) {
         if (text.ends_with("set the address to advertise")) return text + " with --advertise";
-        return "--bind " + options.config.bind_host + ": " + text;
+        return options.sources.origin_of("--bind", options.config.bind_host) + ": " + text;
     }
     constexpr std::string_view prefix = "config: ";
     if (!text.starts_with(prefix)) return text;
@@ -38,7 +38,7 @@ std::string explain_refusal(const Error& error, const Options& options) {
 }
 
 ExitCode refuse(const Error& error, const Options& options) {
-    complain(options.sources.as_written(explain_refusal(error, options)), LogLevel::error);
+    complain(explain_refusal(error, options), LogLevel::error);
     const bool is_bad_input = error.code == Errc::invalid_argument || error.code == Errc::bind_failed;
     return is_bad_input ? ExitCode::bad_input : ExitCode::failure;
 }

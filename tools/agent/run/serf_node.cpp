@@ -48,14 +48,15 @@ Logger keep_log(LogHistory& log, Config& config) {
 }
 
 // Returns null without --rpc.
-Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options) {
+Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options, const ConfigSources& sources) {
     if (options.rpc.empty()) return std::unique_ptr<RpcServer>();
     rlimit files{.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
     ::getrlimit(RLIMIT_NOFILE, &files);  // the node's streams may take half of them
     const auto clients = std::min(RpcServer::usual_clients_max, static_cast<std::size_t>(files.rlim_cur / 4));
     auto server = RpcServer::open(options.rpc, !options.rpc_key.empty(), clients);
     if (!server)
-        return Error{Errc::invalid_argument, "--rpc " + options.rpc + ": " + server.error().message()};
+        return Error{Errc::invalid_argument,
+                     sources.origin_of("--rpc", options.rpc) + ": " + server.error().message()};
     return server;
 }
 
@@ -81,7 +82,7 @@ public:
 
     Result<Controlled> start() override {
         if (auto saved = save_node_id(options_.serf.consul); !saved) return saved.error();
-        auto rpc = open_rpc(options_.serf);
+        auto rpc = open_rpc(options_.serf, options_.sources);
         if (!rpc) return rpc.error();
         rpc_ = std::move(*rpc);
         serf::Config config = serf_config(options_);

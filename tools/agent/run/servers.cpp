@@ -19,7 +19,8 @@ void report_no_control(const Config& config) {
 }
 
 Error http_refused(const Options& options, const Error& why) {
-    return {Errc::invalid_argument, "--http " + options.http.address + ": " + why.message()};
+    return {Errc::invalid_argument,
+            options.sources.origin_of("--http", options.http.address) + ": " + why.message()};
 }
 
 }  // namespace
@@ -35,7 +36,7 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
     auto server = ControlServer::open(path, std::move(node));
     if (server) return server;
     const std::string text = path + ": " + server.error().message();
-    if (options.control) return Error{Errc::invalid_argument, "--control " + text};
+    if (options.control) return Error{Errc::invalid_argument, options.sources.origin_of("--control", text)};
     complain("the control socket " + text + "; to control this agent, choose another path with --control");
     return std::unique_ptr<ControlServer>();
 }
@@ -43,7 +44,8 @@ Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Cont
 Result<void> check_servers(const Options& options) {
     if (const std::string path = options.control.value_or(""); !path.empty()) {
         if (const auto usable = ControlServer::try_path(path); !usable)
-            return Error{Errc::invalid_argument, "--control " + path + ": " + usable.error().message()};
+            return Error{Errc::invalid_argument,
+                         options.sources.origin_of("--control", path) + ": " + usable.error().message()};
     }
     if (options.http.address.empty()) return {};
     asio::io_context io;

@@ -1,0 +1,80 @@
+#include "agent/options/ignored_settings.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+
+#include "agent/options/serf_config.hpp"
+#include "files/saved_text.hpp"
+#include "files/small_file.hpp"
+
+namespace memberlist::agent {
+
+namespace {
+
+// An empty key usually comes from a secret that is missing. It does no harm if another source has
+// supplied the key. `origin` should have set `option`.
+void note_empty_key(std::string_view option, const std::string& origin, Options& options) {
+    if (option == "--rpc-auth") {
+        if (!options.serf.rpc.empty() && options.serf.rpc_key.empty())
+            options.sources.warnings.push_back(origin + " is empty, so the RPC needs no key");
+    } else if (!options.config.keyring && !options.route.tls) {
+        options.sources.warnings.push_back(origin + " is empty, so this node does not encrypt");
+    }
+}
+
+bool is_set_but_empty(const std::string& variable) {
+    const char* const value = std::getenv(variable.c_str());
+    return value != nullptr && trimmed(value).empty();
+}
+
+// A pipe is left alone, because it gives its content only once.
+bool names_empty_file(const char* variable) {
+    const char* const value = std::getenv(variable);
+    const std::string path(trimmed(value == nullptr ? "" : value));
+    std::error_code error;  // the registration says what is wrong
+    if (!std::filesystem::is_regular_file(path, error)) return false;
+    auto text = read_text_file(path);
+    if (text) blank_comments(*text);
+    return text && trimmed(*text).empty();
+}
+
+void note_empty_variables(Options& options) {
+    if (is_set_but_empty("MEMBERLIST_ENCRYPT")) note_empty_key("--encrypt", "MEMBERLIST_ENCRYPT", options);
+    if (is_set_but_empty("SERF_RPC_AUTH")) note_empty_key("--rpc-auth", "SERF_RPC_AUTH", options);
+    if (!options.serf.consul.needs_api()) return;
+    if (names_empty_file("CONSUL_HTTP_TOKEN_FILE"))
+        options.sources.warnings.emplace_back(
+            "the file in CONSUL_HTTP_TOKEN_FILE is empty, so it gives no token");
+    for (const std::string variable :
+         {"CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE", "CONSUL_HTTP_AUTH", "CONSUL_HTTP_SSL",
+          "CONSUL_CACERT", "CONSUL_CAPATH", "CONSUL_CLIENT_CERT", "CONSUL_CLIENT_KEY"}) {
+        if (is_set_but_empty(variable)) options.sources.warnings.push_back(variable + " is empty");
+    }
+}
+
+// Only an agent that depends on mDNS to find its cluster cannot do its job.
+Result<void> note_unsupported(const ConfigEntry& entry, Options& options) {
+    const std::string& name = entry.values.front();
+    for (const SerfSetting& setting : serf_settings()) {
+        if (setting.key != name && setting.flag != name) continue;
+        if (setting.supplies_key()) note_empty_key(setting.option, entry.origin, options);
+        if (!setting.option.empty()) continue;
+        const std::string advice(setting.text);
+        if (name == "discover" && options.config.seeds.empty() && options.serf.snapshot.empty())
+            return Error{Errc::invalid_argument, entry.origin + " cannot be used: " + advice};
+        options.sources.warnings.push_back(entry.origin + " is ignored: " + advice);
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<void> note_ignored_settings(const ConfigEntries& unsupported, Options& options) {
+    for (const ConfigEntry& entry : unsupported) {
+        if (auto noted = note_unsupported(entry, options); !noted) return noted;
+    }
+    note_empty_variables(options);
+    return {};
+}
+
+}  // namespace memberlist::agent
