@@ -147,7 +147,7 @@ func TestARequestEndsWithItsReplyOrAReason(t *testing.T) {
 	})
 }
 
-// The vectors are those of tests/unit/testing/service_test.cpp and tests/released/numbers_test.cpp.
+// The vectors are those of tests/unit/cluster/service_test.cpp and tests/released/numbers_test.cpp.
 func TestOwnersEqualThoseInCpp(t *testing.T) {
 	members := []*memberlist.Node{{Name: "anna"}, {Name: "bert"}, {Name: "cleo"}}
 	anna, bert, cleo := members[0], members[1], members[2]

@@ -8,7 +8,7 @@ function(unit_tests module label)
 endfunction()
 
 unit_tests(net loopback)
-foreach(module security api tools testing)
+foreach(module security api consul tools cluster)
     unit_tests(${module} unit)
 endforeach()
 if(tests_one_thread)
@@ -41,12 +41,12 @@ target_link_libraries(unit_api_cost PRIVATE memberlist::asio)
 memberlist_test_cases(unit_api_cost api unit)
 
 # memberlist/asio.hpp leaves it to its users to provide Asio.
-target_link_libraries(unit_testing PRIVATE
+target_link_libraries(unit_cluster PRIVATE
     memberlist::testing memberlist::status memberlist_public_asio memberlist_private_json)
 target_link_libraries(unit_net PRIVATE memberlist_public_asio)
 # GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators, as a
 # mismatch.
-set_source_files_properties(net/asio_test.cpp testing/streams_test.cpp PROPERTIES
+set_source_files_properties(net/asio_test.cpp cluster/streams_test.cpp PROPERTIES
     COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
 
 if(tests_one_thread)
@@ -54,6 +54,8 @@ if(tests_one_thread)
     target_compile_definitions(unit_golden PRIVATE MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden")
 endif()
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_GOLDEN_FOLDER="${PROJECT_SOURCE_DIR}/tests/golden")
+
+target_link_libraries(unit_consul PRIVATE memberlist_consul memberlist_private_json memberlist_private_asio)
 
 target_link_libraries(unit_tools PRIVATE memberlist_tools_agent memberlist_tools_debug memberlist_tools_doctor
     memberlist::serf_testing)

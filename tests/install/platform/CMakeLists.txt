@@ -22,7 +22,7 @@ target_compile_options(catch PUBLIC $<$<PLATFORM_ID:Windows>:-Wa,-mbig-obj>)
 
 # These need POSIX themselves: they fork, lower limits or open sockets by hand.
 set(posix_tests "/(log|result|system_entropy|datagram_batch|descriptor_limit|loopback_conformance|threads|snapshot|snapshot_writer)_test")
-foreach(module base msgpack wire security frame core api testing net serf)
+foreach(module base msgpack wire security frame core api cluster net serf)
     file(GLOB tests ../../unit/${module}/*_test.cpp)
     if(WIN32)
         list(FILTER tests EXCLUDE REGEX ${posix_tests})
@@ -33,11 +33,11 @@ foreach(module base msgpack wire security frame core api testing net serf)
     set_target_properties(unit_${module} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
 endforeach()
 # Windows' headers make macros of `near` and `far`.
-set_source_files_properties(../../unit/testing/packet_budget_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(../../unit/cluster/packet_budget_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TARGET memberlist::serf AND TARGET memberlist::status)
     add_executable(serf_events EXCLUDE_FROM_ALL ../../examples/serf_events.cpp)
     target_link_libraries(serf_events PRIVATE memberlist::serf_shared)
-    target_link_libraries(unit_testing PRIVATE memberlist::testing memberlist::status memberlist_private_json)
+    target_link_libraries(unit_cluster PRIVATE memberlist::testing memberlist::status memberlist_private_json)
     target_link_libraries(unit_serf PRIVATE memberlist::serf_testing memberlist::status memberlist_private_json)
     target_compile_definitions(unit_serf PRIVATE
         MEMBERLIST_SERF_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/../../unit/serf/recorded.json"

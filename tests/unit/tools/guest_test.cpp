@@ -7,7 +7,7 @@
 #include "probe/alertmanager.hpp"
 #include "serf/config.hpp"
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::agent {
 namespace {

@@ -1,5 +1,5 @@
 // A node without news sleeps through its rounds of gossip, and wakes for news.
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::idle_test {
 namespace {

@@ -1,6 +1,6 @@
 // The queries of a watch, and the servers that may be asked.
-#include "consul/failover.hpp"
 #include "consul/lookup.hpp"
+#include "consul/failover.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::consul::lookup_test {

@@ -8,7 +8,7 @@
 #include "status/json.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::counter_rows_test {
 

@@ -4,7 +4,7 @@
 
 #include "api/running_node.hpp"
 #include "testing/virtual_engine.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::rollout_test {
 namespace {

@@ -1,6 +1,6 @@
 // What spares a service its plumbing: owners of keys, metadata beside a delegate, the configuration
 // for production, and events as text.
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::service_test {
 namespace {

@@ -1,6 +1,6 @@
 // Node names must be unique. Host names may have several addresses.
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

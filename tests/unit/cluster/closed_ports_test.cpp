@@ -2,7 +2,7 @@
 #include "api/running_node.hpp"
 #include "support/catch.hpp"
 #include "testing/virtual_engine.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::closed_ports_test {
 namespace {

@@ -1,6 +1,6 @@
 // What a join costs if a round trip outlasts the seed's gossip about it.
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::distant_join_test {
 namespace {

@@ -1,6 +1,6 @@
 // Config::own_cluster() and Config::fast().
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::presets_test {
 namespace {

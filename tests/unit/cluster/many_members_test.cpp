@@ -1,5 +1,5 @@
 // One node that talks to hundreds of others: its connections, and the completions of its requests.
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::many_members_test {
 namespace {

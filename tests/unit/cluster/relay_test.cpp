@@ -5,7 +5,7 @@
 #include "messaging/topic_envelope.hpp"
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test {
 namespace {

@@ -2,7 +2,7 @@
 #include <iostream>
 
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::broadcast_load_test {
 namespace {

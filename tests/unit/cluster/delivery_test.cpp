@@ -3,7 +3,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::delivery_test {
 

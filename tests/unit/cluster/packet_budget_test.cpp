@@ -1,6 +1,6 @@
 // The delegate is never offered more room for metadata than a gossip packet has, whatever the
 // layers.
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

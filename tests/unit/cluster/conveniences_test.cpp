@@ -1,6 +1,6 @@
 // Settings and calls that spare the application a delegate, a loop or a conversion.
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

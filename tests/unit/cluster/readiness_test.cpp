@@ -8,7 +8,7 @@
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
 #include "testing/virtual_engine.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::readiness_test {
 namespace {

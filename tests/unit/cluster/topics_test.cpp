@@ -5,7 +5,7 @@
 
 #include "support/catch.hpp"
 #include "support/metrics_recorder.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

@@ -3,7 +3,7 @@
 #include <asio/io_context.hpp>
 
 #include "memberlist/asio.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

@@ -1,7 +1,7 @@
 // An application's own broadcast queue, used by its delegate.
 #include "memberlist/broadcast_queue.hpp"
 
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

@@ -3,7 +3,7 @@
 #include "memberlist/encoding.hpp"
 #include "support/catch.hpp"
 #include "testing/virtual_engine.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::tables_test {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "memberlist/transport.hpp"
 #include "support/seeded_entropy.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

@@ -1,7 +1,7 @@
 // Messages and requests with slow handlers, slow links, silent connections and proxies.
 #include "api/running_node.hpp"
 #include "testing/virtual_engine.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::bad_day_test {
 

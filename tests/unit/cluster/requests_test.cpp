@@ -1,6 +1,6 @@
 // Requests and replies, and messages that are posted.
 #include "examples/sharded_cache/cache.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::requests_test {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "memberlist/asio.hpp"
 #include "support/as_result.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 using namespace memberlist;
 using namespace memberlist::test;

@@ -1,6 +1,6 @@
 // What a guest accepts from the members of another program, and what it does for their joiners.
 #include "support/catch.hpp"
-#include "unit/testing/virtual_cluster.hpp"
+#include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::test::guest_test {
 namespace {
