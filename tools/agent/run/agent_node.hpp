@@ -10,9 +10,9 @@
 #include "agent/commands/commands.hpp"
 #include "agent/events/event_feed.hpp"
 #include "agent/events/event_printer.hpp"
+#include "agent/node/agent_readiness.hpp"
 #include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
-#include "agent/node/readiness.hpp"
 #include "agent/options/options.hpp"
 #include "base/logger.hpp"
 
@@ -42,7 +42,7 @@ public:
     const std::shared_ptr<CollectedMetrics> metrics = std::make_shared<CollectedMetrics>();
     EventPrinter events;
     EventFeed feed;
-    Readiness readiness;
+    AgentReadiness readiness;
     const std::shared_ptr<PeerObservations> peers = std::make_shared<PeerObservations>();
     PeerList peer_list;
 

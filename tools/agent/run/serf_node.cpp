@@ -10,7 +10,7 @@
 #include "agent/events/log_history.hpp"
 #include "agent/node/agent_services.hpp"
 #include "agent/node/consul_hints.hpp"
-#include "agent/node/consul_watch.hpp"
+#include "agent/node/consul_listing_check.hpp"
 #include "agent/node/reachability_answers.hpp"
 #include "agent/node/unsaved_keys.hpp"
 #include "agent/options/json_files.hpp"

@@ -9,10 +9,10 @@
 
 namespace memberlist::agent {
 
-class ConsulWatch {
+class ConsulListingCheck {
 public:
     // `events` outlives this object.
-    ConsulWatch(serf::Serf serf, EventPrinter& events) : serf_(std::move(serf)), events_(events) {}
+    ConsulListingCheck(serf::Serf serf, EventPrinter& events) : serf_(std::move(serf)), events_(events) {}
 
     // Asks the servers, and reports what has changed, unless `stop` is requested meanwhile.
     // Returns how long to wait until the next look.

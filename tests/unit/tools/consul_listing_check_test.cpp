@@ -1,5 +1,5 @@
-// ConsulWatch: notices whether Consul's servers list this client.
-#include "agent/node/consul_watch.hpp"
+// ConsulListingCheck: notices whether Consul's servers list this client.
+#include "agent/node/consul_listing_check.hpp"
 
 #include <array>
 
@@ -43,7 +43,7 @@ TEST_CASE("the agent says when Consul's servers list it, and when they no longer
 
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
-    ConsulWatch watch(client, events);
+    ConsulListingCheck watch(client, events);
     CHECK(watch.look() == 60s);
     CHECK(watch.look() == 60s);  // nothing has changed
 
@@ -85,7 +85,7 @@ TEST_CASE("the agent warns once about another member with its id, whatever the c
 
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
-    CHECK(ConsulWatch(client, events).look() == 5s);
+    CHECK(ConsulListingCheck(client, events).look() == 5s);
     events.finish(memberlist::test::patience);
     CHECK_THAT(output.text(), Catch::Contains(" not-listed"));
 }
@@ -100,7 +100,7 @@ TEST_CASE("a listed agent asks one server at a time, and no client hears of it",
     network.run_for(2min);
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
-    ConsulWatch watch(client, events);
+    ConsulListingCheck watch(client, events);
     const auto times = [&] {
         return std::array{first.stats().query_time, second.stats().query_time, bystander.stats().query_time};
     };
@@ -125,7 +125,7 @@ TEST_CASE("without an answer from a server, the agent asks again soon and says n
     network.run_for(10s);
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
-    CHECK(ConsulWatch(client, events).look() == 5s);
+    CHECK(ConsulListingCheck(client, events).look() == 5s);
     events.finish(memberlist::test::patience);
     CHECK(output.text().empty());
 }
@@ -143,7 +143,7 @@ TEST_CASE("the agent asks less often in a large datacenter", "[tools][loopback]"
     network.run_for(1s);
     const test::Captured output(STDOUT_FILENO);
     EventPrinter events({});
-    ConsulWatch watch(client, events);
+    ConsulListingCheck watch(client, events);
     CHECK(watch.look() == 120s);
     events.finish(memberlist::test::patience);
 }

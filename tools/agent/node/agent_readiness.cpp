@@ -1,4 +1,4 @@
-#include "agent/node/readiness.hpp"
+#include "agent/node/agent_readiness.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -14,18 +14,18 @@
 
 namespace memberlist::agent {
 
-void Readiness::require(Requirement requirement) {
+void AgentReadiness::require(Requirement requirement) {
     const std::lock_guard lock(mutex_);
     requirements_.push_back(std::move(requirement));
 }
 
-void Readiness::on_leave() {
+void AgentReadiness::on_leave() {
     const std::lock_guard lock(mutex_);
     is_leaving_ = true;
     requirements_.clear();
 }
 
-std::string Readiness::obstacle() {
+std::string AgentReadiness::obstacle() {
     const std::lock_guard lock(mutex_);
     if (is_leaving_) return "the agent is leaving the cluster";
     if (!has_joined_) return "the agent has not joined any of its seeds yet";

@@ -1,4 +1,4 @@
-#include "agent/node/consul_watch.hpp"
+#include "agent/node/consul_listing_check.hpp"
 
 #include <algorithm>
 
@@ -47,7 +47,7 @@ bool has_refused_everybody(const Memberlist& list) {
 
 // Asks only servers, because other clients may list a node that these refuse. While we are listed,
 // one server's word is enough, and they take turns.
-std::optional<bool> ConsulWatch::is_listed() {
+std::optional<bool> ConsulListingCheck::is_listed() {
     const auto servers = live_servers(serf_);
     if (servers.empty())
         return has_refused_everybody(serf_.memberlist()) ? std::optional(false) : std::nullopt;
@@ -56,7 +56,7 @@ std::optional<bool> ConsulWatch::is_listed() {
     return is_confirmed ? true : ask_servers(serf_, servers);
 }
 
-Duration ConsulWatch::look(const std::stop_token& stop) {
+Duration ConsulListingCheck::look(const std::stop_token& stop) {
     // The servers get at most ten questions a minute, however many clients there are.
     const std::size_t members = serf_.memberlist().member_count();
     const Duration later_pause =
@@ -80,7 +80,7 @@ Duration ConsulWatch::look(const std::stop_token& stop) {
 }
 
 void watch_consul(const std::stop_token& stop, const serf::Serf& serf, EventPrinter& events) {
-    ConsulWatch watch(serf, events);
+    ConsulListingCheck watch(serf, events);
     Duration pause = unlisted_pause;
     while (pause_for(stop, pause)) pause = watch.look(stop);
 }

@@ -1,4 +1,4 @@
-#include "agent/node/readiness.hpp"
+#include "agent/node/agent_readiness.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -11,11 +11,11 @@
 #include "support/catch.hpp"
 
 using Catch::Contains;
-using memberlist::agent::Readiness;
+using memberlist::agent::AgentReadiness;
 
 TEST_CASE("an agent with seeds is ready once it lists another member", "[tools]") {
-    CHECK(Readiness(false).obstacle().empty());
-    Readiness readiness(true);
+    CHECK(AgentReadiness(false).obstacle().empty());
+    AgentReadiness readiness(true);
     const memberlist::Event joined = memberlist::NodeJoined{};
     readiness.on_event(joined, 1);
     CHECK_THAT(readiness.obstacle(), Contains("has not joined"));
@@ -24,7 +24,7 @@ TEST_CASE("an agent with seeds is ready once it lists another member", "[tools]"
 }
 
 TEST_CASE("an agent that leaves is no longer ready, whatever happens meanwhile", "[tools]") {
-    Readiness readiness(false);
+    AgentReadiness readiness(false);
     readiness.on_leave();
     CHECK_THAT(readiness.obstacle(), Contains("is leaving"));
     const memberlist::Event joined = memberlist::NodeJoined{};

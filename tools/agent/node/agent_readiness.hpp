@@ -20,9 +20,9 @@ bool has_found_only_itself(const JoinSummary& summary);
 // It has joined from the start if it has no seeds, and otherwise once it lists another member or is
 // its own only seed. Unlike a node (Memberlist::is_ready()), it founds no cluster while other seeds
 // are down. Thread-safe.
-class Readiness {
+class AgentReadiness {
 public:
-    explicit Readiness(bool has_seeds) : has_joined_(!has_seeds) {}
+    explicit AgentReadiness(bool has_seeds) : has_joined_(!has_seeds) {}
 
     // `event`: memberlist's or Serf's. `members`: how many members this node lists after it.
     template <class AnyEvent>
