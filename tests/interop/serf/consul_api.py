@@ -175,6 +175,7 @@ def another_server_takes_over_and_hands_back(bench):
     second = Server(bench, GOSSIPED, port, catalog=first.catalog)
     client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}")
     client.must("register web passing", "synced 100", "watch web")
+    client.await_list("web", "[n] ok")  # until then, the watch would rather report the fault and ask for a copy
     for fault in (answer_of("No cluster leader", 500), answer_of("", 429), "SSH-2.0\r\n\r\n", answer_of("<html>")):
         for broken, health, listed in ((first, "critical", "[] ok"), (second, "passing", "[n] ok")):
             broken.set(fault)
@@ -182,6 +183,18 @@ def another_server_takes_over_and_hands_back(bench):
             client.await_list("web", listed)
             broken.set()
     require("a request goes on to the next server without failing", "Consul answers" not in client.log())
+
+
+def a_new_watch_asks_for_a_copy_before_it_seeks_the_leader(bench):
+    first = Server(bench, CONFIGURED, port := free_port())
+    second = Server(bench, GOSSIPED, port, catalog=first.catalog)
+    client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}")
+    client.must("register web passing", "synced 100")
+    first.set(answer_of("No cluster leader", 500))
+    client.must("watch web")
+    client.await_list("web", "[n] ok")
+    queries = [path for path, _ in second.requests if "/health/service/" in path]
+    require("the next server is first asked for its copy", "&stale" in queries[0])
 
 
 def the_configured_server_gets_another_turn_if_the_others_refuse(bench):
@@ -286,7 +299,8 @@ def variables_mean_what_they_mean_to_consul(bench):
 PARTS = {
     "secrets": (a_forged_server_gets_no_secret, a_verified_server_gets_the_token, the_option_widens_the_failover_or_turns_it_off,
                 a_token_that_comes_later_does_not_take_an_unverified_connection),
-    "failover": (another_server_takes_over_and_hands_back, the_configured_server_gets_another_turn_if_the_others_refuse,
+    "failover": (another_server_takes_over_and_hands_back, a_new_watch_asks_for_a_copy_before_it_seeks_the_leader,
+                 the_configured_server_gets_another_turn_if_the_others_refuse,
                  a_blocked_query_begins_again_when_a_server_is_lost),
     "watches": (blocked_watches_let_health_and_the_end_through, wait_until_synced_waits_for_the_last_health,
                 a_bad_answer_changes_nothing_and_is_reported),
