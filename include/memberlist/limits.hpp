@@ -34,10 +34,10 @@ struct NodeLimits {
     std::size_t relays = 4'096;
     /// Accepted streams open at a time; 1 to 65535. At the limit, a new stream replaces the oldest
     /// idle one if that has been open for a second. Otherwise it waits unread, within the bounds
-    /// that docs/security.md states, or is refused. Without a Config::transport, the limit is
-    /// capped at half of the process's soft limit on open file descriptors (RLIMIT_NOFILE), which
-    /// is read when the node is created. If that lowers the limit, the next two limits shrink in
-    /// proportion. Go limits only push/pulls.
+    /// that docs/security.md states, or is refused. The default grows with a cluster of over 128
+    /// members (docs/guide/sizing.md). Without a Config::transport, the limit is capped at half of
+    /// the soft limit on open file descriptors (RLIMIT_NOFILE) when the node is created. If that
+    /// lowers it, the next two limits shrink in proportion. Go limits only push/pulls.
     std::size_t accepted_streams = 256;
     /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or
     /// an IPv6 /64 network. At the limit, the same rule applies among the source's streams. In a
