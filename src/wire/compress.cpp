@@ -185,7 +185,10 @@ bool Compressor::wrap_if_smaller(Compression method, BytesView message, Bytes& o
     const std::uint8_t algorithm = algorithm_of(method);
     const auto data_max = data_bytes_max(algorithm, message.size());
     if (!data_max) return false;
-    if (method == Compression::lzw && lzw_bytes_min(message.size()) > *data_max) return false;
+    const auto cannot_shrink = [&] {
+        return lzw_bytes_min(message.size()) > *data_max || lzw_bytes_min_of(message) > *data_max;
+    };
+    if (method == Compression::lzw && cannot_shrink()) return false;
     if (!state_->compress_within(method, message, *data_max)) return false;
     encode(Compressed{algorithm, state_->data}, out);
     return true;

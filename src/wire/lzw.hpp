@@ -61,6 +61,9 @@ private:
 
 // A lower bound on the compressed size of any input of `input_bytes` bytes.
 std::size_t lzw_bytes_min(std::size_t input_bytes);
+// The same for this input. For one of up to 256 bytes, it is close to the compressed size, and is
+// found much sooner.
+std::size_t lzw_bytes_min_of(BytesView input);
 
 // Appends the decompressed `input` to `out`, at most `output_max` bytes. Bytes after the end code
 // are ignored. Allocates as much as the output, or up to half a megabyte for input that is refused.

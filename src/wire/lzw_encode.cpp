@@ -2,6 +2,7 @@
 #include <array>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "base/assert.hpp"
 #include "wire/lzw.hpp"
@@ -15,6 +16,9 @@ using namespace lzw;
 
 // The last code is never assigned: reaching it clears the dictionary (Go: writer.go incHi).
 constexpr std::uint32_t highest_code = code_count - 1;
+
+// With the initial clear and the end code.
+constexpr std::size_t bytes_of_narrow_codes(std::size_t codes) { return ((codes + 2) * width_min + 7) / 8; }
 
 // Writes codes to memory with room for `bytes_max` bytes plus `slack_bytes` for a final flush.
 class CodeWriter {
@@ -281,7 +285,23 @@ bool LzwBlocks::append_block(std::size_t index, BytesView input, Bytes& out) {
 std::size_t lzw_bytes_min(std::size_t input_bytes) {
     std::size_t codes = 0;
     for (std::size_t covered = 0; covered < input_bytes; covered += codes) ++codes;
-    return ((codes + 2) * width_min + 7) / 8;  // including the initial clear and the end code
+    return bytes_of_narrow_codes(codes);
+}
+
+// A code stands only for text that has occurred before, so a new code begins within each pair of
+// bytes that has not. Pairs that share a slot count once, which keeps the result a lower bound.
+std::size_t lzw_bytes_min_of(BytesView input) {
+    constexpr std::size_t examined_max = 256;  // longer inputs usually shrink
+    if (input.empty() || input.size() > examined_max) return lzw_bytes_min(input.size());
+    std::array<std::uint8_t, 1'024> is_seen{};
+    std::size_t repeats = 0;
+    std::size_t previous = input.front();
+    for (const std::uint8_t byte : input.subspan(1)) {
+        const std::size_t slot = (std::exchange(previous, byte) * 37 + byte) % is_seen.size();
+        repeats += std::exchange(is_seen[slot], 1);
+    }
+    const std::size_t codes = input.size() - repeats;
+    return bytes_of_narrow_codes(codes);
 }
 
 }  // namespace memberlist::wire

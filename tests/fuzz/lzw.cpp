@@ -28,6 +28,7 @@ Bytes check_encoding(BytesView text) {
     const auto decoded = decode(encoded, text.size());
     FUZZ_CHECK(decoded && are_equal(*decoded, text));
     FUZZ_CHECK(wire::lzw_bytes_min(text.size()) <= encoded.size());
+    FUZZ_CHECK(wire::lzw_bytes_min_of(text) <= encoded.size());
 
     Bytes bounded = earlier;
     FUZZ_CHECK(!used.encode_within(text, encoded.size() - 1, bounded) && bounded == earlier);

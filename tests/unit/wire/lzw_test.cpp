@@ -158,6 +158,19 @@ TEST_CASE("no input compresses to less than the computed minimum", "[wire][lzw]"
     CHECK(lzw_bytes_min(0) == 3);
 }
 
+TEST_CASE("the minimum for a short input is its compressed size if no pair of bytes repeats, and never more",
+          "[wire][lzw][property]") {
+    const Bytes unique = to_bytes("the quick brown fox");
+    CHECK(lzw_bytes_min_of(unique) == compressed(unique).size());
+    test::RandomMessages random(11);
+    for (int round = 0; round < 3'000; ++round) {
+        Bytes input = random.raw(random.rng().below(300));
+        const std::uint64_t alphabet = 1 + random.rng().below(round % 2 == 0 ? 8 : 256);
+        for (auto& byte : input) byte = static_cast<std::uint8_t>(byte % alphabet);
+        REQUIRE(lzw_bytes_min_of(input) <= compressed(input).size());
+    }
+}
+
 TEST_CASE("inputs of any entropy survive compression and decompression", "[wire][lzw][property]") {
     test::RandomMessages random(7);
     for (int round = 0; round < 150; ++round) {
