@@ -18,7 +18,7 @@ auto lower_bound(Entries& entries, std::string_view name) {
 
 // Chunks are numerous and long-lived, so they grow by small steps and have little room to spare.
 void make_room(std::vector<MemberTree::Entry>& entries) {
-    constexpr std::size_t step_max = 32;
+    constexpr std::size_t step_max = 16;
     if (entries.size() == entries.capacity())
         entries.reserve(entries.size() + std::clamp<std::size_t>(entries.size(), 1, step_max));
 }

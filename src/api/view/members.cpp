@@ -7,6 +7,21 @@
 
 namespace memberlist {
 
+namespace {
+
+using Entries = std::span<const api::MemberTree::Entry>;
+
+// Skips the members whose score is below `lowest`. Nearly all of owners()'s time is spent here.
+Entries from_first_with_score(Entries entries, std::uint64_t of_key, std::uint64_t lowest) {
+    const auto first =
+        std::find_if(entries.begin(), entries.end(), [=](const api::MemberTree::Entry& member) {
+            return api::owner_score(member.name_hash, of_key) >= lowest;
+        });
+    return {first, entries.end()};
+}
+
+}  // namespace
+
 Members::Members() : Members(std::make_shared<api::MemberTree>(), 0) {}
 Members::Members(const Members& other) noexcept : Members(other.tree_, other.sequence_) {}
 Members::Members(std::shared_ptr<const api::MemberTree> tree, std::uint64_t sequence)
@@ -41,18 +56,20 @@ std::vector<Node> Members::owners(std::string_view key, std::size_t count,
                                   const std::function<bool(const Node&)>& filter) const {
     using Scored = std::pair<std::uint64_t, const core::CompactNode*>;
     const std::uint64_t of_key = api::hash_of_key(key);
-    std::vector<Scored> best;         // highest score first
-    std::uint64_t lowest_wanted = 0;  // most members are ruled out by this one comparison
+    std::vector<Scored> best;  // highest score first
+    std::uint64_t lowest_wanted = 0;
+    const auto consider = [&](const core::CompactNode& member, std::uint64_t score) {
+        const bool is_full = best.size() == count;
+        if ((is_full && score == lowest_wanted) || (filter && !filter(member.to_node()))) return;
+        if (is_full) best.pop_back();
+        best.emplace(std::ranges::upper_bound(best, score, std::greater(), &Scored::first), score, &member);
+        if (best.size() == count) lowest_wanted = best.back().first;
+    };
     for (std::size_t chunk = 0; chunk < tree_->chunks() && count > 0; ++chunk) {
-        for (const api::MemberTree::Entry& member : tree_->entries_of(chunk)) {
-            const std::uint64_t score = api::owner_score(member.name_hash, of_key);
-            if (score < lowest_wanted) continue;
-            const bool is_full = best.size() == count;
-            if ((is_full && score == lowest_wanted) || (filter && !filter(member.to_node()))) continue;
-            if (is_full) best.pop_back();
-            best.emplace(std::ranges::upper_bound(best, score, std::greater(), &Scored::first), score,
-                         &member);
-            if (best.size() == count) lowest_wanted = best.back().first;
+        auto rest = tree_->entries_of(chunk);
+        while (!(rest = from_first_with_score(rest, of_key, lowest_wanted)).empty()) {
+            consider(rest.front(), api::owner_score(rest.front().name_hash, of_key));
+            rest = rest.subspan(1);
         }
     }
     std::vector<Node> nodes;
