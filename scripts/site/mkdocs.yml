@@ -30,8 +30,11 @@ nav:
   - docs/guide/concepts.md
   - docs/guide/first-cluster.md
   - docs/guide/hash-ring.md
+  - docs/guide/requests.md
   - docs/guide/messages.md
   - docs/guide/sharing-state.md
+  - docs/guide/other-languages.md
+  - docs/guide/own-merge.md
   - docs/guide/testing.md
   - docs/guide/keys.md
   - docs/guide/serf-and-consul.md
@@ -44,6 +47,9 @@ nav:
   - docs/guide/rejoining.md
 - Reference:
   - API: api/index.html
+  - docs/guarantees.md
+  - docs/limits.md
+  - docs/differences-from-go.md
   - Events: docs/events.md
   - Threads: docs/threads.md
   - Your process: docs/process.md

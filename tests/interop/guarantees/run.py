@@ -23,8 +23,8 @@ BUG_REPORT = re.compile(r"DATA RACE|^panic:|^fatal error:|Sanitizer|runtime erro
 
 def rows_without_scenario():
     rows = set()
-    for page in ("messages.md", "sharing-state.md"):
-        section = (ROOT / "docs/guide" / page).read_text().split("## What you can rely on")[1]
+    for heading in ("Messages and requests", "Tables"):
+        section = (ROOT / "docs/guarantees.md").read_text().split(f"\n## {heading}\n")[1]
         table = section.split("---|\n")[1].split("\n\n")[0]
         rows |= {line.split("|")[1].strip() for line in table.splitlines()}
     return rows - {title for title, _, _ in SCENARIOS}
@@ -56,7 +56,7 @@ def main():
     parser.add_argument("--only", default="", help="a pattern for the names of scenarios")
     options = parser.parse_args()
     if rows := rows_without_scenario():
-        sys.exit(f"FAILED: these rows of the guide have no scenario: {sorted(rows)}")
+        sys.exit(f"FAILED: these rows of docs/guarantees.md have no scenario: {sorted(rows)}")
     chosen = [each for _, live, each in SCENARIOS if live == options.live and re.search(options.only, each.__name__)]
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(2 if options.live else 4) as pool:
         programs = {"cpp": options.bin / "guarantee_member", "go": f"{folder}/guarantee-peer"}

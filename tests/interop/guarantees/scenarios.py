@@ -31,7 +31,7 @@ def numbered(count):
     return [f"m{i}" for i in range(count)]
 
 
-# --- docs/guide/messages.md ---
+# --- docs/guarantees.md: messages and requests ---
 
 @row("Largest size")
 def what_fits_arrives_and_the_rest_is_refused(cluster):
@@ -201,7 +201,7 @@ def messages_and_broadcasts_go_out_before_a_leave(cluster):
     b.hears("packet", "stream", *labels)
 
 
-# --- docs/guide/sharing-state.md ---
+# --- docs/guarantees.md: tables ---
 
 @row("A member sets or erases entries")
 def readers_see_real_states_and_never_an_earlier_one(cluster):

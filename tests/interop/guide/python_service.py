@@ -70,7 +70,7 @@ def services_follow_each_other(folder):
 
 
 if __name__ == "__main__":
-    guide = ROOT / "docs/guide/sharing-state.md"
+    guide = ROOT / "docs/guide/other-languages.md"
     assert SERVICE.read_text() in guide.read_text(), f"{guide} differs from registry.py"
     network.enter()
     with tempfile.TemporaryDirectory() as temporary:
