@@ -51,7 +51,7 @@ nav:
   - docs/limits.md
   - docs/differences-from-go.md
   - Events: docs/events.md
-  - Threads: docs/threads.md
+  - Events and threads: docs/threads.md
   - Your process: docs/process.md
   - Readiness: docs/readiness.md
   - Errors: docs/errors.md
