@@ -78,5 +78,6 @@ nav:
     - Packet loss: docs/packet-loss.md
     - The papers repeated: docs/papers/README.md
   - Tests with Go: docs/interop.md
+  - docs/guest-cost.md
   - Contributing: CONTRIBUTING.md
   - Changes: CHANGELOG.md
