@@ -63,6 +63,7 @@ nav:
   - Status and metrics: docs/status.md
   - Serf: docs/serf.md
   - Consul: docs/consul.md
+  - docs/consul-reference.md
   - Messages on topics: docs/topics.md
   - The wire format of tables: docs/tables.md
   - The Go package: interop/go/README.md
