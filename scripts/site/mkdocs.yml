@@ -39,6 +39,7 @@ nav:
   - docs/guide/keys.md
   - docs/guide/serf-and-consul.md
   - docs/guide/sizing.md
+  - docs/guide/monitoring.md
   - docs/guide/troubleshooting.md
   - docs/guide/kubernetes.md
   - docs/guide/migrating.md
