@@ -41,6 +41,7 @@ nav:
   - docs/guide/sizing.md
   - docs/guide/monitoring.md
   - docs/guide/troubleshooting.md
+  - docs/guide/upgrading.md
   - docs/guide/kubernetes.md
   - docs/guide/migrating.md
   - docs/guide/joining.md
@@ -57,7 +58,7 @@ nav:
   - Readiness: docs/readiness.md
   - Errors: docs/errors.md
   - Installing: docs/install.md
-  - Compatibility and upgrades: docs/compatibility.md
+  - Compatibility: docs/compatibility.md
   - memberlist-agent: docs/agent.md
   - The agent's options: docs/configuration.md
   - The doctor: docs/doctor.md
