@@ -25,62 +25,67 @@ validation:
   nav: {not_found: info, omitted_files: ignore}  # scripts/docs adds the API reference later
 nav:
 - Home: README.md
-- Guide:
-  - docs/guide/README.md
-  - docs/guide/concepts.md
-  - docs/guide/first-cluster.md
-  - docs/guide/hash-ring.md
-  - docs/guide/requests.md
-  - docs/guide/messages.md
-  - docs/guide/sharing-state.md
-  - docs/guide/other-languages.md
-  - docs/guide/own-merge.md
-  - docs/guide/testing.md
-  - docs/guide/keys.md
-  - docs/guide/serf-and-consul.md
-  - docs/guide/sizing.md
-  - docs/guide/monitoring.md
-  - docs/guide/troubleshooting.md
-  - docs/guide/upgrading.md
-  - docs/guide/kubernetes.md
-  - docs/guide/migrating.md
-  - docs/guide/joining.md
-  - docs/guide/transports.md
-  - docs/guide/rejoining.md
+- Contents: docs/README.md
+- Tutorial:
+  - Installing: docs/install.md
+  - A first cluster: docs/guide/first-cluster.md
+- Building a service:
+  - Events and threads: docs/threads.md
+  - Requests: docs/guide/requests.md
+  - Messages: docs/guide/messages.md
+  - Dividing keys: docs/guide/hash-ring.md
+  - Tables: docs/guide/sharing-state.md
+  - Tables from other languages: docs/guide/other-languages.md
+  - Your own merge: docs/guide/own-merge.md
+  - Testing: docs/guide/testing.md
+  - Examples and API: docs/guide/README.md
+- Joining others:
+  - Someone else's cluster: docs/guide/joining.md
+  - Consul: docs/consul.md
+  - Serf: docs/guide/serf-and-consul.md
+  - Migrating from Go: docs/guide/migrating.md
+  - dskit and TLS: docs/guide/transports.md
+- Operating:
+  - Keys: docs/guide/keys.md
+  - Kubernetes: docs/guide/kubernetes.md
+  - Monitoring: docs/guide/monitoring.md
+  - Tuning: docs/guide/sizing.md
+  - Troubleshooting: docs/guide/troubleshooting.md
+  - Upgrading: docs/guide/upgrading.md
+- Explanation:
+  - Concepts and glossary: docs/guide/concepts.md
+  - Security: docs/security.md
+  - Performance: docs/performance.md
 - Reference:
   - API: api/index.html
-  - docs/guarantees.md
-  - docs/limits.md
-  - docs/differences-from-go.md
-  - Events: docs/events.md
-  - Events and threads: docs/threads.md
-  - Your process: docs/process.md
+  - Guarantees: docs/guarantees.md
+  - Limits: docs/limits.md
+  - Differences from Go: docs/differences-from-go.md
   - Readiness: docs/readiness.md
+  - Events: docs/events.md
   - Errors: docs/errors.md
-  - Installing: docs/install.md
-  - Compatibility: docs/compatibility.md
-  - memberlist-agent: docs/agent.md
+  - Your process: docs/process.md
+  - The agent: docs/agent.md
   - The agent's options: docs/configuration.md
-  - The doctor: docs/doctor.md
   - Status and metrics: docs/status.md
-  - Serf: docs/serf.md
-  - Consul: docs/consul.md
-  - docs/consul-reference.md
-  - Messages on topics: docs/topics.md
-  - The wire format of tables: docs/tables.md
+  - The doctor: docs/doctor.md
+  - Serf's agent and commands: docs/serf.md
+  - Consul's options and rules: docs/consul-reference.md
+  - Compatibility: docs/compatibility.md
+  - Headers and Go's settings: include/README.md
   - The Go package: interop/go/README.md
-  - Go's settings: include/README.md
-- Background:
+- Internals:
   - Design: docs/design.md
-  - Security: docs/security.md
-  - Reporting a vulnerability: SECURITY.md
-  - Performance:
-    - docs/performance.md
-    - More benchmarks: docs/benchmarks.md
-    - Large clusters: docs/scale.md
-    - Packet loss: docs/packet-loss.md
-    - The papers repeated: docs/papers/README.md
+  - The wire format of topics: docs/topics.md
+  - The wire format of tables: docs/tables.md
+  - Rejoining: docs/guide/rejoining.md
+  - Packet loss: docs/packet-loss.md
+  - What a guest costs: docs/guest-cost.md
+  - More benchmarks: docs/benchmarks.md
+  - Large clusters: docs/scale.md
+  - The papers, repeated: docs/papers/README.md
   - Tests with Go: docs/interop.md
-  - docs/guest-cost.md
+- The project:
+  - Reporting a vulnerability: SECURITY.md
   - Contributing: CONTRIBUTING.md
   - Changes: CHANGELOG.md
