@@ -128,7 +128,7 @@ struct MEMBERLIST_API Config {
     /// results. Without seeds, the application calls Memberlist::join(). Go has no counterpart.
     ///
     /// Once the member at a seed's IP address has gone, the node makes sure that joining there
-    /// merges no other cluster with its own, unless it `has_own_key` (docs/guide/rejoining.md).
+    /// merges no other cluster with its own, unless it `has_own_key` (docs/internals/rejoining.md).
     std::vector<std::string> seeds;
     /// Time between lookups of `seeds` by a node that already has other members; up to a year. If
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
@@ -192,15 +192,15 @@ struct MEMBERLIST_API Config {
     /// asked to help.
     Duration probe_timeout = std::chrono::milliseconds(500);
     /// Maximum pings per probe while no packets are being lost; 1 to 10. After losses, a probe may
-    /// send up to ten. With 1, it never repeats a ping, as in Go. See docs/packet-loss.md.
+    /// send up to ten. With 1, it repeats none, as in Go (docs/internals/packet-loss.md).
     std::uint32_t pings_per_probe = 2;
     /// Members asked to probe on our behalf when a direct probe fails; 0 to 255.
     std::uint32_t indirect_checks = 3;
     /// Picks these helpers among the members that answered this node's latest probes at once. If
-    /// false, picks them among all members, as in Go. See docs/packet-loss.md.
+    /// false, picks them among all members, as in Go. See docs/internals/packet-loss.md.
     bool prefer_responsive_helpers = false;
     /// Disables the fallback ping over a stream, sent when packet pings get no answer, and the look
-    /// at a suspect (docs/packet-loss.md).
+    /// at a suspect (docs/internals/packet-loss.md).
     bool disable_tcp_pings = false;
     /// Returns true to skip the stream ping to the member with this name. Null: skip none. Called
     /// on the node's thread, as Delegate functions are (delegate.hpp). Must not throw.
@@ -215,7 +215,7 @@ struct MEMBERLIST_API Config {
     /// from the start.
     std::uint32_t suspicion_max_timeout_mult = 6;
     /// Makes suspicions last up to twice as long while this node's pings get lost. Fewer live
-    /// members are then declared dead, but crashes are detected later. See docs/packet-loss.md.
+    /// members are then declared dead, but crashes are found later (docs/internals/packet-loss.md).
     bool extend_suspicions_on_loss = false;
     /// Makes a member unreachable (NodeUnreachable) instead of dead when the suspicion against it
     /// expires. It becomes dead when the application calls Memberlist::confirm_dead() or when
@@ -414,7 +414,7 @@ struct MEMBERLIST_API Config {
     // --- for a cluster of your own; own_cluster() sets them ---
     /// Your word that no other cluster has our key, or none with our label. Healing and seeds then
     /// join any node that answers, instead of guessing from its members whether it is ours
-    /// (docs/guide/rejoining.md). It needs a key, and has no effect unless both `gossip_verify`
+    /// (docs/internals/rejoining.md). It needs a key, and has no effect unless both `gossip_verify`
     /// settings are on. A running cluster can get it one member at a time.
     bool has_own_key = false;
     /// Makes validate() refuse an empty `label`.

@@ -241,7 +241,7 @@ public:
     // Go: SendReliable.
     Result<void> send_reliable(const Node& to, BytesView payload, Duration timeout = no_timeout);
 
-    // --- messages on topics: see topic.hpp; docs/topics.md describes the wire format ---
+    // --- messages on topics: see topic.hpp; docs/internals/topics.md describes the wire format ---
     // Sends a message on a topic to the member `node`. If the message needs a stream, the call
     // blocks until the member has confirmed it or, for Go nodes, until it is written. If it goes
     // out as a packet, the call does not block, and behaves like post(). In a callback, send()

@@ -10,7 +10,7 @@
 // entries of a member that has failed or left are hidden, and return with it. After a restart, a
 // member begins without entries. Nothing is stored on disk.
 //
-// docs/tables.md specifies the protocol. Go's memberlist has no counterpart.
+// docs/internals/tables.md specifies the protocol. Go's memberlist has no counterpart.
 #pragma once
 
 #include <cstdint>

@@ -2,8 +2,8 @@
 // receives them. request() asks a member, and on_request() answers.
 //
 // They are user messages whose payload is an envelope with the application's data in it.
-// docs/topics.md specifies the envelope for other implementations. To a Go node without our package
-// (interop/go), it is a user message like any other.
+// docs/internals/topics.md specifies the envelope for other implementations. To a Go node without
+// our package (interop/go), it is a user message like any other.
 //
 // A payload counts as an envelope if it begins with the four bytes 89 4d 4c 54 (hexadecimal).
 // Unless Config::topics is false, such a payload never becomes a UserMessage event, even if the

@@ -1,5 +1,5 @@
 // Telling a member how long we wait for its reply, so that it spends nothing on requests that have
-// timed out. See "Deadlines, addressees and pieces" in docs/topics.md.
+// timed out. See "Deadlines, addressees and pieces" in docs/internals/topics.md.
 
 package cluster
 

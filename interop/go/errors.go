@@ -30,7 +30,7 @@ var (
 	ErrNoResponse = errors.New("the member has dropped the request")
 )
 
-// The first byte of a failure. See "Requests" in docs/topics.md.
+// The first byte of a failure. See "Requests" in docs/internals/topics.md.
 const (
 	verdictNoHandler = 1 + iota
 	verdictLeaving

@@ -1,5 +1,6 @@
 // Package cluster adds the topics, requests, key owners and replicated tables of memberlist for
-// C++ to a node of HashiCorp memberlist. docs/topics.md and docs/tables.md specify what it sends.
+// C++ to a node of HashiCorp memberlist. docs/internals/topics.md and docs/internals/tables.md
+// specify what it sends.
 //
 // All methods are safe for concurrent use.
 package cluster

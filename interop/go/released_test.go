@@ -90,7 +90,8 @@ func TestReleasedOwnersStay(t *testing.T) {
 	expect(t, []string{owners, ranking}, "ccedeeabdccaecccecccacbcceacdd", "cebad")
 }
 
-// The member b sends the bytes of docs/tables.md. A dot in an expected answer matches any digit.
+// The member b sends the bytes of docs/internals/tables.md. A dot in an expected answer matches any
+// digit.
 func TestReleasedBytesOfTablesStay(t *testing.T) {
 	const topic, zero, one = " 247461626c652f74 ", " 0000000000000000 ", " 0000000000000001 "
 	simulate(t, func(w *network) {

@@ -44,7 +44,7 @@ func (t *Table) onJoining(isJoining bool) {
 }
 
 // isSettledFor reports whether our answer to a member can speak for the other holders. See
-// "Catching up" in docs/tables.md.
+// "Catching up" in docs/internals/tables.md.
 func (t *Table) isSettledFor(asker *peer) bool {
 	listsOnlyAsker := len(t.members) <= 2 // its other members are from a cluster that we have not met
 	if !t.isCaughtUp() || t.search.isActive || listsOnlyAsker {

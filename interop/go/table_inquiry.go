@@ -17,7 +17,7 @@ const (
 )
 
 // inquiryStage is the progress of an inquiry, which tells a member that does not read requests from
-// one that we cannot reach. See "Finding the holders" in docs/tables.md.
+// one that we cannot reach. See "Finding the holders" in docs/internals/tables.md.
 type inquiryStage int
 
 const (

@@ -21,8 +21,8 @@ type poll struct {
 	skipsFrom time.Time // silent members have had their time by then
 }
 
-// needOf applies the numbered rules of "Syncing" in docs/tables.md. settledAt is when the last
-// compare left that got a settled answer, from any member.
+// needOf applies the numbered rules of "Syncing" in docs/internals/tables.md. settledAt is when the
+// last compare left that got a settled answer, from any member.
 func needOf(p *peer, poll poll, settledAt uint64, now time.Time) need {
 	hasSettledAnswer := settledAt > poll.begun
 	switch {

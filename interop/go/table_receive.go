@@ -202,7 +202,7 @@ func (t *Table) receive(from origin, sections []section) {
 	t.wake.raise()
 }
 
-// receiveSection follows the numbered rules of docs/tables.md.
+// receiveSection follows the numbered rules of docs/internals/tables.md.
 func (t *Table) receiveSection(from origin, p *peer, s section) {
 	if s.kind == sectionEnded { // 1
 		p.mustConfirm = p.mustConfirm || (s.run == p.run && !p.hasEnded())

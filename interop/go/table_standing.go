@@ -2,7 +2,8 @@ package cluster
 
 import "time"
 
-// standing says whether a member holds the table. See "Finding the holders" in docs/tables.md.
+// standing says whether a member holds the table. See "Finding the holders" in
+// docs/internals/tables.md.
 type standing int
 
 const (

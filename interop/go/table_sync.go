@@ -67,7 +67,7 @@ const (
 	ended
 )
 
-// tableSync is a call of Sync, or the table's own sync. See "Syncing" in docs/tables.md.
+// tableSync is a call of Sync, or the table's own sync. See "Syncing" in docs/internals/tables.md.
 type tableSync struct {
 	stage      syncStage
 	done       chan struct{} // closed when it has ended

@@ -75,16 +75,16 @@ nav:
   - Headers and Go's settings: include/README.md
   - The Go package: interop/go/README.md
 - Internals:
-  - Design: docs/design.md
-  - The wire format of topics: docs/topics.md
-  - The wire format of tables: docs/tables.md
-  - Rejoining: docs/guide/rejoining.md
-  - Packet loss: docs/packet-loss.md
-  - What a guest costs: docs/guest-cost.md
-  - More benchmarks: docs/benchmarks.md
-  - Large clusters: docs/scale.md
-  - The papers, repeated: docs/papers/README.md
-  - Tests with Go: docs/interop.md
+  - Design: docs/internals/design.md
+  - The wire format of topics: docs/internals/topics.md
+  - The wire format of tables: docs/internals/tables.md
+  - Rejoining: docs/internals/rejoining.md
+  - Packet loss: docs/internals/packet-loss.md
+  - What a guest costs: docs/internals/guest-cost.md
+  - More benchmarks: docs/internals/benchmarks.md
+  - Large clusters: docs/internals/scale.md
+  - The papers, repeated: docs/internals/papers.md
+  - Tests with Go: docs/internals/interop.md
 - The project:
   - Reporting a vulnerability: SECURITY.md
   - Contributing: CONTRIBUTING.md

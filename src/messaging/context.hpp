@@ -28,7 +28,7 @@ public:
     std::uint64_t hash(std::string_view text) const { return siphash::hash<1, 3>(secret_, text); }
     // Returns a new number that only who has seen it can know. Never 0.
     std::uint64_t next_token();
-    // Tells this process of the node from all others. docs/topics.md calls it the run.
+    // Tells this process of the node from all others. docs/internals/topics.md calls it the run.
     std::uint64_t boot_id() const { return boot_id_; }
 
     // Counts a received message that is not handled.

@@ -1,5 +1,5 @@
-// Encodes and decodes the frames of a connection (docs/topics.md). Decoded frames hold views, valid
-// as long as the bytes that they were decoded from.
+// Encodes and decodes the frames of a connection (docs/internals/topics.md). Decoded frames hold
+// views, valid as long as the bytes that they were decoded from.
 #pragma once
 
 #include <optional>

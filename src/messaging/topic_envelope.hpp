@@ -1,4 +1,4 @@
-// Encodes and decodes the messages of docs/topics.md.
+// Encodes and decodes the messages of docs/internals/topics.md.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 // our new broadcasts for old ones. So a node that uses topics asks the first members that it meets
 // for the highest number they have received from it, and continues from there. Its first broadcasts
 // wait for the answers. Go nodes do not answer. So a member that drops a broadcast as old also
-// sends its answer without being asked. docs/topics.md has the messages.
+// sends its answer without being asked. docs/internals/topics.md has the messages.
 //
 // For the engine's thread, except note_use(), mute() and is_muted().
 #pragma once

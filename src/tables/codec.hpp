@@ -1,5 +1,5 @@
-// Encodes and decodes the payloads of docs/tables.md. Decoded values hold views, valid as long as
-// the bytes that they were decoded from.
+// Encodes and decodes the payloads of docs/internals/tables.md. Decoded values hold views, valid as
+// long as the bytes that they were decoded from.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
-// Replicas: our own map and those of the others, with the rules of docs/tables.md for accepting a
-// section and for answering. Bounded by TableLimits::total_bytes. Not thread-safe.
+// Replicas: our own map and those of the others, with the rules of docs/internals/tables.md for
+// accepting a section and for answering. Bounded by TableLimits::total_bytes. Not thread-safe.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // Standing: what we know about whether a member holds the table. need_of(): what a sync makes of
-// that. docs/tables.md has both, under "Finding the holders" and "Syncing".
+// that. docs/internals/tables.md has both, under "Finding the holders" and "Syncing".
 #pragma once
 
 #include <variant>

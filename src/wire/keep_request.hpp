@@ -1,4 +1,4 @@
-// The first message of a stream that is to be kept for more messages (docs/topics.md).
+// The first message of a stream that is to be kept for more messages (docs/internals/topics.md).
 //
 // It is an empty user message whose header has one more field, {"Keep": true, "UserMsgLen": 0}. Go
 // skips the field, does not tell its delegate, and closes the stream (net.go readUserMsg).

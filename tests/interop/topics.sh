@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # topics.sh BIN
 #
-# Messages on topics between two nodes of this library and one of Go's memberlist (docs/topics.md).
-# Each hears what each of the others sends to it alone and to all. Then the numbers of broadcasts: a
-# number from the future is ignored, and the numbers of a node that left and came back are
-# forgotten.
+# Messages on topics between two nodes of this library and one of Go's memberlist
+# (docs/internals/topics.md). Each hears what each of the others sends to it alone and to all. Then
+# the numbers of broadcasts: a number from the future is ignored, and the numbers of a node that
+# left and came back are forgotten.
 source "$(dirname "${BASH_SOURCE[0]}")/shell_tests.sh"
 prefer_own_network "$@"
 

@@ -1,4 +1,4 @@
-"""The member `p` exchanges the released bytes of docs/topics.md and docs/tables.md with the agent `a`.
+"""The member `p` exchanges the released bytes of docs/internals/topics.md and docs/internals/tables.md with the agent `a`.
 
 The checks cover what a released member must hear and may say, but not when the agent says it."""
 import contextlib

@@ -30,7 +30,7 @@ memberlist_test(sim "sim: a band of seeds with a hostile member"
 memberlist_test(sim "sim: twenty seeds run twice have equal effects"
     sim-run --jobs 1 --seeds 1..20 --nodes 4..16 --twice)
 
-# Small variants of the runs of docs/scale.md; each has to keep its bound.
+# Small variants of the runs of docs/internals/scale.md; each has to keep its bound.
 foreach(run start quiet churn crashes split restart long-split replace crash-loop accuser keys)
     memberlist_test(sim "sim: large ${run}" sim-run --measure ${measured_nodes} --run ${run})
 endforeach()

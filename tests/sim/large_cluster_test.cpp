@@ -1,4 +1,4 @@
-// The cluster that the runs of docs/scale.md disturb.
+// The cluster that the runs of docs/internals/scale.md disturb.
 #include "sim/experiments/large_cluster.hpp"
 
 #include <set>

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""scale_page.py [--check]: writes docs/scale.md, and the table of sizes in docs/performance.md, from docs/scale.json, which
+"""scale_page.py [--check]: writes docs/internals/scale.md, and the table of sizes in docs/performance.md, from docs/scale.json, which
 scripts/sim scale measures. --check only compares."""
 import json
 import pathlib
@@ -8,15 +8,15 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench" / "report"))
 import files  # noqa: E402
 
-FIGURES, PAGE = files.DOCS / "scale.json", files.DOCS / "scale.md"
+FIGURES, PAGE = files.DOCS / "scale.json", files.DOCS / "internals/scale.md"
 ORDER = ("quiet", "churn", "crashes", "split", "start", "restart", "long-split", "replace", "crash-loop", "accuser", "keys")
 PROFILES = {"lan": "LAN", "wan": "WAN", "local": "Local"}
 
 TEXT = """# How large clusters recover from faults
 
-`scripts/sim scale` [simulates](../tools/sim/README.md) large clusters, disturbs them, and writes this page. The nodes have LAN settings, the
+`scripts/sim scale` [simulates](../../tools/sim/README.md) large clusters, disturbs them, and writes this page. The nodes have LAN settings, the
 network has a delay of a millisecond, and each node has three of the first sixteen nodes as its seeds.
-[Performance](performance.md#scale) has the figures for quiet clusters. These are the disturbances:
+[Performance](../performance.md#scale) has the figures for quiet clusters. These are the disturbances:
 
 {details}
 
@@ -160,7 +160,7 @@ def main():
         if not checks:
             page.write_text(content)
         elif page.read_text() != content:
-            print(f"docs/{page.name} does not show the figures in docs/scale.json; run tests/sim/scale_page.py")
+            print(f"docs/{page.relative_to(files.DOCS)} does not show the figures in docs/scale.json; run tests/sim/scale_page.py")
             return 1
     if not checks:
         plot(figures)

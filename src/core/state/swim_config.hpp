@@ -44,8 +44,8 @@ struct SwimConfig : Config {
     /// If timers fire late, waits once more for an ack, and probes more slowly during a backlog.
     bool adapts_to_overload = true;
 
-    // For experiments with the papers on SWIM and Lifeguard (docs/papers). The defaults do what
-    // Go does.
+    // For experiments with the papers on SWIM and Lifeguard (docs/internals/papers.md). The
+    // defaults do what Go does.
     /// Confirmations that shorten a suspicion to its minimum. Absent: confirmations_wanted(), as in
     /// Go. Lifeguard's paper: 3.
     std::optional<std::uint32_t> suspicion_confirmations;
@@ -97,8 +97,8 @@ struct LocalNode {
 // Go's limit for a sender. The metadata of other members may be longer.
 inline constexpr std::size_t meta_bytes_max = 512;
 
-// Switches off the measures against false deaths (docs/packet-loss.md). The node then probes and
-// refutes exactly as Go does.
+// Switches off the measures against false deaths (docs/internals/packet-loss.md). The node then
+// probes and refutes exactly as Go does.
 inline void drop_resilience(SwimConfig& config) {
     config.pings_per_probe = 1;
     config.adapts_to_overload = false;

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""page.py [--check]: writes docs/benchmarks.md, and speed and memory in docs/performance.md, from the figures in docs/, which
+"""page.py [--check]: writes docs/internals/benchmarks.md, and speed and memory in docs/performance.md, from the figures in docs/, which
 scripts/bench and scripts/bench --live measure.
 
 --check only compares.
@@ -12,8 +12,8 @@ import files  # noqa: E402
 import running_nodes  # noqa: E402
 import single_operations  # noqa: E402
 
-PAGE = files.DOCS / "benchmarks.md"
-TITLE = "# More benchmarks\n\n[Performance](performance.md) has the main figures, the method and the machine.\n"
+PAGE = files.DOCS / "internals/benchmarks.md"
+TITLE = "# More benchmarks\n\n[Performance](../performance.md) has the main figures, the method and the machine.\n"
 PARTS = {"benchmarks": single_operations, "benchmarks-live": running_nodes}
 
 
@@ -42,7 +42,7 @@ def main():
         if sys.argv[1:] != ["--check"]:
             page.write_text(text)
         elif page.read_text() != text:
-            print(f"docs/{page.name} does not show the figures beside it; run tests/bench/report/page.py")
+            print(f"docs/{page.relative_to(files.DOCS)} does not show the figures beside it; run tests/bench/report/page.py")
             return 1
     return 0
 

@@ -47,20 +47,20 @@ A mixed cluster is half Go:
 
 {table}
 
-The times for 100 nodes are medians of four changes, and the bytes are from one run. [Crashes](benchmarks.md#detection-time) have their own
+The times for 100 nodes are medians of four changes, and the bytes are from one run. [Crashes](internals/benchmarks.md#detection-time) have their own
 table. C++ nodes send up to four bytes more per ping and ack, because their numbers are unguessable. Go's count from 1, and become as long
 after 18 hours.
 """
 SIZES = """\
 
-[Performance](performance.md) has the CPU time of an idle node. `scripts/bench --live --only sizes` shows how it changes with the size of
+[Performance](../performance.md) has the CPU time of an idle node. `scripts/bench --live --only sizes` shows how it changes with the size of
 the cluster, in a separate run; the table gives it relative to each program's smallest cluster. Bytes count whole IP packets. From 300
 nodes on, push/pulls are so rare that the 15 s of the measurement miss most of them;
-[the computed figures](performance.md#scale) include them.
+[the computed figures](../performance.md#scale) include them.
 
 {table}
 
-{stops}![CPU time and traffic by number of nodes](benchmarks-sizes.svg)
+{stops}![CPU time and traffic by number of nodes](../benchmarks-sizes.svg)
 """
 REQUESTS = """\
 
@@ -105,7 +105,7 @@ LOST = """\
 
 `scripts/bench --live --only lost` stops processes with SIGSTOP, so that they neither answer nor refuse, and measures the time until the last
 member reports the failure. "Go" has LAN settings, and "fast" is the timing of `Config::fast()`. Each figure is the median of seven losses.
-[Performance](performance.md#packet-loss) has the false deaths at that timing. Measured on: {machine}.
+[Performance](../performance.md#packet-loss) has the false deaths at that timing. Measured on: {machine}.
 
 {table}
 """
@@ -131,7 +131,7 @@ TABLES = """\
 
 ## Tables
 
-`scripts/bench --live --only tables` runs 20 nodes with a table, and then 20 of the Rust crate [chitchat](../interop/README.md#rust-peers).
+`scripts/bench --live --only tables` runs 20 nodes with a table, and then 20 of the Rust crate [chitchat](../../interop/README.md#rust-peers).
 Both have a gossip interval of 200 ms and no encryption. Chitchat spreads changes only at that interval; tables also send them in between.
 Each node writes 500 entries, with keys of 13 bytes and values of 32 random hexadecimal digits. The times are medians of 21 changes and of
 five newcomers, which stay in the cluster. Bytes count all IP packets, including probes and push/pulls. For steady writes, each of

@@ -1,4 +1,4 @@
-// The rows of docs/benchmarks.md that measure one operation: what to do, and how often.
+// The rows of docs/internals/benchmarks.md that measure one operation: what to do, and how often.
 #pragma once
 
 #include <functional>

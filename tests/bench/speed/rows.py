@@ -1,4 +1,4 @@
-"""The rows of docs/performance.md and docs/benchmarks.md. Both sides know them by these names."""
+"""The rows of docs/performance.md and docs/internals/benchmarks.md. Both sides know them by these names."""
 ROWS = (
     "decode ping", "decode ack", "decode suspect", "decode alive",
     "encode ping", "encode ack", "encode suspect", "encode alive",

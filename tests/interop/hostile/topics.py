@@ -1,4 +1,4 @@
-"""Attacks on topics (docs/topics.md): malformed envelopes, unknown senders, numbers far ahead,
+"""Attacks on topics (docs/internals/topics.md): malformed envelopes, unknown senders, numbers far ahead,
 floods."""
 import socket
 import time

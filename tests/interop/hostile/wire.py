@@ -93,7 +93,7 @@ TOPIC_MAGIC = b"\x89MLT"
 
 
 def topic(sender, name, payload=b"", number=None, key="", version=1, kind=None, sizes=None):
-    """A user message with the envelope of docs/topics.md, a broadcast if it has a number. `sizes`
+    """A user message with the envelope of docs/internals/topics.md, a broadcast if it has a number. `sizes`
     are the claimed sizes."""
     sender, name, key = sender.encode(), name.encode(), key.encode()
     kind = kind if kind is not None else int(number is not None)

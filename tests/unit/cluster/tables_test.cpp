@@ -340,7 +340,7 @@ TEST_CASE("a pull whose answer was lost is soon repeated", "[tables]") {
     CHECK(all.all_get(1, 3s));
 }
 
-TEST_CASE("the example of docs/tables.md is applied, and each cut of it is counted", "[tables]") {
+TEST_CASE("the example of docs/internals/tables.md is applied, and each cut of it is counted", "[tables]") {
     Holders all(2);
     const Table table = all.table(0);
     const auto send = [&](BytesView payload) {

@@ -1,4 +1,4 @@
-// The rows of docs/guide/rejoining.md.
+// The rows of docs/internals/rejoining.md.
 #include "core/sync/join_rule.hpp"
 
 #include "support/catch.hpp"

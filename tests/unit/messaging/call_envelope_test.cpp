@@ -1,4 +1,4 @@
-// The envelopes of requests and replies, as docs/topics.md specifies them.
+// The envelopes of requests and replies, as docs/internals/topics.md specifies them.
 #include "messaging/topic_envelope.hpp"
 #include "support/catch.hpp"
 #include "support/hex.hpp"

@@ -15,7 +15,7 @@ const TopicEnvelope broadcast{
 
 }  // namespace
 
-TEST_CASE("an envelope is written as docs/topics.md has it") {
+TEST_CASE("an envelope is written as docs/internals/topics.md has it") {
     CHECK(test::to_hex(encode_topic_envelope(direct)) ==
           "894d4c54010004000002"
           "0000000000000000"
@@ -76,7 +76,8 @@ TEST_CASE("other user messages have no envelope") {
     CHECK_FALSE(has_topic_envelope(as_bytes("hello, world")));
 }
 
-TEST_CASE("the question for our highest number, and its answer, are written as docs/topics.md has it") {
+TEST_CASE(
+    "the question for our highest number, and its answer, are written as docs/internals/topics.md has it") {
     const Bytes question = encode_number_message({.sender = "n1", .highest = {}});
     const Bytes answer = encode_number_message({.sender = "n1", .highest = 258});
     CHECK(test::to_hex(question) ==

@@ -1,4 +1,5 @@
-// The runs of docs/scale.md: each disturbs a large cluster, then waits until it has settled.
+// The runs of docs/internals/scale.md: each disturbs a large cluster, then waits until it has
+// settled.
 #pragma once
 
 #include <limits>
