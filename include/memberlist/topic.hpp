@@ -109,8 +109,8 @@ struct TopicRequest : TopicMessage {
     /// `text` as its detail. Errors: `invalid_argument` after an answer, and `shutting_down`.
     Result<void> fail(std::string_view text) const { return failer(text); }
     /// Returns how much longer the caller waits. At zero, an answer succeeds but is not sent.
-    /// Returns nullopt if the caller has not said: Go and releases up to 0.3 never do, and others
-    /// only once they have connected to us.
+    /// Returns nullopt if the caller has not said. Releases up to 0.3 never say it. Later ones do
+    /// once they have connected to us, and the Go package from 0.5 for requests that fit a packet.
     std::optional<Duration> time_left() const { return timer ? timer() : std::nullopt; }
 
     /// What reply() calls. A test of a handler may set it.

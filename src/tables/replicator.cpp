@@ -108,8 +108,8 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
         syncs_.on_unlisted_writer(now);
 }
 
-// A run that we remember is of a member that we have seen go. A disputed writer may have entries that
-// the holder has not heard of.
+// A run that we remember is of a member that we have seen go. A disputed writer may have entries
+// that the holder has not heard of.
 bool Replicator::is_of_unlisted_writer(const Section& section) const {
     const bool may_have_entries = section.map_bytes > 0 || context_.disputed.contains(section.writer);
     return section.kind != Section::ended && may_have_entries && section.writer != context_.self &&

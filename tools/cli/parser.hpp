@@ -14,7 +14,7 @@ public:
     Parser(std::string description, std::string name) : App(std::move(description), std::move(name)) {
         formatter(std::make_shared<Help>());
 #if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206
-        // As in earlier versions, values are read before it is checked what options need and exclude.
+        // As in earlier versions, values are read before needs and exclusions are checked.
         option_defaults()->callback_priority(CLI::CallbackPriority::PreRequirementsCheck);
 #endif
     }

@@ -175,7 +175,7 @@ def another_server_takes_over_and_hands_back(bench):
     second = Server(bench, GOSSIPED, port, catalog=first.catalog)
     client, _ = start(bench, HTTP_ADDR=f"{CONFIGURED}:{port}")
     client.must("register web passing", "synced 100", "watch web")
-    client.await_list("web", "[n] ok")  # until then, the watch would rather report the fault and ask for a copy
+    client.await_list("web", "[n] ok")  # before that, a fault is reported
     for fault in (answer_of("No cluster leader", 500), answer_of("", 429), "SSH-2.0\r\n\r\n", answer_of("<html>")):
         for broken, health, listed in ((first, "critical", "[] ok"), (second, "passing", "[n] ok")):
             broken.set(fault)

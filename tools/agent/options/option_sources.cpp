@@ -118,8 +118,8 @@ bool is_reloaded(const ConfigEntry& entry) {
     return entry.option == "--tag" || entry.option == "--event-handler" || entry.option == "--log-level";
 }
 
-// A later source replaces the value of an earlier one. With Serf's defaults, tags, seeds and handlers
-// add up instead. Go: config.go MergeConfig.
+// A later source replaces the value of an earlier one. With Serf's defaults, tags, seeds and
+// handlers add up instead. Go: config.go MergeConfig.
 GivenOptions merged(const ConfigEntries& from_files, const ConfigEntries& typed, bool has_serf_defaults) {
     GivenOptions given;
     const auto add = [&](const ConfigEntry& entry) {

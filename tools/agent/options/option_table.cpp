@@ -13,7 +13,8 @@ AddressRules address_rules_of(const GivenOptions& given) {
     AddressRules rules{.port = gossip_port(given.is_on("--consul")),
                        .requires_names = given.is_on("--require-node-names")};
     if (const ConfigEntry* const transport = given.find("--transport")) {
-        const auto framing = tools::parse_transport(transport->values.back());  // its row reports errors
+        // An error is reported when its row is read.
+        const auto framing = tools::parse_transport(transport->values.back());
         if (framing && *framing) rules.port = tools::default_port(*framing);
     }
     return rules;

@@ -48,8 +48,8 @@ Result<ConfigEntries> read_serf_json(const std::string& text, const std::string&
 std::vector<std::string> translate_serf_arguments(const CLI::App& ours,
                                                   const std::vector<std::string>& arguments);
 
-// Gives the options Serf's defaults, and reads addresses as Serf does. Error: `invalid_argument` if a
-// host name cannot be resolved.
+// Gives the options Serf's defaults, and reads addresses as Serf does. Error: `invalid_argument` if
+// a host name cannot be resolved.
 Result<void> use_serf_defaults(GivenOptions& given);
 
 }  // namespace memberlist::agent
