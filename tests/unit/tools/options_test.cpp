@@ -239,6 +239,31 @@ TEST_CASE("options that exclude each other are named as they were given, whereve
     ::unsetenv("MEMBERLIST_ENCRYPT");
 }
 
+TEST_CASE("a key in a file or on the command line replaces that of the environment", "[tools][loopback]") {
+    const auto key_of = [](const Options& options) { return options.config.keyring->keys().front(); };
+    const TextFile config("config", "encrypt = \"AQEBAQEBAQEBAQEBAQEBAQ==\"\n");
+    ::setenv("MEMBERLIST_ENCRYPT", "AAAAAAAAAAAAAAAAAAAAAA==", 1);
+    CHECK(key_of(parsed({})) == Bytes(16, 0));
+    CHECK(key_of(parsed({"--config", config.path()})) == Bytes(16, 1));
+    CHECK(key_of(parsed({"--config", config.path(), "--encrypt", "AgICAgICAgICAgICAgICAg=="})) ==
+          Bytes(16, 2));
+    ::unsetenv("MEMBERLIST_ENCRYPT");
+}
+
+TEST_CASE("a switch that is false on the command line turns off what a file has set", "[tools][loopback]") {
+    const TextFile config("config", "serf = true\n");
+    CHECK(parsed({"--config", config.path()}).serf.is_on);
+    CHECK_FALSE(parsed({"--config", config.path(), "--serf=false"}).serf.is_on);
+    CHECK(parsed({"--serf=false", "--serf"}).serf.is_on);
+    CHECK_FALSE(parsed({"--config", config.path(), "--serf-defaults=false"}).sources.has_serf_defaults);
+}
+
+TEST_CASE("a file cannot give several values to an option that takes one", "[tools][loopback]") {
+    const TextFile config("config", "label = [\"a\", \"b\"]\n");
+    CHECK_THAT(complaint_about({"--config", config.path()}),
+               Catch::Contains(std::string("'label' in ") + config.path() + ": takes one value, but has 2"));
+}
+
 TEST_CASE("the option --consul sets the tags of a client, and refuses what would harm the cluster",
           "[tools]") {
     const char* const id = "8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11";
