@@ -136,14 +136,18 @@ OpId Messenger::start(OpId id, Result<Outgoing> message, Done done) {
     if (id == OpId{}) id = node_.reserve();
     const auto shared = std::make_shared<Result<Outgoing>>(std::move(message));
     return node_.open(id, std::move(done), [this, id, shared]() -> Result<void> {
-        if (!*shared) return shared->error();
-        Outgoing& outgoing = **shared;
-        outgoing.operation = id;
-        const TimePoint now = engine().now();
-        if (outgoing.kind == Kind::request) return core_.request(now, std::move(outgoing));
-        core_.send(now, std::move(outgoing));
+        const Result<void> begun = *shared ? begin(id, std::move(**shared)) : shared->error();
+        if (!begun) finish(id, begun.error(), {});
         return {};
     });
+}
+
+Result<void> Messenger::begin(OpId id, Outgoing&& message) {
+    message.operation = id;
+    const TimePoint now = engine().now();
+    if (message.kind == Kind::request) return core_.request(now, std::move(message));
+    core_.send(now, std::move(message));
+    return {};
 }
 
 OpId Messenger::request(OpId id, Draft draft, Done done) {
@@ -202,6 +206,7 @@ TimePoint Messenger::take_turn() {
     // The answer of one slow handler must not wait for the next.
     if (slice_.is_out_of_time() && core_.outbox().has_work()) flush();
     slice_ = Slice(engine().now());
+    slice_between_turns_.reset();
     // Not after the handlers, whose replies are queued only when the turn is over.
     if (core_.is_drained(slice_.now())) node_.announce_leaves();
     while (slice_.has_room() && (complete_next() || core_.deliver_next(slice_.now())))
@@ -278,8 +283,8 @@ void Messenger::stop() try {
     message_handlers_.forget_all();
     request_handlers_.forget_all();
     restart_handlers_.forget_all();
-    while (!finished_.empty()) complete_next();
     core_.stop();
+    while (!finished_.empty()) complete_next();
 } catch (const std::bad_alloc&) {  // the node ends the operations that are left
 }
 
@@ -340,15 +345,23 @@ void Messenger::on_restart(std::string_view member) {
 // One failure can end thousands of operations. Their completions keep their order.
 void Messenger::finish(OpId operation, Error error, Bytes reply) {
     endpoint::Finish result{.operation = operation, .error = std::move(error), .reply = std::move(reply)};
-    const bool is_in_turn = turns_->is_running();
-    const bool must_wait = !finished_.empty() || (is_in_turn && !slice_.has_room());
+    Slice& slice = current_slice();
+    const bool must_wait = !finished_.empty() || !slice.has_room();
     try {
         if (must_wait) return finished_.push_back(std::move(result));
     } catch (const std::bad_alloc&) {  // better early than never
     }
     // NOLINTNEXTLINE(bugprone-use-after-move): a failed push_back() leaves it alone.
     node_.complete(std::move(result));
-    if (is_in_turn) slice_.note_call(engine().now());
+    slice.note_call(engine().now());
+}
+
+// Cancellations and refused starts come between turns. They share one slice until the next turn.
+Slice& Messenger::current_slice() {
+    if (turns_->is_running()) return slice_;
+    if (!slice_between_turns_) slice_between_turns_ = Slice(engine().now());
+    turns_->wake();
+    return *slice_between_turns_;
 }
 
 }  // namespace memberlist::api

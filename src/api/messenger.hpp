@@ -110,6 +110,8 @@ private:
     net::Engine& engine();
     TimePoint take_turn();
     TimePoint next_turn();
+    Result<void> begin(OpId id, messaging::Outgoing&& message);
+    Slice& current_slice();
     bool complete_next();
     void flush();
 
@@ -128,7 +130,8 @@ private:
     const std::shared_ptr<std::atomic<std::uint64_t>> never_queued_ =
         std::make_shared<std::atomic<std::uint64_t>>(0);
     const std::shared_ptr<TurnScheduler> turns_;
-    Slice slice_;                           // of the current or the last turn
+    Slice slice_;  // of the current or the last turn
+    std::optional<Slice> slice_between_turns_;
     std::list<endpoint::Finish> finished_;  // operations whose completions wait for a slice
     struct {
         Duration left{};

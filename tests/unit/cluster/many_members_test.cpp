@@ -86,5 +86,33 @@ TEST_CASE("other work runs between the completions of a thousand requests that f
     CHECK(before_other_work <= 256);
 }
 
+TEST_CASE("other work runs between the completions of a thousand calls that are canceled or cannot start") {
+    const Errc cause = GENERATE(Errc::operation_canceled, Errc::unknown_node);
+    std::vector<int> order;
+    std::size_t before_other_work = 0;
+    testing::Network network;
+    auto nodes = cluster(network, 2);
+    Memberlist& caller = nodes[0];
+    nodes[1].shutdown();
+    const char* const member = cause == Errc::unknown_node ? "nobody" : "n1";
+    std::vector<OpId> calls;
+    caller.defer([&](std::error_code) {
+        for (int i = 0; i < 1'000; ++i) {
+            calls.push_back(caller.start_request(
+                member, "get", "", 1s, SendMode::packet, [&, i](std::error_code error, const Bytes&) {
+                    CHECK(error == cause);
+                    order.push_back(i);
+                    if (i == 0) caller.defer([&](std::error_code) { before_other_work = order.size(); });
+                }));
+        }
+        for (const OpId call : calls) caller.cancel(call);
+    });
+    network.run_for(100ms);
+    CHECK(order.size() == 1'000);
+    CHECK(std::ranges::is_sorted(order));
+    CHECK(before_other_work > 0);
+    CHECK(before_other_work <= 512);
+}
+
 }  // namespace
 }  // namespace memberlist::test::many_members_test
