@@ -93,7 +93,7 @@ void MemberView::follow_incarnations(const core::NodeContext& state,
         if (!members.contains(id) || members[id].is_gone()) return;
         const auto* const listed = tree_->find(members[id].name());
         if (listed == nullptr || listed->incarnation >= members[id].incarnation) return;
-        core::CompactNode risen = *listed;
+        auto risen = static_cast<const core::CompactNode&>(*listed);
         risen.incarnation = members[id].incarnation;
         put(std::move(risen), sequence_);
         on_risen(members[id].name());
