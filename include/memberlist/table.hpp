@@ -167,7 +167,7 @@ public:
     ///
     /// A member that is silent for three Config::probe_timeout is skipped if another, which is
     /// caught up, has answered. Otherwise, the sync waits until that member answers or fails. Plain
-    /// Go members never answer; it takes about the same time, once, to make sure of that. Errors:
+    /// Go members never answer; making sure of that takes up to six such timeouts, once. Errors:
     /// - `timed_out`: `timeout` has passed; zero means no limit. The detail names whom the sync was
     ///   waiting for. The table keeps catching up.
     /// - `shutting_down`: the node has left, and can ask nobody.

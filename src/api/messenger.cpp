@@ -199,7 +199,7 @@ void Messenger::wake() {
 
 TimePoint Messenger::next_turn() {
     const bool may_announce_leave = core_.is_draining() && core_.is_drained(engine().now());
-    return may_announce_leave || !finished_.empty() ? TimePoint::min() : core_.next_deadline();
+    return may_announce_leave || !finished_.empty() ? turn_at_once : core_.next_deadline();
 }
 
 TimePoint Messenger::take_turn() {
@@ -254,7 +254,7 @@ void Messenger::flush() {
 }
 
 void Messenger::flush_packets() try {
-    if (core_.next_deadline() == TimePoint::min()) flush();
+    if (core_.next_deadline() == turn_at_once) flush();
     core_.outbox().copy_to_packets();
     while (core_.outbox().has_packets()) flush();
 } catch (const std::bad_alloc&) {  // stop() counts the rest

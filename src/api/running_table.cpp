@@ -21,7 +21,7 @@ RunningTable::RunningTable(RunningNode& node, std::string_view name, std::string
 void RunningTable::schedule_turns() {
     const auto take_turn = [weak = weak_from_this()] {
         const auto table = weak.lock();
-        return table != nullptr && !table->is_closed_ ? table->take_turn() : TimePoint::max();
+        return table != nullptr && !table->is_closed_ ? table->take_turn() : no_turn;
     };
     turns_ = std::make_shared<TurnScheduler>(node_, TurnTaker{take_turn});
 }

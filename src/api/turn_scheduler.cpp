@@ -29,7 +29,7 @@ void TurnScheduler::wake() try {
 // The timer is never postponed: under load, that would cost more than an early turn now and then.
 void TurnScheduler::wake_at(TimePoint due) {
     if (due >= timer_due_.load() || state_ == State::stopped) return;
-    if (due == TimePoint::min() || due <= node_.engine().now()) return wake();
+    if (due == turn_at_once || due <= node_.engine().now()) return wake();
     set_timer(due);
 }
 
@@ -76,7 +76,7 @@ void TurnScheduler::forget_timer(OpId timer) {
     const std::lock_guard lock(timer_mutex_);
     if (timer != timer_) return;
     timer_ = {};
-    timer_due_ = TimePoint::max();
+    timer_due_ = no_turn;
 }
 
 }  // namespace memberlist::api

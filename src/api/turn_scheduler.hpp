@@ -41,7 +41,7 @@ private:
     std::atomic<State> state_ = State::idle;
     Mutex timer_mutex_;  // guards changes of the members below
     OpId timer_{};
-    std::atomic<TimePoint> timer_due_ = TimePoint::max();  // max() while no timer is set
+    std::atomic<TimePoint> timer_due_ = no_turn;
 };
 
 // Slice: how long one turn may call the application. The node answers no pings meanwhile.

@@ -79,6 +79,11 @@ struct LayerConfig {
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
 
+// The times of a turn that are on no clock. They compare as the earliest and the latest time, so
+// that the next turn is the minimum of all deadlines.
+inline constexpr TimePoint turn_at_once = TimePoint::min();
+inline constexpr TimePoint no_turn = TimePoint::max();
+
 // A part of a node that works in turns, between the node's other work.
 struct TurnTaker {
     /// Runs on the node's thread, and returns when the next turn is due.
@@ -91,7 +96,7 @@ struct TurnTaker {
 struct Turns {
     virtual ~Turns() = default;
 
-    // Has a turn taken no later than `due`. TimePoint::min() means now, and max() never. With a
+    // Has a turn taken no later than `due`, which may be `turn_at_once` or `no_turn`. With a
     // node that has stopped, it may call TurnTaker::on_stopped.
     virtual void wake_at(TimePoint due) = 0;
 };

@@ -94,7 +94,7 @@ void RunningSerf::attach(const Memberlist& node) {
         if (node_) return;
         const auto take_turn = [weak = weak_from_this()] {
             const auto self = weak.lock();
-            return self != nullptr ? self->take_turn() : TimePoint::max();
+            return self != nullptr ? self->take_turn() : no_turn;
         };
         const auto on_stopped = [weak = weak_from_this()] {
             if (const auto self = weak.lock()) self->release();
@@ -241,13 +241,13 @@ void RunningSerf::handle(const ::memberlist::Event& event) {
 // Without the lock, because a node that has stopped has release() called at once.
 void RunningSerf::schedule() {
     wake_gossip();
-    if (const TimePoint due = next_turn(); due != TimePoint::max()) turns_->wake_at(due);
+    if (const TimePoint due = next_turn(); due != no_turn) turns_->wake_at(due);
 }
 
 TimePoint RunningSerf::next_turn() const {
     const std::lock_guard lock(mutex_);
-    if (!node_ || pending_.is_closed() || is_left_behind(*node_)) return TimePoint::max();
-    return core_.has_outputs() ? TimePoint::min() : core_.next_deadline().value_or(TimePoint::max());
+    if (!node_ || pending_.is_closed() || is_left_behind(*node_)) return no_turn;
+    return core_.has_outputs() ? turn_at_once : core_.next_deadline().value_or(no_turn);
 }
 
 void RunningSerf::wake_gossip() {
