@@ -133,6 +133,11 @@ MEMBERLIST_API std::error_code make_error_code(Errc code) noexcept;
 // Returns the name of a code as used in counters, such as "label_mismatch".
 MEMBERLIST_API std::string_view errc_name(Errc code) noexcept;
 
+// Says whether repeating a request that ended with `error` could repeat its work. If it returns
+// false, no handler has seen the request, so you may ask again or ask another member. It returns
+// true for a success, and for every error that leaves doubt. docs/errors.md has the table.
+MEMBERLIST_API bool may_have_been_handled(std::error_code error) noexcept;
+
 // A code and an optional detail, as carried by a Result.
 struct Error {
     /// A code of this library (Errc), of the system or of a replacement such as a Transport.

@@ -95,6 +95,20 @@ const std::error_category& error_category() noexcept {
 
 std::error_code make_error_code(Errc code) noexcept { return {static_cast<int>(code), error_category()}; }
 
+// A system's code of the same meaning proves nothing, because a stream may fail with it late.
+bool may_have_been_handled(std::error_code error) noexcept {
+    if (error.category() != error_category()) return true;
+    switch (static_cast<Errc>(error.value())) {
+        case Errc::invalid_argument:
+        case Errc::would_deadlock:
+        case Errc::message_too_large:
+        case Errc::unknown_node:
+        case Errc::limit_exceeded:
+        case Errc::unhandled_topic: return false;
+        default: return true;
+    }
+}
+
 std::string_view errc_name(Errc code) noexcept {
     const Description* description = find(static_cast<int>(code));
     return description != nullptr ? description->name : "unknown";
