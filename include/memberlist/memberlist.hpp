@@ -363,6 +363,11 @@ public:
     // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
     void wake_gossip();
 
+    // Returns the node's keys, with which you rotate them while it runs (keyring.hpp). That is
+    // Config::keyring, or the ring that create() made for Config::secret_key. Null if the node was
+    // created with neither. Does not block or fail.
+    std::shared_ptr<Keyring> keyring() const;
+
     // Stops the node without leaving, so the others see it fail. Open operations end with
     // `shutting_down`. When this returns, the sockets are closed and no more callbacks run, except
     // possibly Config::resolver.

@@ -283,6 +283,8 @@ void Memberlist::on_restart(RestartHandler handler) {
 
 void Memberlist::wake_gossip() { node().wake_gossip(); }
 
+std::shared_ptr<Keyring> Memberlist::keyring() const { return node().keyring(); }
+
 void Memberlist::shutdown() { node().shutdown(); }
 
 // --- non-blocking --------------------------------------------------------------------------------

@@ -61,6 +61,7 @@ RunningNode::RunningNode(const net::EngineConfig& engine_config, Config config)
       uses_topics_(config.topics),
       log_(engine_config.log),
       metrics_(engine_config.metrics),
+      keyring_(config.keyring),
       application_(std::move(config)),
       messenger_(*this, application_, engine_config.endpoint.frame, engine_config.endpoint.swim.hash_key,
                  Telemetry(log_, metrics_)),

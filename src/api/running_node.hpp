@@ -67,6 +67,7 @@ public:
     void wake_gossip();
     Messenger& messenger() { return messenger_; }
     OpenTables& tables() { return tables_; }
+    const std::shared_ptr<Keyring>& keyring() const { return keyring_; }
 
     Stats stats() const;
     void shutdown();
@@ -113,6 +114,7 @@ private:
     const bool uses_topics_;
     const Logger log_;
     const Metrics metrics_;
+    const std::shared_ptr<Keyring> keyring_;
     // Kept for its delegates and callbacks; cleared when the engine has stopped.
     Config application_;
     MemberView view_;
