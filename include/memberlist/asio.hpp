@@ -9,6 +9,7 @@
 // except for the id, and reports the same errors. The token comes last, as everywhere in Asio, so
 // the timeout before it has no default. Pass `no_timeout` for no limit. In addition:
 //
+// - An error arrives as a code. To get its detail, too, wrap the token in with_detail().
 // - The completion handler runs on its associated executor (asio::bind_executor, or the coroutine's
 //   own), or on Asio's system thread pool if it has none. The pending operation counts as
 //   outstanding work there. The handler is always posted, never called from inside the initiating
@@ -43,6 +44,7 @@
 #include <concepts>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -51,6 +53,7 @@
 #include "memberlist/detail/tokens.hpp"
 #include "memberlist/executor.hpp"
 #include "memberlist/memberlist.hpp"
+#include "memberlist/with_detail.hpp"
 
 // Older versions have no cancellation. With them, this header offers only executors.
 #if ASIO_VERSION >= 101900

@@ -88,6 +88,23 @@ auto async_send(const Memberlist& list, std::string node_name, std::string topic
                                                mode, timeout);
 }
 
+// The same with text as the payload.
+template <class Text, detail::MEMBERLIST_ASIO::Token Token>
+requires std::convertible_to<const Text&, std::string_view>
+auto async_send(const Memberlist& list, std::string node_name, std::string topic, const Text& text,
+                SendMode mode, Duration timeout, Token&& token) {
+    return async_send(list, std::move(node_name), std::move(topic), to_bytes(as_bytes(text)), mode, timeout,
+                      std::forward<Token>(token));
+}
+
+// The same with bytes or text, and SendMode::automatic.
+template <detail::MEMBERLIST_ASIO::Token Token>
+auto async_send(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
+                Duration timeout, Token&& token) {
+    return async_send(list, std::move(node_name), std::move(topic), to_bytes(payload.bytes),
+                      SendMode::automatic, timeout, std::forward<Token>(token));
+}
+
 // Completes with void(error_code, Bytes), the reply. See Memberlist::request().
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_request(const Memberlist& list, std::string node_name, std::string topic, Bytes payload,
@@ -95,6 +112,32 @@ auto async_request(const Memberlist& list, std::string node_name, std::string to
     return detail::MEMBERLIST_ASIO::initiate<Bytes>(list, std::forward<Token>(token),
                                                     MEMBERLIST_START(start_request), std::move(node_name),
                                                     std::move(topic), std::move(payload), timeout, mode);
+}
+
+// The same with text as the payload.
+template <class Text, detail::MEMBERLIST_ASIO::Token Token>
+requires std::convertible_to<const Text&, std::string_view>
+auto async_request(const Memberlist& list, std::string node_name, std::string topic, const Text& text,
+                   Duration timeout, SendMode mode, Token&& token) {
+    return async_request(list, std::move(node_name), std::move(topic), to_bytes(as_bytes(text)), timeout,
+                         mode, std::forward<Token>(token));
+}
+
+// The same with bytes or text, and SendMode::automatic.
+template <detail::MEMBERLIST_ASIO::Token Token>
+auto async_request(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
+                   Duration timeout, Token&& token) {
+    return async_request(list, std::move(node_name), std::move(topic), to_bytes(payload.bytes), timeout,
+                         SendMode::automatic, std::forward<Token>(token));
+}
+
+// Completes with void(error_code, Bytes), the reply. See Memberlist::request_owner().
+template <detail::MEMBERLIST_ASIO::Token Token>
+auto async_request_owner(const Memberlist& list, std::string key, std::string topic, BytesOrText payload,
+                         Duration timeout, Token&& token) {
+    return detail::MEMBERLIST_ASIO::initiate<Bytes>(list, std::forward<Token>(token),
+                                                    MEMBERLIST_START(start_request_owner), std::move(key),
+                                                    std::move(topic), to_bytes(payload.bytes), timeout);
 }
 
 // Completes with void(error_code). See Table::sync(). Does not keep the node running.

@@ -35,6 +35,7 @@
 #include <concepts>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -43,6 +44,7 @@
 #include "memberlist/detail/tokens.hpp"
 #include "memberlist/executor.hpp"
 #include "memberlist/memberlist.hpp"
+#include "memberlist/with_detail.hpp"
 
 #ifndef DOXYGEN
 // See tokens.hpp.

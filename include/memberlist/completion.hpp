@@ -10,9 +10,17 @@
 #include <type_traits>
 #include <utility>
 
+#include "memberlist/error.hpp"
 #include "memberlist/export.hpp"
 
 namespace memberlist {
+
+#ifndef DOXYGEN
+namespace detail {
+// The base of a handler that takes the whole Error in place of its code.
+struct TakesDetail {};
+}  // namespace detail
+#endif
 
 // Holds any handler that accepts an error code and `Args`. Not thread-safe; each operation
 // documents the thread that calls it. A moved-from completion is empty.
@@ -34,16 +42,30 @@ public:
     void operator()(std::error_code error, Args... args) {
         if (const auto handler = std::move(handler_)) handler->call(error, std::move(args)...);
     }
+#ifndef DOXYGEN
+    // The same for a caller that knows the error's detail.
+    void call_with_detail(const Error& error, Args... args) {
+        if (const auto handler = std::move(handler_)) handler->call_with_detail(error, std::move(args)...);
+    }
+#endif
 
 private:
     struct Interface {
         virtual ~Interface() = default;
         virtual void call(std::error_code error, Args... args) = 0;
+        virtual void call_with_detail(const Error& error, Args... args) = 0;
     };
     template <class Handler>
     struct Holder final : Interface {
         explicit Holder(Handler handler) : handler_(std::move(handler)) {}
         void call(std::error_code error, Args... args) override { handler_(error, std::move(args)...); }
+        void call_with_detail(const Error& error, Args... args) override {
+            if constexpr (std::is_base_of_v<detail::TakesDetail, Handler>) {
+                handler_(error, std::move(args)...);
+            } else {
+                call(error.code, std::move(args)...);
+            }
+        }
         Handler handler_;
     };
 

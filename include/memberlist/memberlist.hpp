@@ -1,4 +1,10 @@
-// Memberlist: one member of a cluster. Start here.
+// Memberlist: one member of a cluster. Start here. Most programs need only these functions:
+//
+// - create(), wait_until_ready() and leave() start and stop the node.
+// - members() and snapshot() list the members.
+// - request_owner() asks the member that owns a key, and request() asks a member by name.
+// - post() and broadcast() send messages, and on_message() receives them.
+// - table() opens a replicated table.
 //
 // Copies share one node, which shuts down when the last copy is destroyed. A moved-from Memberlist
 // behaves as if its node had been shut down.
@@ -295,9 +301,19 @@ public:
     // - `timed_out`, or an error of the stream.
     //
     // After the last two kinds, a cancellation or a shutdown, the request may be handled
-    // nevertheless. Go programs get this from our package (interop/go).
+    // nevertheless; may_have_been_handled() tells these errors from the others. Go programs get
+    // this from our package (interop/go).
     Result<Bytes> request(std::string_view node, std::string_view topic, BytesOrText payload,
                           Duration timeout, SendMode mode = SendMode::automatic);
+    // Sends a request to the member that owns `key` (Members::owner()), which may be this node, and
+    // waits for its reply. It first waits until the node is ready. If the owner is leaving or gone
+    // and has not handled the request, it asks the member that inherits the key. `timeout` covers
+    // all of this. The handler gets only `payload`, so put the key there if it needs it.
+    //
+    // The errors are those of request(). `unknown_node` means that every member is leaving, and
+    // `timed_out` may also mean that the node was not ready in time. Go has no counterpart.
+    Result<Bytes> request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                                Duration timeout);
     // Gossips a message on a topic to all other members, without confirmation of delivery. Does not
     // block. Beyond the cluster's capacity (docs/guide/messages.md), broadcasts wait, and the log
     // warns. C++ nodes, and Go nodes with our package (interop/go), pass it on and deliver it once.
@@ -406,6 +422,9 @@ public:
     // the text of the error in place of the reply.
     OpId start_request(std::string_view node, std::string_view topic, BytesOrText payload, Duration timeout,
                        SendMode mode, Completion<Bytes> done, OpId id = {});
+    // Starts request_owner(), as start_request() starts request().
+    OpId start_request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                             Duration timeout, Completion<Bytes> done, OpId id = {});
     // Calls `done` on the node's thread after `delay`. The delay is measured on the node's clock,
     // which may be virtual (testing.hpp). Errors:
     // - `invalid_argument`: `delay` is negative or longer than a year.

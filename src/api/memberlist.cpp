@@ -53,13 +53,26 @@ Result<JoinSummary> join_of(Result<Finish> finish) {
 }
 
 api::RunningNode::Done without_value(Completion<> done) {
-    return [done = std::move(done)](std::error_code error, const Finish&) mutable { done(error); };
+    return [done = std::move(done)](std::error_code, const Finish& finish) mutable {
+        done.call_with_detail(finish.error);
+    };
 }
 
 api::RunningNode::Done with_join(Completion<JoinSummary> done) {
-    return [done = std::move(done)](std::error_code error, Finish finish) mutable {
-        done(error, std::move(finish.join));
+    return [done = std::move(done)](std::error_code, Finish finish) mutable {
+        done.call_with_detail(finish.error, std::move(finish.join));
     };
+}
+
+api::RunningNode::Done with_reply(Completion<Bytes> done) {
+    return [done = std::move(done)](std::error_code, Finish finish) mutable {
+        done.call_with_detail(finish.error, std::move(finish.reply));
+    };
+}
+
+Result<Bytes> reply_of(Result<Finish> finish) {
+    if (!finish) return std::move(finish.error());
+    return std::move(finish->reply);
 }
 
 class StoppedEngine final : public net::Engine {
@@ -256,11 +269,17 @@ Result<void> Memberlist::post(std::string_view node_name, std::string_view topic
 Result<Bytes> Memberlist::request(std::string_view node_name, std::string_view topic, BytesOrText payload,
                                   Duration timeout, SendMode mode) {
     if (auto may = check_may_wait(node(), "start_request()"); !may) return may.error();
-    auto finish = wait_for(node(), [&](api::RunningNode::Done done) {
+    return reply_of(wait_for(node(), [&](api::RunningNode::Done done) {
         node().messenger().request({}, {node_name, topic, payload.bytes, mode, timeout}, std::move(done));
-    });
-    if (!finish) return std::move(finish.error());
-    return std::move(finish->reply);
+    }));
+}
+
+Result<Bytes> Memberlist::request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                                        Duration timeout) {
+    if (auto may = check_may_wait(node(), "start_request_owner()"); !may) return may.error();
+    return reply_of(wait_for(node(), [&](api::RunningNode::Done done) {
+        node().owner_requests().start({}, {key, topic, payload.bytes, timeout}, std::move(done));
+    }));
 }
 
 Result<void> Memberlist::broadcast(std::string_view topic, BytesView payload, std::string_view key) {
@@ -311,8 +330,8 @@ OpId Memberlist::start_leave(Duration timeout, Completion<> done, OpId id) {
 OpId Memberlist::start_ping(Node target, Duration timeout, PingPath path, Completion<Duration> done,
                             OpId id) {
     return node().begin(id, endpoint::Ping{std::move(target), timeout, std::move(path)},
-                        [done = std::move(done)](std::error_code error, const Finish& finish) mutable {
-                            done(error, finish.round_trip);
+                        [done = std::move(done)](std::error_code, const Finish& finish) mutable {
+                            done.call_with_detail(finish.error, finish.round_trip);
                         });
 }
 
@@ -343,9 +362,13 @@ OpId Memberlist::start_send(std::string_view node_name, std::string_view topic, 
 OpId Memberlist::start_request(std::string_view node_name, std::string_view topic, BytesOrText payload,
                                Duration timeout, SendMode mode, Completion<Bytes> done, OpId id) {
     return node().messenger().request(id, {node_name, topic, payload.bytes, mode, timeout},
-                                      [done = std::move(done)](std::error_code error, Finish finish) mutable {
-                                          done(error, std::move(finish.reply));
-                                      });
+                                      with_reply(std::move(done)));
+}
+
+OpId Memberlist::start_request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                                     Duration timeout, Completion<Bytes> done, OpId id) {
+    return node().owner_requests().start(id, {key, topic, payload.bytes, timeout},
+                                         with_reply(std::move(done)));
 }
 
 OpId Memberlist::start_timer(Duration delay, Completion<> done, OpId id) {

@@ -19,14 +19,17 @@ using messaging::Outgoing;
 
 namespace {
 
-constexpr Duration longest_timer = std::chrono::hours(24 * 365);
-
 Error wrong_length(std::string_view what, std::string_view text, std::string_view allowed) {
     return {Errc::invalid_argument, std::string(what) + " is " + std::to_string(text.size()) +
                                         " bytes long, must be " + std::string(allowed)};
 }
 
 }  // namespace
+
+Result<void> check_request_timeout(Duration timeout) {
+    if (timeout > Duration::zero()) return {};
+    return Error{Errc::invalid_argument, "a request needs a positive timeout"};
+}
 
 Messenger::Messenger(RunningNode& node, const Config& config, const frame::FrameConfig& frames,
                      const HashKey& hash_key, Telemetry telemetry)
@@ -58,12 +61,17 @@ Result<void> Messenger::check_topics() {
     return {};
 }
 
-Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
+Result<void> Messenger::check_topic(std::string_view topic) {
     if (auto here = node_.check_process(); !here) return here.error();
     if (auto may = check_topics(); !may) return may.error();
     if (has_left()) return Error{Errc::shutting_down, "this node has left the cluster"};
     if (topic.empty() || topic.size() > messaging::topic_bytes_max)
         return wrong_length("a topic", topic, "1 to " + std::to_string(messaging::topic_bytes_max));
+    return {};
+}
+
+Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
+    if (auto checked = check_topic(topic); !checked) return checked.error();
     return messaging::TopicEnvelope{
         .topic = topic, .sender = context_.name, .number = {}, .key = {}, .payload = payload};
 }
@@ -136,13 +144,17 @@ OpId Messenger::start(OpId id, Result<Outgoing> message, Done done) {
     if (id == OpId{}) id = node_.reserve();
     const auto shared = std::make_shared<Result<Outgoing>>(std::move(message));
     return node_.open(id, std::move(done), [this, id, shared]() -> Result<void> {
-        const Result<void> begun = *shared ? begin(id, std::move(**shared)) : shared->error();
-        if (!begun) finish(id, begun.error(), {});
+        begin(id, std::move(*shared));
         return {};
     });
 }
 
-Result<void> Messenger::begin(OpId id, Outgoing&& message) {
+void Messenger::begin(OpId id, Result<Outgoing>&& message) {
+    const Result<void> queued = message ? queue(id, std::move(*message)) : message.error();
+    if (!queued) finish(id, queued.error(), {});
+}
+
+Result<void> Messenger::queue(OpId id, Outgoing&& message) {
     message.operation = id;
     const TimePoint now = engine().now();
     if (message.kind == Kind::request) return core_.request(now, std::move(message));
@@ -150,12 +162,10 @@ Result<void> Messenger::begin(OpId id, Outgoing&& message) {
     return {};
 }
 
-OpId Messenger::request(OpId id, Draft draft, Done done) {
-    if (draft.timeout <= Duration::zero())
-        return start(id, Error{Errc::invalid_argument, "a request needs a positive timeout"},
-                     std::move(done));
+Result<Outgoing> Messenger::prepare_request(Draft draft) {
+    if (auto checked = check_request_timeout(draft.timeout); !checked) return checked.error();
     draft.part = {draft.mode == SendMode::stream ? CallPart::stream_request : CallPart::request, 1};
-    return start(id, prepare(draft), std::move(done));
+    return prepare(draft);
 }
 
 Result<void> Messenger::broadcast(std::string_view topic, BytesView payload, std::string_view key) {

@@ -18,6 +18,9 @@ namespace memberlist::api {
 
 class RunningNode;
 
+// A longer timeout is cut to this, so that its deadline fits the clock.
+inline constexpr Duration longest_timer = std::chrono::hours(24 * 365);
+
 // What the application wants to send to one member.
 struct Draft {
     std::string_view member;
@@ -29,6 +32,8 @@ struct Draft {
     const Node* former_member = nullptr;  // the receiver if `member` is no longer one
 };
 
+Result<void> check_request_timeout(Duration timeout);
+
 class Messenger final : private messaging::Host {
 public:
     using Done = Completion<endpoint::Finish>;
@@ -39,11 +44,16 @@ public:
 
     // --- for any thread; see Memberlist, and RunningNode::begin() for `id` and `done` ---
     Result<void> check_topics();
+    // Whether this node may send on `topic` at all.
+    Result<void> check_topic(std::string_view topic);
     Result<messaging::Outgoing> prepare(const Draft& draft);
+    Result<messaging::Outgoing> prepare_request(Draft draft);
     void post(messaging::Outgoing message);
     // Sends a message or request as an operation.
     OpId start(OpId id, Result<messaging::Outgoing> message, Done done);
-    OpId request(OpId id, Draft draft, Done done);
+    OpId request(OpId id, const Draft& draft, Done done) {
+        return start(id, prepare_request(draft), std::move(done));
+    }
     Result<void> send_best_effort(const Node& to, BytesView payload);
     Result<void> broadcast(std::string_view topic, BytesView payload, std::string_view key);
     void mute() { core_.broadcasts().numbers().mute(); }
@@ -68,6 +78,8 @@ public:
     void add_to(Stats& stats) const;
 
     // --- for the engine's thread ---
+    // Begins what start() has opened. An error ends the operation in a slice, like any result.
+    void begin(OpId id, Result<messaging::Outgoing>&& message);
     // Call it after each input to core(), so that the next turn is taken in time.
     void wake();
     // Calls the handlers for what has come from a member whose leave is about to be reported.
@@ -110,7 +122,7 @@ private:
     net::Engine& engine();
     TimePoint take_turn();
     TimePoint next_turn();
-    Result<void> begin(OpId id, messaging::Outgoing&& message);
+    Result<void> queue(OpId id, messaging::Outgoing&& message);
     Slice& current_slice();
     bool complete_next();
     void flush();

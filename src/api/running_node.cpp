@@ -116,16 +116,20 @@ OpId RunningNode::open(OpId id, Done done, Task start) {
     engine_->post(
         [this, id, done = std::move(done), start = std::move(start)](std::error_code refused) mutable {
             if (refused) return report_end(done, id, refused);
-            if (operations_.contains(id)) return report_end(done, id, Errc::invalid_argument);
-            Error error = attempt([&] {
-                operations_.try_emplace(id).first->second = std::move(done);
-                return start();
-            });
-            if (done) return report_end(done, id, std::move(error));  // no memory to keep it
-            if (error.code) complete({.operation = id, .error = std::move(error)});
-            messenger_.wake();
+            open_here(id, std::move(done), start);
         });
     return id;
+}
+
+void RunningNode::open_here(OpId id, Done done, FunctionRef<Result<void>()> start) {
+    if (operations_.contains(id)) return report_end(done, id, Errc::invalid_argument);
+    Error error = attempt([&] {
+        operations_.try_emplace(id).first->second = std::move(done);
+        return start();
+    });
+    if (done) return report_end(done, id, std::move(error));  // no memory to keep it
+    if (error.code) complete({.operation = id, .error = std::move(error)});
+    messenger_.wake();
 }
 
 OpId RunningNode::run(OpId id, Task task, Done done) {
@@ -147,6 +151,7 @@ void RunningNode::complete(endpoint::Finish finish) {
 void RunningNode::cancel(OpId id) {
     engine_->post([this, id](std::error_code refused) {
         if (refused || !operations_.contains(id)) return;
+        if (owner_requests_.cancel(id)) return;
         if (messenger_.core().cancel(id)) return messenger_.wake();
         if (tables_.cancel_sync(id)) return complete({.operation = id, .error = Errc::operation_canceled});
         if (leaves_.is_draining(id)) announce_leaves();

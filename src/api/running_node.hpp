@@ -17,6 +17,7 @@
 #include "api/messenger.hpp"
 #include "api/node_delegate.hpp"
 #include "api/open_tables.hpp"
+#include "api/owner_requests.hpp"
 #include "api/view/member_view.hpp"
 #include "base/fork.hpp"
 #include "base/function_ref.hpp"
@@ -66,6 +67,7 @@ public:
 
     void wake_gossip();
     Messenger& messenger() { return messenger_; }
+    OwnerRequests& owner_requests() { return owner_requests_; }
     OpenTables& tables() { return tables_; }
     const std::shared_ptr<Keyring>& keyring() const { return keyring_; }
 
@@ -84,6 +86,8 @@ public:
     const MemberView& view() const { return view_; }
 
     // --- for the engine's thread ---
+    // What open() posts. Only from a posted command.
+    void open_here(OpId id, Done done, FunctionRef<Result<void>()> start);
     // Ignores an operation that is not open.
     void complete(endpoint::Finish finish);
     // Ends the drain that leave() has begun, if any. Only from a posted command.
@@ -125,6 +129,7 @@ private:
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
     Leaves leaves_{*this, application_};
+    OwnerRequests owner_requests_{*this};
     std::uint64_t last_event_ = 0;            // engine's thread only
     TimePoint next_poll_ = TimePoint::min();  // engine's thread only
     bool is_gossip_asleep_ = false;           // engine's thread only

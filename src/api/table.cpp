@@ -111,8 +111,8 @@ Result<void> Table::sync(Duration timeout) {
 }
 
 OpId Table::start_sync(Duration timeout, Completion<> done, OpId id) {
-    auto pass_on = [done = std::move(done)](std::error_code error, const endpoint::Finish&) mutable {
-        done(error);
+    auto pass_on = [done = std::move(done)](std::error_code, const endpoint::Finish& finish) mutable {
+        done.call_with_detail(finish.error);
     };
     return table_->start_sync(timeout, std::move(pass_on), id);
 }

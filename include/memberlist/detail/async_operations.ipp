@@ -10,11 +10,54 @@ template <class Handler>
 using TrackingExecutor = std::decay_t<decltype(io::prefer(
     io::get_associated_executor(std::declval<const Handler&>()), io::execution::outstanding_work.tracked))>;
 
+// How a handler learns the outcome of an operation with these values. This is Asio's usual way.
+template <class... Values>
+struct CodeAndValues {
+    using Signature = void(ErrorCode, Values...);
+
+    template <class Handler>
+    static void call(Handler handler, const Error& error, Values... values) {
+        std::move(handler)(to_asio(error.code), std::move(values)...);
+    }
+};
+
+// This is the way of with_detail(). There is at most one value.
+template <class... Values>
+struct OneResult {
+    using Outcome = Result<std::tuple_element_t<0, std::tuple<Values..., void>>>;
+    using Signature = void(Outcome);
+
+    template <class Handler>
+    static void call(Handler handler, Error error, Values... values) {
+        std::move(handler)(error.code ? Outcome(std::move(error)) : Outcome(std::move(values)...));
+    }
+};
+
+template <class Given>
+inline constexpr bool wants_detail = false;
+template <class Inner>
+inline constexpr bool wants_detail<WithDetail<Inner>> = true;
+
+// Calls `initiation` with the handler, the form of outcome that `token` asks for, and `args`.
+template <class... Values, class Token, class Initiation, class... Args>
+auto initiate_with(Token&& token, Initiation initiation, Args... args) {
+    if constexpr (wants_detail<std::remove_cvref_t<Token>>) {
+        using Form = OneResult<Values...>;
+        auto inner = std::forward<Token>(token).token;
+        return io::async_initiate<decltype(inner), typename Form::Signature>(initiation, inner, Form{},
+                                                                             std::move(args)...);
+    } else {
+        using Form = CodeAndValues<Values...>;
+        return io::async_initiate<Token, typename Form::Signature>(initiation, token, Form{},
+                                                                   std::move(args)...);
+    }
+}
+
 // Posts the handler to its executor when the operation ends. Keeps the node alive until the handler
 // is about to run. Otherwise the node's own thread might destroy the last Memberlist copy, and
 // nobody could wait for that thread to end.
-template <class Handler, class... Args>
-class Handover {
+template <class Handler, class Form, class... Args>
+class Handover : public TakesDetail {
 public:
     Handover(Memberlist node, Handler handler)
         : node_(std::move(node)),
@@ -22,12 +65,12 @@ public:
               io::prefer(io::get_associated_executor(handler), io::execution::outstanding_work.tracked)),
           handler_(std::move(handler)) {}
 
-    void operator()(std::error_code error, Args... args) {
-        io::post(executor_, [node = std::move(node_), handler = std::move(handler_), error,
+    void operator()(Error error, Args... args) {
+        io::post(executor_, [node = std::move(node_), handler = std::move(handler_), error = std::move(error),
                              ... args = std::move(args)]() mutable {
             io::get_associated_cancellation_slot(handler).clear();
             { const Memberlist released = std::move(node); }
-            std::move(handler)(to_asio(error), std::move(args)...);
+            Form::call(std::move(handler), std::move(error), std::move(args)...);
         });
     }
 
@@ -48,8 +91,8 @@ void on_cancellation(const Handler& handler, Cancel cancel) {
 
 // One async_next(): waits, without blocking a thread, until an event is queued, then takes it on
 // the handler's executor.
-template <class Handler>
-class NextEvent : public std::enable_shared_from_this<NextEvent<Handler>> {
+template <class Handler, class Form>
+class NextEvent : public std::enable_shared_from_this<NextEvent<Handler, Form>> {
 public:
     NextEvent(EventStream events, Handler handler)
         : events_(std::move(events)),
@@ -87,8 +130,7 @@ private:
     void complete(std::error_code error, EventRecord record) {
         io::get_associated_cancellation_slot(handler_).clear();
         const auto keep_alive = this->shared_from_this();
-        auto handler = std::move(handler_);
-        std::move(handler)(to_asio(error), std::move(record));
+        Form::call(std::move(handler_), error, std::move(record));
     }
 
     EventStream events_;
@@ -102,23 +144,27 @@ private:
 // cancellation before that.
 template <class... Results, class Token, class Start, class... Args>
 auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) {
-    return io::async_initiate<Token, void(ErrorCode, Results...)>(
-        [start](auto handler, Memberlist node, Args... given) {
+    return initiate_with<Results...>(
+        std::forward<Token>(token),
+        [start](auto handler, auto form, Memberlist node, Args... given) {
             const OpId id = node.reserve();
             on_cancellation(handler, [node, id]() mutable { node.cancel(id); });
-            Handover<decltype(handler), Results...> done(node, std::move(handler));
+            Handover<decltype(handler), decltype(form), Results...> done(node, std::move(handler));
             start(node, std::move(given)..., std::move(done), id);
         },
-        token, list, std::move(args)...);
+        list, std::move(args)...);
 }
 
 template <class Token>
 auto initiate_next(const EventStream& stream, Token&& token) {
-    return io::async_initiate<Token, void(ErrorCode, EventRecord)>(
-        [](auto handler, EventStream events) {
-            std::make_shared<NextEvent<decltype(handler)>>(std::move(events), std::move(handler))->start();
+    return initiate_with<EventRecord>(
+        std::forward<Token>(token),
+        [](auto handler, auto form, EventStream events) {
+            std::make_shared<NextEvent<decltype(handler), decltype(form)>>(std::move(events),
+                                                                           std::move(handler))
+                ->start();
         },
-        token, stream);
+        stream);
 }
 
 }  // namespace memberlist::detail::MEMBERLIST_ASIO

@@ -1,0 +1,120 @@
+#include "api/owner_requests.hpp"
+
+#include <algorithm>
+#include <new>
+#include <utility>
+
+#include "api/running_node.hpp"
+
+namespace memberlist::api {
+
+OpId OwnerRequests::start(OpId id, const Arguments& arguments, Messenger::Done done) {
+    if (auto checked = check(arguments); !checked)
+        return node_.messenger().start(id, checked.error(), std::move(done));
+    if (id == OpId{}) id = node_.reserve();
+    const auto call = std::make_shared<Call>(
+        Call{.id = id,
+             .key = std::string(arguments.key),
+             .topic = std::string(arguments.topic),
+             .payload = to_bytes(arguments.payload),
+             .deadline = node_.engine().now() + std::min(arguments.timeout, longest_timer)});
+    return node_.open(id, std::move(done), [this, call]() -> Result<void> {
+        begin(call);
+        return {};
+    });
+}
+
+// A call that cannot succeed must not wait until the node is ready.
+Result<void> OwnerRequests::check(const Arguments& arguments) const {
+    if (auto checked = check_request_timeout(arguments.timeout); !checked) return checked;
+    return node_.messenger().check_topic(arguments.topic);
+}
+
+// The first request is not posted, so that it keeps its place before the caller's later calls.
+void OwnerRequests::begin(const SharedCall& call) try {
+    open_.emplace(call->id, call);
+    const bool may_wait = open_.size() <= node_.messenger().context().limits.open_calls;
+    if (!node_.is_ready() && may_wait) return wait_until_ready(call);
+    call->step = node_.reserve();
+    node_.open_here(call->step, after_request(call), [&]() -> Result<void> {
+        send_request(*call);
+        return {};
+    });
+} catch (const std::bad_alloc&) {
+    end(*call, {.operation = {}, .error = Errc::limit_exceeded});
+}
+
+// However the wait ends, next_request() decides what follows.
+void OwnerRequests::wait_until_ready(const SharedCall& call) {
+    const Duration timeout = std::max(time_left(*call), Duration(1));  // zero would mean no limit
+    const auto go_on = [this, weak = std::weak_ptr(call)](std::error_code, const endpoint::Finish&) {
+        if (const SharedCall open = weak.lock()) ask_next_owner(open);
+    };
+    call->step = node_.begin({}, endpoint::WaitUntilReady{timeout}, go_on);
+}
+
+// Posted, because messaging may be in the middle of ending the last step.
+void OwnerRequests::ask_next_owner(const SharedCall& call) try {
+    call->step = node_.reserve();
+    node_.open(call->step, after_request(call), [this, &open = *call]() -> Result<void> {
+        send_request(open);
+        return {};
+    });
+} catch (const std::bad_alloc&) {
+    end(*call, {.operation = {}, .error = Errc::limit_exceeded});
+}
+
+// Only `unknown_node` says that the key moves on. An owner that is overloaded keeps its key, and
+// one that is silent may have handled the request.
+Messenger::Done OwnerRequests::after_request(const SharedCall& call) {
+    return [this, weak = std::weak_ptr(call), asked_before = call->asked.size()](std::error_code error,
+                                                                                 endpoint::Finish finish) {
+        const SharedCall open = weak.lock();
+        if (open == nullptr) return;
+        const bool has_asked = open->asked.size() > asked_before;
+        if (has_asked && error == Errc::unknown_node) return ask_next_owner(open);
+        end(*open, std::move(finish));
+    };
+}
+
+void OwnerRequests::send_request(Call& call) { node_.messenger().begin(call.step, next_request(call)); }
+
+Result<messaging::Outgoing> OwnerRequests::next_request(Call& call) const {
+    if (call.is_canceled) return Errc::operation_canceled;
+    if (auto may = node_.messenger().check_topic(call.topic); !may) return may.error();
+    const Duration timeout = time_left(call);
+    const bool is_ready = node_.is_ready();
+    if (timeout <= Duration::zero())
+        return Error{Errc::timed_out, is_ready ? "" : "this node is not ready, so it knows no owner"};
+    if (!is_ready)
+        return Error{Errc::limit_exceeded,
+                     "too many requests wait until the node is ready; see limits.open_calls"};
+    const auto is_unasked = [&](const Node& member) {
+        return std::ranges::find(call.asked, member.name) == call.asked.end();
+    };
+    const auto owner = node_.view().members().owner(call.key, is_unasked);
+    if (!owner) return Error{Errc::unknown_node, "all members are leaving, and none has handled the request"};
+    call.asked.push_back(owner->name);
+    return node_.messenger().prepare_request(
+        {.member = owner->name, .topic = call.topic, .payload = call.payload, .timeout = timeout});
+}
+
+Duration OwnerRequests::time_left(const Call& call) const { return call.deadline - node_.engine().now(); }
+
+// The flag is for a step that ends before its cancellation arrives.
+bool OwnerRequests::cancel(OpId id) {
+    const auto found = open_.find(id);
+    if (found == open_.end()) return false;
+    found->second->is_canceled = true;
+    node_.cancel(found->second->step);
+    return true;
+}
+
+void OwnerRequests::end(const Call& call, endpoint::Finish finish) {
+    const OpId id = call.id;
+    open_.erase(id);
+    finish.operation = id;
+    node_.complete(std::move(finish));
+}
+
+}  // namespace memberlist::api

@@ -1,0 +1,65 @@
+// OwnerRequests: the calls of request_owner() that are under way.
+//
+// A call is one operation for its caller, and consists of steps that are operations of their own:
+// the wait until the node is ready, and a request to each owner in turn. It keeps a copy of the
+// payload for the next owner. Go has no counterpart.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/messenger.hpp"
+
+namespace memberlist::api {
+
+class RunningNode;
+
+class OwnerRequests {
+public:
+    struct Arguments {
+        std::string_view key;
+        std::string_view topic;
+        BytesView payload;
+        Duration timeout;
+    };
+
+    // `node` owns this object.
+    explicit OwnerRequests(RunningNode& node) : node_(node) {}
+
+    // For any thread. See RunningNode::begin() for `id` and `done`.
+    OpId start(OpId id, const Arguments& arguments, Messenger::Done done);
+    // For the engine's thread. Returns false if `id` is not one of these calls.
+    bool cancel(OpId id);
+
+private:
+    struct Call {
+        OpId id;
+        std::string key;
+        std::string topic;
+        Bytes payload;
+        TimePoint deadline;
+        std::vector<std::string> asked{};  // all but the last have refused
+        OpId step{};
+        bool is_canceled = false;
+    };
+    using SharedCall = std::shared_ptr<Call>;
+
+    Result<void> check(const Arguments& arguments) const;
+    void begin(const SharedCall& call);
+    void wait_until_ready(const SharedCall& call);
+    void ask_next_owner(const SharedCall& call);
+    Messenger::Done after_request(const SharedCall& call);
+    void send_request(Call& call);
+    Result<messaging::Outgoing> next_request(Call& call) const;
+    Duration time_left(const Call& call) const;
+    void end(const Call& call, endpoint::Finish finish);
+
+    RunningNode& node_;
+    // For the engine's thread only. The steps refer to their calls weakly, because the engine may
+    // refuse a step after the node is gone.
+    std::map<OpId, SharedCall> open_;
+};
+
+}  // namespace memberlist::api
