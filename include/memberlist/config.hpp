@@ -1,6 +1,12 @@
 // Config: all settings of a node. Start from own_cluster() for a cluster of your own, or from
 // lan(), wan() or local() to match a Go cluster. Change fields, then pass it to
-// Memberlist::create().
+// Memberlist::create(). Most programs set only these fields:
+//
+// - `name` and `seeds` say who this node is, and through whom it joins.
+// - `label` and `secret_key` say which cluster it belongs to; own_cluster() sets both.
+// - `bind_host`, `bind_port` and `advertise` say where it listens, and where others reach it.
+// - `metadata` is what the other members see of it.
+// - `on_event` and `on_request` hear of members that come and go, and answer requests.
 //
 // Field names follow Go's Config, and the defaults are those of its DefaultLANConfig.
 // include/README.md maps the fields of Go's Config to their counterparts here. The ranges in the
@@ -427,6 +433,12 @@ struct MEMBERLIST_API Config {
     /// It has no effect with `detect_closed_ports` or `unreachable_first`: their verdicts rightly
     /// come without warning, and a verdict does not say how it came about.
     bool doubt_early_verdicts = false;
+
+#ifndef DOXYGEN
+    // Not a setting: the `first_incarnation` that production() has read from the system's clock.
+    // testing::Network replaces only that one, and keeps one that the application has chosen.
+    std::optional<std::uint32_t> incarnation_of_system_clock{};
+#endif
 
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:

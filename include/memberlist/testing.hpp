@@ -64,7 +64,9 @@ public:
     // Creates a node, as Memberlist::create() does. Its address is Config::advertise or, if absent,
     // the first free one from 10.0.0.1 on. A port that is absent or 0 becomes bind_port, or 7946 if
     // that is 0, too. bind_host is ignored. If random_seed is absent, the network chooses it.
-    // Config::on_event receives the node's first events once time passes.
+    // A first_incarnation from Config::production() or own_cluster() is taken from time_of_day()
+    // instead of the system's clock. Config::on_event receives the node's first events once time
+    // passes.
     // Errors:
     // - `bind_failed`: another node has the address.
     // - `invalid_argument`: as for Memberlist::create(), or clock, entropy, resolver or transport
@@ -102,6 +104,11 @@ public:
     void partition(const std::vector<std::string>& names);
     // Ends all partitions and clears all per-link quality settings.
     void heal();
+    // Stops a node for `duration`, zero to 365 days, as SIGSTOP or a stalled virtual machine would.
+    // Returns at once. The node runs no timer, callback or call meanwhile, and then reads what has
+    // arrived. Of overlapping pauses, the later end counts; shutdown() ends a pause. `name` must be
+    // that of a created node; nothing happens if that node has stopped.
+    void pause(const std::string& name, Duration duration);
     // Adds a host name, which must not be empty, to the name server. An empty list means that the
     // name has no address.
     void set_host(const std::string& host, const std::vector<IpAddress>& addresses);

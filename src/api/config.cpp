@@ -179,6 +179,7 @@ Config Config::production(Config base) {
     if (base.name.empty()) base.name = os::host_name();
     const auto now = base.clock != nullptr ? base.clock->time_of_day() : std::chrono::system_clock::now();
     base.first_incarnation = incarnation_from_clock(now);
+    if (base.clock == nullptr) base.incarnation_of_system_clock = base.first_incarnation;
     return base;
 }
 

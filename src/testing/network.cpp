@@ -126,6 +126,8 @@ Network::Network(std::uint64_t seed) : impl_(std::make_shared<Impl>(seed)) {}
 Result<Memberlist> Network::create(Config config) {
     if (auto checked = check_capabilities(config); !checked) return checked.error();
     if (!config.random_seed) config.random_seed = impl_->seeds.next();
+    if (config.first_incarnation == config.incarnation_of_system_clock)
+        config.first_incarnation = incarnation_from_clock(time_of_day());
     config.clock = std::make_shared<VirtualClock>(impl_->world);
     config.entropy = impl_->entropy;
     const std::string name = config.name;
@@ -191,6 +193,11 @@ void Network::partition(const std::vector<std::string>& names) {
 }
 
 void Network::heal() { impl_->world->world().network().heal(); }
+
+void Network::pause(const std::string& name, Duration duration) {
+    check_duration("pause: duration", duration, passing_max);
+    impl_->world->pause(impl_->find(name), duration);
+}
 
 void Network::set_host(const std::string& host, const std::vector<IpAddress>& addresses) {
     if (host.empty()) refuse("set_host: host", "empty", "a name");

@@ -35,7 +35,9 @@ void VirtualEngine::post(Completion<> command) {
     });
 }
 
+// A paused node stops at once, too. Its tasks would otherwise keep it, and the world, alive.
 void VirtualEngine::shutdown() {
+    if (!is_stopped_) world_->end_pause(host_);
     post([this](std::error_code refused) {
         if (!refused) stop();
     });

@@ -1,5 +1,7 @@
 #include "testing/virtual_world.hpp"
 
+#include <algorithm>
+
 #include "base/overloaded.hpp"
 
 namespace memberlist::testing {
@@ -12,6 +14,8 @@ std::chrono::system_clock::time_point VirtualWorld::time_of_day() const {
 }
 
 void VirtualWorld::post(sim::HostId host, Completion<> task) {
+    if (const auto pause = pauses_.find(host); pause != pauses_.end())
+        return pause->second.tasks.push_back(std::move(task));
     if (world_.now_at(host) > world_.now() || held_.contains(host)) {
         held_[host].tasks.push_back(std::move(task));
     } else {
@@ -20,6 +24,26 @@ void VirtualWorld::post(sim::HostId host, Completion<> task) {
     if (is_busy_) return;
     const Busy busy(is_busy_);
     run_tasks();
+}
+
+void VirtualWorld::pause(sim::HostId host, Duration duration) {
+    if (!world_.host(host).is_running()) return;
+    const TimePoint end = world_.now() + duration;
+    Pause& pause = pauses_[host];
+    pause.end = std::max(pause.end, end);
+    world_.pause(host);
+    world_.call_at(end, [this, host] {
+        const auto current = pauses_.find(host);
+        if (current != pauses_.end() && current->second.end <= world_.now()) end_pause(host);
+    });
+}
+
+// In a task, because the process takes a step when it resumes, and steps must not nest.
+void VirtualWorld::end_pause(sim::HostId host) {
+    auto ended = pauses_.extract(host);
+    if (ended.empty()) return;
+    tasks_.emplace_back([this, host](std::error_code) { world_.resume(host); });
+    for (Completion<>& task : ended.mapped().tasks) tasks_.push_back(std::move(task));
 }
 
 bool VirtualWorld::advance(TimePoint end) {

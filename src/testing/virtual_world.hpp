@@ -41,6 +41,10 @@ public:
     // Whether a step or a callback is running.
     bool is_busy() const { return is_busy_; }
     void post(sim::HostId host, Completion<> task);
+    // Stops the process there, if one runs, and holds back its tasks.
+    void pause(sim::HostId host, Duration duration);
+    // The process resumes before the next task runs. Does nothing if it is not paused.
+    void end_pause(sim::HostId host);
     // Handles the next event if it is due by `end`. Otherwise moves the time to `end` and returns
     // false.
     bool advance(TimePoint end);
@@ -53,6 +57,11 @@ private:
     struct HeldTasks {
         std::vector<Completion<>> tasks;
         bool is_scheduled = false;
+    };
+
+    struct Pause {
+        TimePoint end;
+        std::vector<Completion<>> tasks;
     };
 
     // Marks the world as busy, and this thread as working for a node, for the lifetime of this
@@ -80,6 +89,7 @@ private:
     std::deque<std::pair<sim::HostId, Report>> reports_;
     std::deque<Completion<>> tasks_;
     std::map<sim::HostId, HeldTasks> held_;
+    std::map<sim::HostId, Pause> pauses_;
     std::shared_ptr<const std::function<void(const Packet&)>> on_packet_;
     Duration set_back_{};
     bool is_busy_ = false;
