@@ -25,6 +25,11 @@ boost::asio::awaitable<void> visit(memberlist::Memberlist node) {
                                            SendMode::automatic, boost::asio::as_tuple(use_awaitable));
     const boost::system::error_code& error = std::get<boost::system::error_code>(refused);
     host::require(std::error_code(error) == memberlist::Errc::unknown_node, "an error keeps its code");
+    host::require(!memberlist::may_have_been_handled(error), "a refusal stays one");
+
+    const auto explained = co_await memberlist::async_request(
+        node, "nobody", host::go_topic, "text", host::patience, memberlist::with_detail(use_awaitable));
+    host::require(!explained.error().detail.empty(), "an error keeps its detail");
 
     co_await memberlist::async_leave(node, host::patience, use_awaitable);
     node.shutdown();

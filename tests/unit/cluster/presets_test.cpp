@@ -122,5 +122,44 @@ TEST_CASE("requests and tables work with fast() at a round trip of 50 ms", "[pre
     CHECK(shop.nodes.at(9).table("t").snapshot().size() == 20);
 }
 
+TEST_CASE("on a virtual network, own_cluster() takes its incarnation from virtual time", "[presets]") {
+    testing::Network network;
+    Config config = own();
+    config.log = nullptr;
+    const auto incarnation_of = [&](const Config& given) {
+        return network.create(given).value().local_node().incarnation;
+    };
+    const std::uint32_t first = incarnation_of(config);
+    CHECK(first == incarnation_from_clock(network.time_of_day()));
+    network.run_for(5s);
+    CHECK(incarnation_of(config) == first + 5);
+    config.first_incarnation = 77;
+    CHECK(incarnation_of(config) == 77);
+    CHECK(incarnation_of(named("a")) == 1);
+}
+
+TEST_CASE("the members of own_cluster() rotate their key through keyring()", "[presets]") {
+    Shop shop(own(), 3);
+    const Bytes old_key(16, 7);
+    const Bytes new_key(32, 8);
+    const std::vector<std::vector<Bytes>> steps{{old_key, new_key}, {new_key, old_key}, {new_key}};
+    for (const std::vector<Bytes>& keys : steps) {
+        for (auto& [host, node] : shop.nodes) {
+            REQUIRE(node.keyring()->replace(keys));
+            shop.network.run_for(3s);
+        }
+    }
+    CHECK(shop.warnings.empty());
+    shop.config.secret_key = new_key;
+    shop.start(4);
+    CHECK(shop.agrees_within(10s));
+
+    const auto ring = shop.nodes.at(4).keyring();
+    shop.nodes.at(4).shutdown();
+    CHECK(shop.nodes.at(4).keyring() == ring);
+    testing::Network other;
+    CHECK(create(other, "plain").keyring() == nullptr);
+}
+
 }  // namespace
 }  // namespace memberlist::test::presets_test

@@ -101,6 +101,47 @@ asio::awaitable<void> give_up(LoopbackNode& a, std::string silent) {
     CHECK(second.index() == 1);
 }
 
+asio::awaitable<void> order_tea(Memberlist shop) {
+    const auto token = asio::use_awaitable;
+    const std::string text = "tea";
+    Bytes reply = co_await async_request(shop, "a", "echo", "tea", patience, token);
+    CHECK(as_text(reply) == "tea");
+    reply = co_await async_request(shop, "a", "echo", text, patience, SendMode::stream, token);
+    CHECK(as_text(reply) == "tea");
+    reply = co_await async_request_owner(shop, "key", "echo", reply, patience, token);
+    CHECK(as_text(reply) == "tea");
+    reply = co_await async_request(shop, "a", "echo", {}, patience, token);
+    CHECK(reply.empty());
+    co_await async_send(shop, "a", "news", "one", patience, token);
+    co_await async_send(shop, "a", "news", text, SendMode::stream, patience, token);
+}
+
+asio::awaitable<void> learn_details(Memberlist shop) {
+    const auto token = with_detail(asio::use_awaitable);
+    const Result<Bytes> served = co_await async_request(shop, "a", "echo", "tea", patience, token);
+    CHECK(as_text(served.value()) == "tea");
+    const Result<Bytes> refused = co_await async_request_owner(shop, "key", "refuse", "tea", patience, token);
+    CHECK(refused.error().code == Errc::remote_error);
+    CHECK(refused.error().detail == "sold out");
+    const Result<void> unsent = co_await async_send(shop, "nobody", "news", "tea", patience, token);
+    CHECK(unsent.error().detail == "no member is called 'nobody'");
+    const std::vector<std::string> seeds(1, "127.0.0.1:99999");
+    const Result<JoinSummary> joined = co_await async_join(shop, seeds, patience, token);
+    CHECK_THAT(joined.error().detail, Catch::Contains("99999"));
+    const Node self = shop.local_node();
+    const Result<Duration> pinged = co_await async_ping(shop, self, -1s, {}, token);
+    CHECK_FALSE(pinged.error().detail.empty());
+    const Table table = shop.table("t");
+    const Result<void> synced = co_await async_sync(table, -1s, token);
+    CHECK_FALSE(synced.error().detail.empty());
+    const Result<void> left = co_await async_leave(shop, patience, token);
+    CHECK(left);
+    shop.shutdown();
+    const EventStream ended = shop.events();
+    const Result<EventRecord> next = co_await async_next(ended, token);
+    CHECK(next.error().code == Errc::shutting_down);
+}
+
 }  // namespace
 
 TEST_CASE("a coroutine joins, hears, pings, sends, updates, leaves and comes back", "[net]") {
@@ -229,4 +270,24 @@ TEST_CASE("an operation keeps its node until it is over", "[net]") {
     asio::post(context, [&] { signal.emit(asio::cancellation_type::total); });
     context.run_for(patience);
     CHECK(told == Errc::operation_canceled);
+}
+
+TEST_CASE("a coroutine passes text, leaves out the mode, and gets the detail of an error", "[net]") {
+    std::vector<std::string> news;
+    Config config = quick_config("a");
+    config.on_request["echo"] = [](const TopicRequest& request) {
+        std::ignore = request.reply(request.payload);
+    };
+    config.on_request["refuse"] = [](const TopicRequest& request) { std::ignore = request.fail("sold out"); };
+    config.on_message["news"] = [&](const TopicMessage& message) {
+        news.emplace_back(as_text(message.payload));
+    };
+    Memberlist shop = Memberlist::create(config).value();
+    run(order_tea(shop));
+    CHECK(async_request(shop, "a", "refuse", "", patience, with_detail(asio::use_future))
+              .get()
+              .error()
+              .detail == "sold out");
+    run(learn_details(shop));
+    CHECK(news == std::vector<std::string>{"one", "tea"});
 }
