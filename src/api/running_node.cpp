@@ -285,7 +285,7 @@ void RunningNode::on_event(Event event, const core::MemberTable& members) {
     metrics_.count(metric_of<&Stats::events>);
     const auto shared = std::make_shared<const EventRecord>(std::move(record));
     tables_.on_event(shared->event);
-    feed_queues(shared);
+    counters_.count<&Stats::events_dropped>(readers_.push(shared));
     Memberlist node = handle();  // after the view has changed, in case there is no memory left
     if (application_.on_event) application_.on_event(node, *shared);
     if (uses_topics_) tell_messaging(shared->event);
@@ -299,20 +299,6 @@ void RunningNode::tell_messaging(const Event& event) {
     messenger_.wake();
 }
 
-void RunningNode::feed_queues(const EventQueue::Record& record) {
-    std::vector<std::shared_ptr<EventQueue>> open;
-    {
-        const std::lock_guard lock(queues_mutex_);
-        std::erase_if(queues_, [&](const auto& queue) {
-            auto held = queue.lock();
-            if (held == nullptr) return true;
-            open.push_back(std::move(held));
-            return false;
-        });
-    }
-    for (const auto& queue : open) counters_.count<&Stats::events_dropped>(queue->push(record));
-}
-
 std::shared_ptr<EventQueue> RunningNode::open_queue(EventStreamLimits limits) {
     const auto must_not_wait = [weak = weak_from_this()] {
         const auto self = weak.lock();
@@ -324,12 +310,7 @@ std::shared_ptr<EventQueue> RunningNode::open_queue(EventStreamLimits limits) {
         return self != nullptr ? self->check_process() : Result<void>();
     };
     auto queue = std::make_shared<EventQueue>(limits, must_not_wait, check);
-    const std::lock_guard lock(queues_mutex_);
-    if (is_stopped_) {
-        queue->end();
-    } else {
-        queues_.push_back(queue);
-    }
+    readers_.add(queue);
     return queue;
 }
 
@@ -354,15 +335,7 @@ void RunningNode::on_stopped() {
         complete({.operation = operations_.begin()->first, .error = Errc::shutting_down});
     tables_.stop();
     application_ = {};
-    std::vector<std::weak_ptr<EventQueue>> queues;
-    {
-        const std::lock_guard lock(queues_mutex_);
-        is_stopped_ = true;
-        queues.swap(queues_);
-    }
-    for (const auto& weak : queues) {
-        if (const auto queue = weak.lock()) queue->end();
-    }
+    readers_.end();
 }
 
 }  // namespace memberlist::api

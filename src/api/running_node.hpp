@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "api/engine_factory.hpp"
-#include "api/event_queue.hpp"
+#include "api/event_readers.hpp"
 #include "api/leaves.hpp"
 #include "api/messenger.hpp"
 #include "api/node_delegate.hpp"
@@ -112,7 +112,6 @@ private:
     void tell_messaging(const Event& event);
     void poll_gauges(TimePoint now);
     bool offer_to_relay(TimePoint now, BytesView message);
-    void feed_queues(const EventQueue::Record& record);
 
     const std::size_t metadata_bytes_max_;
     const bool uses_topics_;
@@ -133,9 +132,7 @@ private:
     std::uint64_t last_event_ = 0;            // engine's thread only
     TimePoint next_poll_ = TimePoint::min();  // engine's thread only
     bool is_gossip_asleep_ = false;           // engine's thread only
-    Mutex queues_mutex_;                      // guards `queues_` and `is_stopped_`
-    std::vector<std::weak_ptr<EventQueue>> queues_;
-    bool is_stopped_ = false;
+    EventReaders readers_;
     SharedCounters counters_{metrics_};
     std::atomic<std::uint64_t> last_operation_{0};
     std::atomic<bool> is_ready_{application_.seeds.empty()};
