@@ -45,6 +45,7 @@ void VirtualEngine::shutdown() {
 
 void VirtualEngine::stop() {
     is_stopped_ = true;
+    stopped_at_ = now();
     step([](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.shutdown(now, out); });
     world_->world().crash(host_);
     listener_.on_stopped();

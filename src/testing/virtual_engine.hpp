@@ -1,6 +1,8 @@
 // VirtualEngine: the net::Engine of a node on a host of a VirtualWorld.
 #pragma once
 
+#include <algorithm>
+
 #include "net/refusals.hpp"
 #include "testing/virtual_world.hpp"
 
@@ -15,7 +17,7 @@ public:
 
     const SocketAddress& bound_address() const override { return world_->world().host(host_).address; }
     const endpoint::StreamLimits& stream_limits() const override { return stream_limits_; }
-    TimePoint now() const override { return world_->world().now_at(host_); }
+    TimePoint now() const override { return std::max(world_->world().now_at(host_), stopped_at_); }
     Result<void> start(const std::shared_ptr<void>& owner) override;
     void post(Completion<> command) override;
     void shutdown() override;
@@ -39,6 +41,8 @@ private:
     net::EngineListener& listener_;
     std::weak_ptr<void> owner_;
     bool is_stopped_ = false;
+    // The world forgets how far a process had run ahead when it ends. Our clock must not go back.
+    TimePoint stopped_at_{};
     net::Refusals refusals_;
 };
 
