@@ -440,6 +440,7 @@ struct MEMBERLIST_API Config {
     std::optional<std::uint32_t> incarnation_of_system_clock{};
 #endif
 
+    // --- validation ---
     // Checks every field, without opening anything. Memberlist::create() calls it first.
     // Errors:
     // - `invalid_argument`: the detail names the field, its value and the allowed range.

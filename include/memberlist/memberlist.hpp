@@ -379,6 +379,7 @@ public:
     // Tells the node that Delegate::needs_gossip_rounds() has become true. Does not block or fail.
     void wake_gossip();
 
+    // --- keys and shutdown ---
     // Returns the node's keys, with which you rotate them while it runs (keyring.hpp). That is
     // Config::keyring, or the ring that create() made for Config::secret_key. Null if the node was
     // created with neither. Does not block or fail.
