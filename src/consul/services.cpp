@@ -94,10 +94,9 @@ bool may_be_host(const std::string& text) {
     // A name that ends in a number is a port, or an address with a typo (RFC 1123, 2.1). Only a
     // longer number can be meant: Docker names its hosts with twelve hexadecimal digits.
     const bool ends_in_number = is_number(labels.back()) && labels.back().size() < 12;
-    const bool has_mistyped_last_byte = labels.size() == 4 &&
-                                        std::all_of(labels.begin(), labels.end() - 1, is_number) &&
-                                        labels.back().size() <= 2;
-    return std::ranges::all_of(labels, is_label) && !ends_in_number && !has_mistyped_last_byte;
+    // Any other last label can be real, however much the rest looks like an address: 1.2.3.de is in
+    // public DNS, and a private zone or a search domain may have shorter labels.
+    return std::ranges::all_of(labels, is_label) && !ends_in_number;
 }
 
 Result<void> check_services(std::span<const ConsulService> services) {

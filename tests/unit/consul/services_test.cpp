@@ -217,12 +217,12 @@ TEST_CASE("unusable services, addresses and tokens are refused without repeating
         return check_services(all).error().detail;
     };
     CHECK(check_services(std::vector<serf::ConsulService>{{"my.web", 80}}));
-    for (const char* const address : {"0.0.0.0", "host:80", "8080", "10.0.0.256", "10.0.7.", "a..b", ".a",
-                                      "-", "10.0.0.o", "255.255.255.255"})
+    for (const char* const address :
+         {"0.0.0.0", "host:80", "8080", "10.0.0.256", "10.0.7.", "a..b", ".a", "-", "255.255.255.255"})
         CHECK_THAT(why({{.name = "web", .port = 80, .address = address}}), Contains("address"));
     CHECK_THAT(why({{.name = "web", .port = 80, .address = std::string(64, 'a')}}), Contains("address"));
-    for (const char* const address :
-         {"10.0.0.7", "1.2.3.local", "a.2.3.de", "web-1", "1.example.", "123456789012"})
+    for (const char* const address : {"10.0.0.7", "1.2.3.local", "a.2.3.de", "1.2.3.de", "1.2.3.de.",
+                                      "10.0.0.k8", "10.0.0.o", "web-1", "1.example.", "123456789012"})
         CHECK(check_services(
             std::vector<serf::ConsulService>{{.name = "web", .port = 80, .address = address}}));
     CHECK_THAT(why({{.name = "web", .port = 80, .health_ttl = 0s}}), Contains("health_ttl"));
