@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "doctor/finding_text.hpp"
+#include "doctor/pace_diagnosis.hpp"
 #include "doctor/reach_diagnosis.hpp"
 #include "doctor/ring_diagnosis.hpp"
 #include "doctor/view_diagnosis.hpp"
@@ -94,7 +95,7 @@ void diagnose_targets(const Observations& seen, std::vector<Finding>& findings) 
 
 void diagnose_sizes_and_buffers(const Observations& seen, std::vector<Finding>& findings) {
     for (const ObservedMember& member : seen.members) {
-        if (member.answers_packets && member.packet_bytes < seen.packet_bytes) {
+        if (member.answers_packets && !is_unsteady(member) && member.packet_bytes < seen.packet_bytes) {
             const std::string passing = member.packet_bytes == 0
                                             ? "small ones"
                                             : "packets of " + std::to_string(member.packet_bytes) + " bytes";
@@ -142,7 +143,8 @@ void diagnose_alertmanager_names(const Observations& seen, std::vector<Finding>&
 void diagnose_accusers(const Observations& seen, std::vector<Finding>& findings) {
     std::set<std::string, std::less<>> answering;
     for (const ObservedMember& member : seen.members) {
-        if (member.answers_packets) answering.insert(member.name);
+        // Whoever suspects a member that answers late, or no longer, has good reason.
+        if (member.answers_packets && !is_unsteady(member)) answering.insert(member.name);
     }
     std::map<std::string, std::vector<std::string>> accused_by;
     std::map<std::string, std::size_t> count;
@@ -198,6 +200,7 @@ std::vector<Finding> diagnose(const Observations& seen) {
     std::vector<Finding> findings;
     diagnose_targets(seen, findings);
     diagnose_reach(seen, findings);
+    diagnose_pace(seen, findings);
     diagnose_sizes_and_buffers(seen, findings);
     diagnose_accusers(seen, findings);
     diagnose_views(seen, findings);

@@ -60,7 +60,8 @@ asio::awaitable<void> ListFetcher::ask(Question& question, Duration timeout) {
     if (question.reply.answer != StreamAnswer::silent) co_return;
     const StreamReply ack =
         co_await ping_over_stream(io_, frame_, question.address, options_.timeout, options_.route);
-    question.deserves_retry = ack.answer == StreamAnswer::understood;
+    question.reply.answers_ping = ack.answer == StreamAnswer::understood;
+    question.deserves_retry = question.reply.answers_ping;
 }
 
 }  // namespace memberlist::tools

@@ -12,6 +12,8 @@ namespace memberlist::tools {
 
 namespace {
 
+using Answerer = PingLog::Answerer;
+
 constexpr std::size_t accusations_max = 10'000;
 constexpr std::size_t name_bytes_max = 512;  // members have no longer names
 
@@ -60,9 +62,10 @@ MemberPinger::MemberPinger(asio::io_context& io, const Settings& settings, const
     own_ = socket_->address();
 }
 
-asio::awaitable<bool> MemberPinger::ping(std::string_view node) {
+asio::awaitable<bool> MemberPinger::ping(std::string_view node, OnLate on_late) {
     const std::uint32_t seq_no = ++last_seq_no_;
-    return ask(seq_no, encode_ping(seq_no, node));
+    if (on_late) on_late_[seq_no] = std::move(on_late);
+    return ask(seq_no, encode_ping(seq_no, node), Answerer::member);
 }
 
 asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes) {
@@ -76,12 +79,13 @@ asio::awaitable<bool> MemberPinger::ping_with(std::size_t packet_bytes) {
         padded = ping;
         append_padding(packet_bytes - packet->size() - longer_head, padded);
     }
-    return ask(seq_no, std::move(padded));
+    return ask(seq_no, std::move(padded), Answerer::member);
 }
 
-asio::awaitable<bool> MemberPinger::reaches(const ObservedMember& target) {
+asio::awaitable<bool> MemberPinger::reaches(const ObservedMember& target, OnLate on_late) {
     const std::uint32_t seq_no = ++last_seq_no_;
-    return ask(seq_no, encode_indirect_ping(seq_no, target.address, target.name));
+    if (on_late) on_late_[seq_no] = std::move(on_late);
+    return ask(seq_no, encode_indirect_ping(seq_no, target.address, target.name), Answerer::member_and_other);
 }
 
 asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
@@ -95,7 +99,8 @@ asio::awaitable<std::optional<bool>> MemberPinger::hears(MemberPinger& sender) {
         const auto packet = sender.socket_->pack(encode_ping(expected, sender.member_.name, answer_to));
         if (packet) sender.socket_->send(*packet, sender.member_.address);
     };
-    const bool is_heard = co_await ask(seq_no, encode_indirect_ping(seq_no, own_, name));
+    const bool is_heard =
+        co_await ask(seq_no, encode_indirect_ping(seq_no, own_, name), Answerer::member_and_other);
     expected_pings_.erase(name);
     if (!has_pinged) co_return std::nullopt;
     co_return is_heard;
@@ -122,7 +127,7 @@ asio::awaitable<bool> MemberPinger::accept_and_hang_up() {
     co_return !error;
 }
 
-asio::awaitable<bool> MemberPinger::ask(std::uint32_t seq_no, Bytes message) {
+asio::awaitable<bool> MemberPinger::ask(std::uint32_t seq_no, Bytes message, Answerer answerer) {
     if (!socket_) co_return false;
     const auto packet = socket_->pack(message);
     if (!packet) co_return false;
@@ -132,22 +137,19 @@ asio::awaitable<bool> MemberPinger::ask(std::uint32_t seq_no, Bytes message) {
     for (int attempt = 0; attempt < attempts && !question.is_answered; ++attempt) {
         // An error, for example that the packet is too large, counts as a lost packet.
         socket_->send(*packet, member_.address);
+        log_.on_sent(seq_no, answerer, std::chrono::steady_clock::now());
         question.timer.expires_after(settings_.timeout / attempts);
         std::error_code canceled;
         co_await question.timer.async_wait(asio::redirect_error(asio::use_awaitable, canceled));
     }
     questions_.erase(seq_no);
+    if (!question.is_answered) log_.on_timeout(seq_no);
     co_return question.is_answered;
 }
 
 void MemberPinger::take(const wire::PacketMessage& message) {
     std::visit(Overloaded{
-                   [&](const wire::Ack& ack) {
-                       const auto question = questions_.find(ack.seq_no);
-                       if (question == questions_.end()) return;
-                       question->second->is_answered = true;
-                       question->second->timer.cancel();
-                   },
+                   [&](const wire::Ack& ack) { take_answer(ack.seq_no); },
                    [&](const wire::Ping& ping) {
                        const auto expected = expected_pings_.find(ping.node);
                        if (expected != expected_pings_.end()) expected->second(ping.seq_no);
@@ -161,6 +163,15 @@ void MemberPinger::take(const wire::PacketMessage& message) {
                    [](const auto&) {},
                },
                message);
+}
+
+void MemberPinger::take_answer(std::uint32_t seq_no) {
+    const bool is_late = log_.on_answer(seq_no, std::chrono::steady_clock::now());
+    if (const auto on_late = on_late_.find(seq_no); is_late && on_late != on_late_.end()) on_late->second();
+    const auto question = questions_.find(seq_no);
+    if (question == questions_.end()) return;
+    question->second->is_answered = true;
+    question->second->timer.cancel();
 }
 
 void MemberPinger::note(const Accusation& accusation) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "memberlist/node.hpp"
+#include "memberlist/time.hpp"
 #include "transports/rings.hpp"
 
 namespace memberlist::tools {
@@ -44,6 +45,19 @@ enum class StreamAnswer : std::uint8_t {
 inline bool is_listening(StreamAnswer answer) {
     return answer != StreamAnswer::none && answer != StreamAnswer::refused;
 }
+
+// Whether nothing came back, neither an answer nor a refusal. The system of a paused process accepts
+// connections only until their queue is full.
+inline bool has_timed_out(StreamAnswer answer) {
+    return answer == StreamAnswer::none || answer == StreamAnswer::silent;
+}
+
+// Whether a member kept up with our questions.
+enum class Pace : std::uint8_t {
+    steady,  ///< It answered in time, or never.
+    late,    ///< It answered after a timeout: that question, or the same one when we asked again.
+    stopped  ///< It answered at first, but not the last plain ping.
+};
 
 // One of the addresses from the command line.
 struct ObservedTarget {
@@ -85,6 +99,8 @@ struct ObservedMember {
     transports::Rings first_rings = {};
     transports::Rings last_rings = {};
     std::string rings_error = {};  ///< Why they cannot be read; only with dskit's transport.
+    Pace pace = Pace::steady;
+    Duration slowest_answer = {};  ///< To a packet, including those that came after the timeout.
 };
 
 // How packets pass between two members, given by their positions in Observations::members.
@@ -117,6 +133,7 @@ struct Observations {
     std::int64_t time = 0;         ///< When the members were first asked, in Unix seconds.
     /// In seconds. Rings do not tell theirs; this is that of Mimir's Helm chart.
     std::int64_t heartbeat_timeout = 600;
+    Duration timeout = std::chrono::seconds(2);  ///< How long we waited for each answer.
 };
 
 }  // namespace memberlist::tools

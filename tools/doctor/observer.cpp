@@ -24,6 +24,7 @@ public:
     explicit Observer(const ObserveOptions& options) : options_(options), frame_(options.frame) {
         seen_.uses_udp = !options.route.framing;
         seen_.packet_bytes = seen_.uses_udp ? options.packet_bytes : 0;  // TCP carries any size
+        seen_.timeout = options.timeout;
     }
 
     Observations run() {
@@ -39,6 +40,7 @@ public:
         ask_for_lists();
         watch_members();
         look_again();
+        if (seen_.uses_udp) read_ping_logs();
         if (seen_.uses_udp) read_buffer_drops();
         if (!seen_.uses_udp && options_.tests_way_back) test_way_back(survey.first_addresses);
         return std::move(seen_);
@@ -57,7 +59,7 @@ private:
                 tasks.push_back(ping_member(i));
                 tasks.push_back(ping_any_name(i));
             } else {
-                tasks.push_back(ping_over_streams(seen_.members[i]));
+                tasks.push_back(ping_over_streams(i));
             }
         }
         run_all(io_, std::move(tasks));
@@ -66,25 +68,40 @@ private:
 
     asio::awaitable<void> ping_member(std::size_t index) {
         ObservedMember& member = seen_.members[index];
-        member.answers_packets = co_await pingers_[index]->ping(member.name);
+        auto question = pingers_[index]->ping(member.name, [&member] {
+            member.answers_packets = true;
+            member.is_other_node = false;
+        });
+        if (co_await std::move(question)) member.answers_packets = true;
     }
 
     asio::awaitable<void> ping_any_name(std::size_t index) {
-        seen_.members[index].is_other_node = co_await pingers_[index]->ping("");
+        ObservedMember& member = seen_.members[index];
+        auto question =
+            pingers_[index]->ping("", [&member] { member.is_other_node = !member.answers_packets; });
+        if (co_await std::move(question)) member.is_other_node = true;
     }
 
-    asio::awaitable<void> ping_over_streams(ObservedMember& member) {
-        member.answers_packets = co_await answers_to(member.address, member.name);
-        if (member.answers_packets) co_return;
-        member.is_other_node = co_await answers_to(member.address, "");
-        // The first ping may have failed by chance.
-        if (member.is_other_node) member.answers_packets = co_await answers_to(member.address, member.name);
+    asio::awaitable<void> ping_over_streams(std::size_t index) {
+        ObservedMember& member = seen_.members[index];
+        StreamAnswer named = co_await answer_to(member.address, member.name, options_.timeout);
+        if (named != StreamAnswer::understood) {
+            const StreamAnswer unnamed = co_await answer_to(member.address, "", options_.timeout);
+            if (unnamed == StreamAnswer::understood) {
+                // The first ping may have failed by chance.
+                named = co_await answer_to(member.address, member.name, options_.timeout);
+                // A node with another name hangs up. Silence may be a pause.
+                member.is_other_node = !has_timed_out(named);
+            }
+        }
+        member.answers_packets = named == StreamAnswer::understood;
+        if (has_timed_out(named)) timed_out_pings_.insert(&member);
     }
 
-    asio::awaitable<bool> answers_to(SocketAddress address, std::string_view name) {
+    asio::awaitable<StreamAnswer> answer_to(SocketAddress address, std::string_view name, Duration timeout) {
         const StreamReply reply =
-            co_await ping_over_stream(io_, frame_, address, options_.timeout, options_.route, name);
-        co_return reply.answer == StreamAnswer::understood;
+            co_await ping_over_stream(io_, frame_, address, timeout, options_.route, name);
+        co_return reply.answer;
     }
 
     // Members that answer come first, so that the others share their timeouts. Once the lists fill
@@ -115,7 +132,8 @@ private:
         take_first_reply(member, reply);
     }
 
-    void take_first_reply(ObservedMember& member, StreamReply& reply) const {
+    void take_first_reply(ObservedMember& member, StreamReply& reply) {
+        if (has_timed_out(reply.answer) && !reply.answers_ping) timed_out_streams_.insert(&member);
         member.stream = reply.answer;
         member.stream_error = std::move(reply.error);
         member.is_alertmanager = reply.is_alertmanager;
@@ -135,16 +153,43 @@ private:
         const auto end = std::chrono::steady_clock::now() + options_.watch;
         Tasks tasks;
         if (!seen_.members.empty()) tasks.push_back(wait_until(end));
+        for (ObservedMember& member : seen_.members) {
+            if (has_answered_only_once(member)) tasks.push_back(as_test(ask_again(member)));
+        }
         if (!seen_.uses_udp) return run_all(io_, std::move(tasks));
         choose_paths();
-        for (ObservedPath& path : seen_.paths) tasks.push_back(try_path(path));
+        for (ObservedPath& path : seen_.paths) tasks.push_back(as_test(try_path(path)));
         for (std::size_t i = 0; i < seen_.members.size(); ++i) {
             if (!seen_.members[i].answers_packets) continue;
             for (std::size_t eighths = 2; eighths <= 8; ++eighths)
-                tasks.push_back(try_packet_size(i, options_.packet_bytes * eighths / 8));
+                tasks.push_back(as_test(try_packet_size(i, options_.packet_bytes * eighths / 8)));
             tasks.push_back(listen(i, end));
         }
         run_all(io_, std::move(tasks));
+    }
+
+    // Makes listen() go on until this task has ended.
+    asio::awaitable<void> as_test(asio::awaitable<void> task) {
+        ++running_tests_;
+        co_await std::move(task);
+        --running_tests_;
+    }
+
+    // Whether it answered either the ping or the question for its list, and the other timed out.
+    // They were asked one after the other, so a pause may have hit just one.
+    bool has_answered_only_once(const ObservedMember& member) const {
+        if (member.answers_packets) return timed_out_streams_.contains(&member);
+        return member.stream == StreamAnswer::understood && timed_out_pings_.contains(&member);
+    }
+
+    asio::awaitable<void> ask_again(ObservedMember& member) {
+        constexpr std::chrono::seconds pause_max{6};
+        // With UDP, listen() notices a pause meanwhile. Without, we have to outwait it.
+        const Duration timeout = seen_.uses_udp ? options_.timeout : options_.timeout + pause_max;
+        const StreamAnswer answer = co_await answer_to(member.address, member.name, timeout);
+        if (answer != StreamAnswer::understood) co_return;
+        member.answers_packets = true;
+        member.pace = Pace::late;
     }
 
     // In a small cluster, every member is asked to ping every other. In a larger one, each is
@@ -177,7 +222,8 @@ private:
     asio::awaitable<void> try_path(ObservedPath& path) {
         MemberPinger& from = *pingers_[path.from];
         MemberPinger& to = *pingers_[path.to];
-        path.is_answered = co_await from.reaches(seen_.members[path.to]);
+        auto question = from.reaches(seen_.members[path.to], [&path] { path.is_answered = true; });
+        if (co_await std::move(question)) path.is_answered = true;
         if (path.is_answered || !seen_.members[path.to].answers_packets) co_return;
         path.passes_forward = co_await to.hears(from);
         path.passes_back = co_await from.hears(to);
@@ -195,13 +241,17 @@ private:
         co_await timer.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     }
 
-    // Answers to pings carry gossip, and with it suspicions.
+    // Answers to pings carry gossip, and with it suspicions. They also show that the member runs
+    // while a test waits for it in vain.
     asio::awaitable<void> listen(std::size_t index, std::chrono::steady_clock::time_point end) {
         constexpr std::chrono::milliseconds pause{250};
-        while (std::chrono::steady_clock::now() < end) {
-            co_await pingers_[index]->ping(seen_.members[index].name);
+        ObservedMember& member = seen_.members[index];
+        bool is_answered = true;
+        while (std::chrono::steady_clock::now() < end || running_tests_ > 0) {
+            is_answered = co_await pingers_[index]->ping(member.name);
             co_await wait_until(std::chrono::steady_clock::now() + pause);
         }
+        if (!is_answered && member.pace == Pace::steady) member.pace = Pace::stopped;
     }
 
     void look_again() {
@@ -223,14 +273,29 @@ private:
             const bool is_target = std::ranges::count(first_target, member.address) > 0;
             if (member.answers_packets && (chosen == nullptr || is_target)) chosen = &member;
         }
+        if (chosen == nullptr) return;
         Tasks tasks;
-        if (chosen != nullptr) tasks.push_back(ask_to_dial_back(*chosen));
+        tasks.push_back(ask_to_dial_back(*chosen));
+        tasks.push_back(check_that_it_runs(*chosen));
         run_all(io_, std::move(tasks));
     }
 
     asio::awaitable<void> ask_to_dial_back(ObservedMember& member) {
         const auto pinger = make_pinger(member);
         member.dials_back = co_await pinger->dials_back();
+    }
+
+    asio::awaitable<void> check_that_it_runs(ObservedMember& member) {
+        const StreamAnswer answer = co_await answer_to(member.address, member.name, options_.timeout);
+        if (has_timed_out(answer) && member.pace == Pace::steady) member.pace = Pace::stopped;
+    }
+
+    void read_ping_logs() {
+        for (std::size_t i = 0; i < seen_.members.size(); ++i) {
+            const PingLog& log = pingers_[i]->log();
+            seen_.members[i].slowest_answer = log.slowest_answer();
+            if (log.has_late_answer()) seen_.members[i].pace = Pace::late;
+        }
     }
 
     void read_buffer_drops() {
@@ -246,6 +311,9 @@ private:
     asio::io_context io_;
     ListFetcher fetcher_{io_, options_};
     std::vector<std::unique_ptr<MemberPinger>> pingers_;  // with UDP, one per member
+    std::set<const ObservedMember*> timed_out_pings_;     // only without UDP
+    std::set<const ObservedMember*> timed_out_streams_;   // neither a list nor an ack came over TCP
+    std::size_t running_tests_ = 0;
 };
 
 }  // namespace

@@ -5,19 +5,28 @@
 #include <set>
 
 #include "doctor/finding_text.hpp"
+#include "doctor/pace_diagnosis.hpp"
 
 namespace memberlist::tools {
 
 namespace {
 
-// The members that got an answer from this one when we asked them to ping it.
-std::vector<std::string> reached_by(const Observations& seen, std::size_t member) {
-    std::vector<std::string> names;
+// The members that we asked to ping one of them.
+struct Witnesses {
+    std::vector<std::string> answered;
+    std::vector<std::string> unanswered;
+};
+
+Witnesses witnesses_of(const Observations& seen, std::size_t member) {
+    Witnesses witnesses;
     for (const ObservedPath& path : seen.paths) {
-        if (path.to == member && path.is_answered) names.push_back(seen.members[path.from].name);
+        if (path.to != member) continue;
+        (path.is_answered ? witnesses.answered : witnesses.unanswered)
+            .push_back(seen.members[path.from].name);
     }
-    std::sort(names.begin(), names.end());
-    return names;
+    std::ranges::sort(witnesses.answered);
+    std::ranges::sort(witnesses.unanswered);
+    return witnesses;
 }
 
 Finding about(const ObservedMember& member, Severity severity, std::string_view kind,
@@ -29,12 +38,26 @@ Finding about(const ObservedMember& member, Severity severity, std::string_view 
             .advice = std::move(advice)};
 }
 
+// One answer to one member does not show that the cluster is well.
+std::string effect_on_cluster(const ObservedMember& member, const Witnesses& witnesses) {
+    if (!witnesses.unanswered.empty())
+        return "The cluster may be affected, because " + shown(witnesses.unanswered) +
+               " got no answer either.";
+    if (member.state != NodeState::alive)
+        return "The cluster may be affected, because it lists the member as " +
+               std::string(node_state_name(member.state)) + ".";
+    if (member.stream == StreamAnswer::silent)
+        return "The member may hang at times, because it accepts our connections without answering.";
+    return "The cluster is not affected.";
+}
+
 Finding about_cut_off_host(const ObservedMember& member, const std::string& protocols,
-                           const std::vector<std::string>& reached) {
+                           const Witnesses& witnesses) {
     return about(member, Severity::warning, "unreachable-from-here",
-                 "does not answer this host " + protocols + ", but it answers " + shown(reached),
-                 "The cluster is not affected. If this host will join it, allow UDP and TCP between the "
-                 "two; otherwise, run the doctor on a member's host.");
+                 "does not answer this host " + protocols + ", but it answers " + shown(witnesses.answered),
+                 effect_on_cluster(member, witnesses) +
+                     " If this host will join the cluster, allow UDP and TCP between the two; otherwise, run "
+                     "the doctor on a member's host.");
 }
 
 // It answers pings, but not over TCP.
@@ -149,7 +172,8 @@ Finding about_member(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     if (member.is_other_node) return about_other_node(seen, member);
     if (member.answers_packets) return about_streams(seen, member);
-    const auto reached = reached_by(seen, index);
+    const Witnesses witnesses = witnesses_of(seen, index);
+    const bool is_reached = !witnesses.answered.empty();
     switch (member.stream) {
         case StreamAnswer::other_key:
             return about(member, Severity::error, "key", "is running, but does not share the cluster's key",
@@ -162,7 +186,7 @@ Finding about_member(const Observations& seen, std::size_t index) {
                          "Compare its label with that of another member. A proxy or sidecar does the same if "
                          "the process behind it is not running.");
         case StreamAnswer::not_memberlist:
-            if (!reached.empty()) break;
+            if (is_reached) break;
             return about(member, Severity::error, "unreachable",
                          "does not answer as a node does: " + member.stream_error,
                          "Another program may have taken its address. Or a proxy or sidecar takes the port "
@@ -173,7 +197,7 @@ Finding about_member(const Observations& seen, std::size_t index) {
                          "certificate, and dskit does not. Then compare the member's files with those of "
                          "another member.");
         case StreamAnswer::understood:
-            if (!reached.empty()) return about_cut_off_host(member, "over UDP", reached);
+            if (is_reached) return about_cut_off_host(member, "over UDP", witnesses);
             return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
                          "Allow UDP to and from port " + std::to_string(member.address.port) +
                              " on the member's host and in any firewalls in between. Without it, gossip "
@@ -183,7 +207,7 @@ Finding about_member(const Observations& seen, std::size_t index) {
         case StreamAnswer::silent:
         case StreamAnswer::too_large: break;
     }
-    if (!reached.empty()) return about_cut_off_host(member, "over UDP or TCP", reached);
+    if (is_reached) return about_cut_off_host(member, "over UDP or TCP", witnesses);
     return about_silence(member);
 }
 
@@ -201,9 +225,13 @@ std::vector<std::string> listed_alive_by(const Observations& seen, const Observe
     return names;
 }
 
+bool cannot_dial_back(const ObservedMember& member) {
+    return member.dials_back == false && !is_unsteady(member);
+}
+
 Finding about_member_without_udp(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
-    if (member.dials_back == false)
+    if (cannot_dial_back(member))
         return about(member, Severity::warning, "no-way-back",
                      "answers on our connections, but makes none to us for its packets",
                      "Run the doctor where members can dial it on any port, and with a certificate that they "
@@ -246,7 +274,7 @@ LostPackets find_lost_packets(const Observations& seen) {
     for (const ObservedPath& path : seen.paths) {
         const bool both_answer =
             seen.members[path.from].answers_packets && seen.members[path.to].answers_packets;
-        if (path.is_answered || !both_answer) continue;
+        if (path.is_answered || !both_answer || pace_explains_path(seen, path)) continue;
         if (path.passes_forward == false) lost.emplace(path.from, path.to);
         if (path.passes_back == false) lost.emplace(path.to, path.from);
         if (!path.passes_forward || !path.passes_back) unclear.insert(std::minmax(path.from, path.to));
@@ -348,8 +376,10 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
         const ObservedMember& member = seen.members[i];
         if (member.stream == StreamAnswer::too_large) continue;
         if (member.is_other_node && restarting.contains(member.address)) continue;
-        const bool answers_streams = member.stream == StreamAnswer::understood;
-        if (answers_streams && (member.answers_packets || is_udp_blocked) && member.dials_back != false)
+        // The finding `slow` tells of a silence that the member's pace explains.
+        const bool is_stream_fine =
+            member.stream == StreamAnswer::understood || pace_explains_stream(seen, member);
+        if (is_stream_fine && (member.answers_packets || is_udp_blocked) && !cannot_dial_back(member))
             continue;
         findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
     }

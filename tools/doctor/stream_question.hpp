@@ -16,6 +16,7 @@ struct StreamReply {
     bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.
     transports::Rings rings;       ///< Or with these.
     std::string rings_error;       ///< Why the state cannot be read as rings.
+    bool answers_ping = false;     ///< It gave no list in time, but then answered a ping over TCP.
 };
 
 // Sends a push/pull without members, to which the node answers with its own list.

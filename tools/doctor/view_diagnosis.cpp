@@ -76,6 +76,20 @@ std::string answer_text(const std::vector<std::string>& names) {
     return names.size() == 1 ? "it answers and " : "they answer and ";
 }
 
+// A slow member is taken for failed, and takes others for failed, on a perfect network.
+std::string advice_on_differences(const Observations& seen, const std::vector<std::string>& concerned) {
+    std::vector<std::string> slow;
+    for (const ObservedMember& member : seen.members) {
+        if (member.pace == Pace::late && std::ranges::count(concerned, member.name) > 0)
+            slow.push_back(member.name);
+    }
+    std::ranges::sort(slow);
+    if (!slow.empty())
+        return "First find out why " + shown(slow) + " " + verb("answer", slow.size()) + " late.";
+    return "Check the network between them. If it works and they are meant to be one cluster, make a member "
+           "on one side join a member on the other (memberlist-agent join HOST:PORT).";
+}
+
 // Members with the same gaps in their lists share a finding, so a split cluster gives one per part.
 void diagnose_differences(const Observations& seen, const std::map<std::string, Opinions>& opinions,
                           std::vector<Finding>& findings) {
@@ -96,6 +110,7 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
                                             [&](const auto& name) { return answering.contains(name); });
         std::vector<std::string> concerned = blind;
         concerned.insert(concerned.end(), names.begin(), names.end());
+        std::string advice = advice_on_differences(seen, concerned);
         findings.push_back({.severity = is_certain ? Severity::error : Severity::warning,
                             .kind = "views-differ",
                             .members = std::move(concerned),
@@ -103,9 +118,7 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
                                        " not see " + shown(names) + ", although " +
                                        (is_certain ? answer_text(names) : "") + "others list " +
                                        (names.size() == 1 ? "it" : "them") + " as alive.",
-                            .advice = "Check the network between them. If it works and they are meant to be "
-                                      "one cluster, make a member on one side join a member "
-                                      "on the other (memberlist-agent join HOST:PORT)."});
+                            .advice = std::move(advice)});
     }
 }
 

@@ -40,11 +40,11 @@ tools::Manual doctor_manual() {
         .arguments = "[OPTIONS] [TARGET...]",
         .description =
             "Asks one node of a cluster for the list of members, checks each of them, and says what is wrong "
-            "and what to do. It finds members that do not answer, packets that get lost in one direction or "
-            "because of their size, members that disagree about who is alive, duplicate names, odd "
-            "incarnations, mixed versions, keys and labels that differ, members that often suspect healthy "
-            "ones, full buffers, names that delay an Alertmanager's notifications, and stale or differing "
-            "rings of dskit.\n"
+            "and what to do. It finds members that do not answer or are slow, packets that get lost in one "
+            "direction or because of their size, members that disagree about who is alive, duplicate names, "
+            "odd incarnations, mixed versions, keys and labels that differ, members that often suspect "
+            "healthy ones, full buffers, names that delay an Alertmanager's notifications, and stale or "
+            "differing rings of dskit.\n"
             "\n"
             "It works with nodes of HashiCorp memberlist and of this library, and takes a few seconds. It "
             "does not join the cluster or change anything in it. If the cluster may have split, pass one "

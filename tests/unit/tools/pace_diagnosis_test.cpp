@@ -1,0 +1,107 @@
+// What the doctor concludes from silence, if a member is slow.
+#include "observation_fixture.hpp"
+#include "support/catch.hpp"
+
+namespace memberlist::tools {
+namespace {
+
+using namespace std::chrono_literals;
+
+// No ping between these two is answered.
+void silence_paths(Observations& seen, std::size_t one, std::size_t other) {
+    for (ObservedPath& any : seen.paths) {
+        if (std::minmax(any.from, any.to) == std::minmax(one, other))
+            any = {any.from, any.to, false, false, false};
+    }
+}
+
+TEST_CASE("no silence of a member that is late or has stopped is blamed on the network", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    ObservedMember& member = seen.members[1];
+    member.pace = GENERATE(Pace::late, Pace::stopped);
+    std::string untested;
+    SECTION("sizes") {
+        member.packet_bytes = 0;
+        untested = "large packets";
+    }
+    SECTION("streams") {
+        member.stream = GENERATE(StreamAnswer::none, StreamAnswer::silent);
+        seen.uses_udp = GENERATE(true, false);
+        untested = "connections";
+    }
+    SECTION("paths") {
+        silence_paths(seen, 0, 1);
+        untested = "the paths to other members";
+    }
+    SECTION("the way back") {
+        seen.uses_udp = false;
+        member.dials_back = false;
+        untested = "the way back";
+    }
+    const Finding finding = only_finding(seen);
+    CHECK(finding.kind == "slow");
+    CHECK(finding.members == std::vector<std::string>{"b"});
+    CHECK_THAT(finding.problem, Catch::EndsWith("could not test " + untested + "."));
+}
+
+TEST_CASE("a delay within the timeout excuses only the tests that it can spoil", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    ObservedMember& member = seen.members[1];
+    member.slowest_answer = 600ms;
+    CHECK(diagnose(seen).empty());
+    SECTION("paths") {
+        silence_paths(seen, 0, 1);
+        CHECK(only_finding(seen).kind == "slow");
+        member.slowest_answer = 300ms;
+        CHECK(only_finding(seen).kind == "no-path");
+    }
+    SECTION("streams") {
+        member.stream = StreamAnswer::none;
+        CHECK(only_finding(seen).kind == "tcp-blocked");
+        member.slowest_answer = 1s;
+        CHECK(only_finding(seen).kind == "slow");
+    }
+    SECTION("sizes") {
+        member.packet_bytes = 700;
+        CHECK(only_finding(seen).kind == "packet-size");
+    }
+}
+
+TEST_CASE("a slow member hides neither a refusal nor the faults of others", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[1].pace = Pace::late;
+    seen.members[1].stream = StreamAnswer::refused;
+    seen.members[2].packet_bytes = 700;
+    silence_paths(seen, 0, 2);
+    std::set<std::string_view> kinds;
+    for (const Finding& finding : diagnose(seen)) kinds.insert(finding.kind);
+    CHECK(kinds == std::set<std::string_view>{"no-path", "packet-size", "slow", "tcp-blocked"});
+}
+
+TEST_CASE("a member that stops after all its tests is no finding", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b"});
+    seen.members[1].pace = Pace::stopped;
+    CHECK(diagnose(seen).empty());
+}
+
+TEST_CASE("neither its accusers nor the network are blamed for a slow member", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[1].pace = Pace::late;
+    seen.accusations = {{"a", "b", 1}, {"a", "b", 2}, {"a", "b", 3}};
+    CHECK(only_finding(seen).kind == "slow");
+    change_views(seen.members[0], [](View& view) { view.erase("b"); });
+    CHECK(diagnose(seen).front().advice == "First find out why b answers late.");
+}
+
+TEST_CASE("the cluster is called unaffected only if nothing speaks against that", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[1].answers_packets = false;
+    CHECK_THAT(only_finding(seen).advice, Catch::Contains("not affected"));
+    SECTION("another member gets no answer") { silence_paths(seen, 0, 1); }
+    SECTION("it is suspected") { seen.members[1].state = NodeState::suspect; }
+    SECTION("it leaves connections waiting") { seen.members[1].stream = StreamAnswer::silent; }
+    CHECK_THAT(only_finding(seen).advice, !Catch::Contains("not affected"));
+}
+
+}  // namespace
+}  // namespace memberlist::tools

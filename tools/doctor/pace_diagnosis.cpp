@@ -1,0 +1,81 @@
+#include "doctor/pace_diagnosis.hpp"
+
+#include <algorithm>
+
+#include "doctor/finding_text.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// A member that pings another for us drops an answer that takes longer than its own probe timeout,
+// so we never see that it came. That timeout is 500 ms by default, and covers the way between them.
+bool is_too_slow_for_relays(const ObservedMember& member) {
+    constexpr std::chrono::milliseconds delay_max{400};
+    return is_unsteady(member) || member.slowest_answer >= delay_max;
+}
+
+bool has_failed_path(const Observations& seen, std::size_t member) {
+    return std::ranges::any_of(seen.paths, [&](const ObservedPath& path) {
+        const bool both_answer =
+            seen.members[path.from].answers_packets && seen.members[path.to].answers_packets;
+        const bool works = path.is_answered || (path.passes_forward == true && path.passes_back == true);
+        return (path.from == member || path.to == member) && both_answer && !works;
+    });
+}
+
+// The tests that met silence, and have no result because of this member's pace.
+std::vector<std::string> tests_without_result(const Observations& seen, std::size_t index) {
+    const ObservedMember& member = seen.members[index];
+    std::vector<std::string> tests;
+    if (is_unsteady(member) && member.answers_packets && member.packet_bytes < seen.packet_bytes)
+        tests.emplace_back("large packets");
+    if (pace_explains_stream(seen, member)) tests.emplace_back("connections");
+    if (is_unsteady(member) && member.dials_back == false) tests.emplace_back("the way back");
+    if (is_too_slow_for_relays(member) && has_failed_path(seen, index))
+        tests.emplace_back("the paths to other members");
+    return tests;
+}
+
+std::string symptom_of(const ObservedMember& member) {
+    if (member.pace == Pace::stopped) return "answered at first, but stopped during the check";
+    const auto slowest = std::chrono::duration_cast<std::chrono::milliseconds>(member.slowest_answer);
+    const bool is_measured = slowest >= std::chrono::milliseconds(100);
+    return is_measured ? "is slow: an answer took " + std::to_string(slowest.count()) + " ms"
+                       : "is slow: it answers, but not always in time";
+}
+
+}  // namespace
+
+bool pace_explains_stream(const Observations& seen, const ObservedMember& member) {
+    // A connection takes two round trips: one to open it, and one for the question.
+    const bool is_too_slow = is_unsteady(member) || 2 * member.slowest_answer >= seen.timeout;
+    return has_timed_out(member.stream) && is_too_slow;
+}
+
+bool pace_explains_path(const Observations& seen, const ObservedPath& path) {
+    return is_too_slow_for_relays(seen.members[path.from]) || is_too_slow_for_relays(seen.members[path.to]);
+}
+
+void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {
+    for (std::size_t i = 0; i < seen.members.size(); ++i) {
+        const ObservedMember& member = seen.members[i];
+        // What answers there is not this member, and has a finding of its own.
+        if (member.is_other_node) continue;
+        const std::vector<std::string> untested = tests_without_result(seen, i);
+        // A member that has passed all tests may stop, as it does when it leaves.
+        if (member.pace != Pace::late && untested.empty()) continue;
+        std::string problem = shown(member) + " " + symptom_of(member);
+        if (!untested.empty()) problem += ", so the doctor could not test " + shown(untested);
+        findings.push_back(
+            {.severity = member.state == NodeState::dead ? Severity::error : Severity::warning,
+             .kind = "slow",
+             .members = {member.name},
+             .problem = problem + ".",
+             .advice = "The process may be paused, overloaded or stopping, or the way to it is slow, and "
+                       "others may take it for failed. Look at its CPU usage, its limits and its log, then "
+                       "run the doctor again."});
+    }
+}
+
+}  // namespace memberlist::tools
