@@ -9,6 +9,7 @@
 #include "agent/commands/serf_commands.hpp"
 #include "agent/options/metrics_prefix.hpp"
 #include "agent/page/page_files.hpp"
+#include "agent/system/error_output.hpp"
 #include "memberlist/status.hpp"
 
 namespace memberlist::agent {
@@ -83,7 +84,10 @@ Json arguments_of(const Command& command, const std::string& route, const HttpRe
 
 }  // namespace
 
-Routes::Routes(Controlled node, Options options) : node_(std::move(node)), options_(std::move(options)) {
+Routes::Routes(Controlled node, Options options)
+    : node_(std::move(node)),
+      options_(std::move(options)),
+      unused_parameters_([](const std::string& warning) { complain(warning); }) {
     add_commands();
     add_monitoring();
     add_page();
@@ -144,6 +148,18 @@ void Routes::reply_busy(HttpResponse& response, const char* what, int limit) con
                     "; try again later" + advice);
 }
 
+void Routes::serve_command(const Command& command, const std::string& route, const HttpRequest& request,
+                           HttpResponse& response) {
+    const Json arguments = arguments_of(command, route, request);
+    if (command.changes) {
+        if (const auto checked = check_query_of_post(command, request, arguments); !checked)
+            return reply(response, checked.error());
+    }
+    // Any other command refuses a parameter that it does not know.
+    if (command.changes || command.follow != nullptr) unused_parameters_.note(request, command.arguments);
+    run_command(command, arguments, response);
+}
+
 void Routes::run_command(const Command& command, const Json& arguments, HttpResponse& response) {
     if (command.needs == Needs::serf && command.follow != nullptr && !node_.serf)
         return reply(response, serf_of(node_).error());
@@ -167,12 +183,13 @@ void Routes::add_commands() {
         for (const std::string& route : command.paths()) {
             (command.changes ? posters_ : getters_)[route] =
                 [this, &command, route](const HttpRequest& request, HttpResponse& response) {
-                    run_command(command, arguments_of(command, route, request), response);
+                    serve_command(command, route, request, response);
                 };
         }
     }
     if (!node_.cluster_access) return;
-    posters_[cluster_access_path] = [this](const HttpRequest&, HttpResponse& response) {
+    posters_[cluster_access_path] = [this](const HttpRequest& request, HttpResponse& response) {
+        unused_parameters_.note(request, {});
         reply(response, node_.cluster_access());
     };
 }

@@ -1,9 +1,9 @@
 // Routes: the paths of the agent's HTTP interface, which the control socket and --http share.
 //
 // Each command of command_table.hpp has a path: GET with its arguments in the query string if it
-// only looks, otherwise POST with a JSON object. Streams are server-sent events. GET / is the
-// status page. OPTIONS lists the methods of a path. An error is a JSON object with the field
-// `error`. docs/openapi.json describes all paths.
+// only looks, otherwise POST with a JSON object; see also unused_parameters.hpp. Streams are
+// server-sent events. GET / is the status page. OPTIONS lists the methods of a path. An error is a
+// JSON object with the field `error`. docs/openapi.json describes all paths.
 #pragma once
 
 #include <atomic>
@@ -17,6 +17,7 @@
 #include "agent/commands/command_table.hpp"
 #include "agent/commands/streams.hpp"
 #include "agent/http/http_message.hpp"
+#include "agent/http/unused_parameters.hpp"
 
 namespace memberlist::agent {
 
@@ -49,11 +50,14 @@ private:
     std::string route_for(const std::string& path) const;
     std::string methods_for(const std::string& route) const;
     void reply_busy(HttpResponse& response, const char* what, int limit) const;
+    void serve_command(const Command& command, const std::string& route, const HttpRequest& request,
+                       HttpResponse& response);
     void run_command(const Command& command, const Json& arguments, HttpResponse& response);
     void follow(const Result<NextMessages>& followed, HttpResponse& response);
 
     Controlled node_;
     const Options options_;
+    UnusedParameters unused_parameters_;
     Handlers getters_;
     Handlers posters_;
     // A list of thousands of members takes several times the memory of its text until it is text,
