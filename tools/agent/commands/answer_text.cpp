@@ -7,6 +7,7 @@
 #include <limits>
 #include <tuple>
 
+#include "agent/commands/exact_answer.hpp"
 #include "files/standard_streams.hpp"
 #include "memberlist/text.hpp"
 #include "text/text_table.hpp"
@@ -52,8 +53,22 @@ bool is_table(const Json& value) {
            std::all_of(value.begin(), value.end(), [](const Json& row) { return row.is_object(); });
 }
 
-void add_table(const Json& rows, std::vector<std::string>& lines) {
+std::string cell_of(const Json& row, const std::string& column) {
+    const Json value = row.value(column, Json(""));
+    const std::size_t limit = cell_bytes(column);
+    // The size after a cut is that of the bytes, not that of their encoding.
+    if (const auto bytes = decoded_field(row, column)) {
+        const auto& text = value.get_ref<const std::string&>();
+        if (text.size() > limit)
+            return render_text(text.substr(0, limit) + "… " + std::to_string(bytes->size()) + " bytes",
+                               message_bytes_shown, TextForm::field);
+    }
+    return shown(value, limit, column == "note" ? TextForm::sentence : TextForm::field);
+}
+
+void add_table(Json rows, std::vector<std::string>& lines) {
     if (rows.empty()) return;
+    for (Json& row : rows) row = with_exact_bytes(std::move(row));
     Json columns = Json::object();  // some rows have more fields than others
     for (const Json& row : rows) columns.update(row);
     std::vector<tools::TextRow> cells(1);
@@ -65,9 +80,7 @@ void add_table(const Json& rows, std::vector<std::string>& lines) {
     }
     for (const Json& row : rows) {
         tools::TextRow& line = cells.emplace_back();
-        for (const auto& [name, value] : columns.items())
-            line.push_back(shown(row.value(name, Json("")), cell_bytes(name),
-                                 name == "note" ? TextForm::sentence : TextForm::field));
+        for (const auto& [name, value] : columns.items()) line.push_back(cell_of(row, name));
     }
     for (std::string& line : tools::text_table(cells)) lines.push_back(std::move(line));
 }
@@ -107,7 +120,8 @@ std::string json_text(const Json& value) {
 
 std::vector<std::string> answer_lines(const Json& answer) {
     std::vector<std::string> lines;
-    for (const auto& [field, value] : answer.items()) {
+    const Json exact = with_exact_bytes(answer);
+    for (const auto& [field, value] : exact.items()) {
         const std::string name = render_text(field, cell_bytes_max, TextForm::printable);
         if (is_table(value)) {
             if (!lines.empty() && !value.empty()) lines.push_back(name + ":");

@@ -10,7 +10,7 @@ namespace memberlist::agent {
 
 // Returns lines without line breaks. A list of objects becomes a table whose headings are the names
 // of their fields; every other field becomes "name: value". Text is escaped for a terminal, and a
-// missing value is "-".
+// missing value is "-". Bytes that are not UTF-8 are shown as they were before JSON replaced them.
 std::vector<std::string> answer_lines(const Json& answer);
 
 // That function, or a command's own.

@@ -1,8 +1,10 @@
 // The commands that list members.
 #include <algorithm>
 
+#include "agent/commands/exact_answer.hpp"
 #include "agent/commands/member_selection.hpp"
 #include "agent/commands/serf_commands.hpp"
+#include "agent/events/exact_bytes.hpp"
 #include "agent/node/member_filter.hpp"
 #include "agent/node/peer_list.hpp"
 #include "agent/node/peer_observations.hpp"
@@ -52,6 +54,7 @@ Result<Json> serf_entries(const FindMembers& find, const std::string& name, cons
         fields["address"] = member.address.to_string();
         fields["status"] = member_status_name(member.status);
         fields["tags"] = member.tags;
+        add_tags_hex_if_binary(member.tags, fields);
         if (gone.contains(member.name)) fields["changed"] = tools::iso_time(gone.at(member.name).time);
     }
     return Json{{"members", std::move(list)}};
@@ -104,7 +107,8 @@ std::string tell_of_failed(const CallAgent& call, const Json& arguments) {
         return std::to_string(failed.size()) + " members have failed; 'members --state failed' lists them";
     const std::string time = failed.front().value("changed", "");
     return "1 member has failed: " +
-           render_text(failed.front().value("name", ""), name_bytes_shown, TextForm::field) +
+           render_text(with_exact_bytes(failed.front()).value("name", ""), name_bytes_shown,
+                       TextForm::field) +
            (time.empty() ? "" : ", at " + render_text(time, name_bytes_shown, TextForm::field));
 }
 
@@ -149,6 +153,7 @@ Json plain_details(const Controlled& node) {
     const auto add = [&](const Node& member, const std::optional<Duration>& round_trip, Json changed) {
         Json fields = fields_of(member, round_trip, std::move(changed));
         fields["meta"] = render_text(as_text(member.meta), member.meta.size(), TextForm::utf8);
+        add_hex_if_binary("meta", as_text(member.meta), fields);
         members.push_back(std::move(fields));
     };
     for (const Node& member : node.list.snapshot().copies())
@@ -181,6 +186,7 @@ Json serf_details(const Controlled& node) {
         }
         if (member.status != serf::MemberStatus::alive) fields["state"] = member_status_name(member.status);
         fields["tags"] = member.tags;
+        add_tags_hex_if_binary(member.tags, fields);
         members.push_back(std::move(fields));
         return true;
     });

@@ -1,6 +1,7 @@
 // The commands that send Serf's queries, and answer them.
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/event_fields.hpp"
+#include "agent/events/exact_bytes.hpp"
 #include "agent/options/flag_values.hpp"
 #include "status/name_text.hpp"
 #include "text/text_codec.hpp"
@@ -34,6 +35,11 @@ Result<serf::QueryOptions> query_options_in(const Json& arguments, std::uint8_t 
     return options;
 }
 
+void add_answer(BytesView answer, Json& fields) {
+    fields["answer"] = render_text(as_text(answer), answer.size(), TextForm::utf8);
+    add_base64_if_binary("answer", as_text(answer), fields);
+}
+
 Json listed_replies(const serf::QueryReplies& replies) {
     Json acks = Json::array();
     for (const std::string& from : replies.acks) acks.push_back(status::name_text(from));
@@ -41,7 +47,7 @@ Json listed_replies(const serf::QueryReplies& replies) {
     for (const auto& [from, answer] : replies.answers) {
         Json fields;
         tools::add_name("from", from, TextForm::utf8, fields);
-        fields["answer"] = render_text(as_text(answer), answer.size(), TextForm::utf8);
+        add_answer(answer, fields);
         answers.push_back(std::move(fields));
     }
     return {{"acks", std::move(acks)}, {"answers", std::move(answers)}};
@@ -66,10 +72,9 @@ Result<Json> ask_query(serf::RpcClient& agent, const Json& arguments) {
     Json replies = listed_replies({});
     const auto note = [&](const serf::QueryReply& reply) {
         const std::string from = status::name_text(reply.from);
-        const std::string answer = render_text(as_text(reply.payload), reply.payload.size(), TextForm::utf8);
         if (reply.kind == serf::QueryReply::Kind::ack) replies["acks"].push_back(from);
         if (reply.kind == serf::QueryReply::Kind::answer)
-            replies["answers"].push_back({{"from", from}, {"answer", answer}});
+            add_answer(reply.payload, replies["answers"].emplace_back(Json{{"from", from}}));
     };
     const std::string payload = text_in(arguments, "payload");
     const auto asked = agent.query(text_in(arguments, "name"), as_bytes(payload), *options, note);

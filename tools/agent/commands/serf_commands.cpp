@@ -8,6 +8,7 @@
 #include <limits>
 #include <thread>
 
+#include "agent/events/exact_bytes.hpp"
 #include "agent/system/unix_flavors.hpp"
 #include "memberlist/version.hpp"
 #include "status/name_text.hpp"
@@ -138,6 +139,8 @@ std::map<std::string, Section> agent_info(const Controlled& node) {
 // Our commands have released the key "member-join" as well as Go's "member-join:".
 Json with_both_spellings(const std::map<std::string, Section>& sections) {
     Json info(sections);
+    if (const auto tags = sections.find("tags"); tags != sections.end())
+        add_tags_hex_if_binary({tags->second.begin(), tags->second.end()}, info);
     if (!sections.contains("event_handlers")) return info;
     for (const auto& [key, command] : sections.at("event_handlers")) {
         const std::string event = key.substr(0, key.find(':'));

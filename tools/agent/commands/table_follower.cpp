@@ -4,18 +4,15 @@
 
 #include "agent/commands/answer_text.hpp"
 #include "agent/events/event_feed.hpp"
-#include "memberlist/encoding.hpp"
-#include "memberlist/text.hpp"
+#include "agent/events/exact_bytes.hpp"
 
 namespace memberlist::agent {
 
 namespace {
 
-// JSON cannot hold bytes that are not UTF-8.
 void add_bytes(Json& object, const std::string& field, const std::string& bytes) {
     object[field] = bytes;
-    if (render_text(bytes, bytes.size(), TextForm::utf8) != bytes)
-        object[field + "_base64"] = to_base64(as_bytes(bytes));
+    add_base64_if_binary(field, bytes, object);
 }
 
 std::string table_event(const Json& data) { return "data: " + json_text(data) + "\n\n"; }
@@ -26,6 +23,7 @@ Json entry_json(const TableChange& change) {
     Json object{{"member", change.member}, {"key", nullptr}, {"value", nullptr}};
     add_bytes(object, "key", change.key);
     if (change.value) add_bytes(object, "value", *change.value);
+    add_base64_if_binary("member", change.member, object);
     return object;
 }
 

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "agent/commands/command_table.hpp"
+#include "agent/events/exact_bytes.hpp"
 #include "agent/node/agent_tables.hpp"
 #include "text/text_codec.hpp"
 
@@ -37,6 +38,12 @@ std::vector<TableEntry> entries_matching(const TableSnapshot& snapshot, const st
     return entries;
 }
 
+// The encoding of a cut text would pass for all of it, so there is none; `table get` has it.
+void add_beginning(const std::string& field, const std::string& bytes, Json& object) {
+    object[field] = render_text(bytes, overview_text_bytes, TextForm::utf8);
+    if (bytes.size() <= overview_text_bytes) add_base64_if_binary(field, bytes, object);
+}
+
 Json overview_of(const std::string& name, const Table& table, const std::string& filter) {
     const bool is_caught_up = table.is_caught_up();  // first, so that it holds for the snapshot
     const TableSnapshot snapshot = table.snapshot();
@@ -50,11 +57,11 @@ Json overview_of(const std::string& name, const Table& table, const std::string&
                                                      : entries_matching(snapshot, filter);
     if (!filter.empty()) overview["matches"] = entries.size();
     entries.resize(std::min(entries.size(), overview_entries));
-    for (const TableEntry& entry : entries)
-        overview["first_entries"].push_back(
-            {{"member", entry.member},
-             {"key", render_text(entry.key, overview_text_bytes, TextForm::utf8)},
-             {"value", render_text(entry.value, overview_text_bytes, TextForm::utf8)}});
+    for (const TableEntry& entry : entries) {
+        Json& fields = overview["first_entries"].emplace_back(Json{{"member", entry.member}});
+        add_beginning("key", entry.key, fields);
+        add_beginning("value", entry.value, fields);
+    }
     return overview;
 }
 

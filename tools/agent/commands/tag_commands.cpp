@@ -2,6 +2,7 @@
 #include <mutex>
 
 #include "agent/commands/serf_commands.hpp"
+#include "agent/events/exact_bytes.hpp"
 #include "agent/options/consul_options.hpp"
 #include "agent/options/json_files.hpp"
 
@@ -9,7 +10,13 @@ namespace memberlist::agent {
 
 namespace {
 
-Result<Json> list_tags(Controlled& node, const Json&) { return Json{{"tags", serf_in(node).tags()}}; }
+Json tags_answer(const serf::Tags& tags) {
+    Json answer{{"tags", tags}};
+    add_tags_hex_if_binary(tags, answer);
+    return answer;
+}
+
+Result<Json> list_tags(Controlled& node, const Json&) { return tags_answer(serf_in(node).tags()); }
 
 // For both commands: `tag` has the tags to set, and `name` those to remove.
 Result<Json> edit_tags(Controlled& node, const Json& arguments) {
@@ -56,7 +63,7 @@ Result<Json> change_tags(Controlled& node, const std::vector<std::string>& remov
         if (auto written = write_tags_file(node.tags_file, tags); !written) return written.error();
     }
     if (!set) return set.error();
-    return Json{{"tags", tags}};
+    return tags_answer(tags);
 }
 
 std::vector<Command> tag_commands() {

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "agent/events/exact_bytes.hpp"
 #include "serf/consul.hpp"
 #include "text/text_fields.hpp"
 
@@ -41,6 +42,7 @@ struct LinesOf {
             Json fields = node(member.name);
             fields["address"] = member.address.to_string();
             fields["tags"] = tags_of(member, style);
+            if (style.format == OutputFormat::json) add_tags_hex_if_binary(member.tags, fields);
             fields["members"] = members;
             lines.emplace_back(name_of(event.change), std::move(fields));
         }
@@ -49,12 +51,12 @@ struct LinesOf {
     Lines operator()(const serf::UserEvent& event) const {
         Json fields;
         tools::add_name("name", event.name, style.bare(), fields);
-        tools::add_payload(event.payload, style.payload_bytes, style.free(), fields);
+        add_payload_fields(event.payload, style, fields);
         fields["ltime"] = event.time;
         if (const auto opened = serf::decode_consul_event(event)) {
             Json inner;
             tools::add_name("id", opened->id, style.bare(), inner);
-            tools::add_payload(opened->payload, style.payload_bytes, style.free(), inner);
+            add_payload_fields(opened->payload, style, inner);
             for (const auto& [name, value] : inner.items()) fields["consul_" + name] = value;
         }
         return {{"user", std::move(fields)}};
@@ -62,7 +64,7 @@ struct LinesOf {
     Lines operator()(const serf::Query& query) const {
         Json fields = node(query.source);
         tools::add_name("name", query.name, style.bare(), fields);
-        tools::add_payload(query.payload, style.payload_bytes, style.free(), fields);
+        add_payload_fields(query.payload, style, fields);
         fields["ltime"] = query.time;
         fields["id"] = std::to_string(query.time) + '-' + std::to_string(query.id);
         return {{"query", std::move(fields)}};

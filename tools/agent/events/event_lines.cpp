@@ -1,7 +1,9 @@
 #include "agent/events/event_lines.hpp"
 
+#include <algorithm>
 #include <array>
 
+#include "agent/events/exact_bytes.hpp"
 #include "text/iso_time.hpp"
 #include "text/text_fields.hpp"
 
@@ -54,6 +56,7 @@ struct FieldsOf {
     Json with_meta(const Node& node) const {
         Json fields = about(node);
         fields["meta"] = render_text(as_text(node.meta), node.meta.size(), style.free());
+        if (style.format == OutputFormat::json) add_hex_if_binary("meta", as_text(node.meta), fields);
         return counted(std::move(fields));
     }
     Json counted(Json fields) const {
@@ -119,9 +122,17 @@ Json node_fields(const Node& node, const EventStyle& style) {
     return fields;
 }
 
+void add_payload_fields(BytesView payload, const EventStyle& style, Json& fields) {
+    // Enough for Serf's largest events. For more, followers have the shorter `payload_base64`.
+    constexpr std::size_t hex_bytes_max = std::size_t{16} * 1024;
+    tools::add_payload(payload, style.payload_bytes, style.free(), fields);
+    if (style.format == OutputFormat::json && payload.size() <= std::min(style.payload_bytes, hex_bytes_max))
+        add_hex_if_binary("payload", as_text(payload), fields);
+}
+
 Json message_fields(const UserMessage& message, const EventStyle& style) {
     Json fields;
-    tools::add_payload(message.payload, style.payload_bytes, style.free(), fields);
+    add_payload_fields(message.payload, style, fields);
     fields["from"] = message.from.to_string();
     return fields;
 }
@@ -130,7 +141,7 @@ Json message_fields(const TopicMessage& message, const EventStyle& style) {
     Json fields;
     tools::add_name("node", message.sender.name, style.bare(), fields);
     tools::add_name("topic", message.topic, style.bare(), fields);
-    tools::add_payload(message.payload, style.payload_bytes, style.free(), fields);
+    add_payload_fields(message.payload, style, fields);
     fields["broadcast"] = message.is_broadcast;
     return fields;
 }

@@ -37,6 +37,10 @@ std::string event_lines(const Event& event, std::size_t members, const EventStyl
 // The fields `node` and `address`.
 Json node_fields(const Node& node, const EventStyle& style);
 
+// Adds the field `payload` and what belongs to it: its size if it is cut, or else, in JSON, its
+// bytes as `payload_hex` if they are not UTF-8.
+void add_payload_fields(BytesView payload, const EventStyle& style, Json& fields);
+
 // The fields of a user message, or of a message on a topic.
 Json message_fields(const UserMessage& message, const EventStyle& style);
 Json message_fields(const TopicMessage& message, const EventStyle& style);

@@ -37,8 +37,13 @@ export function rate(number) {
     return number < 10 && !Number.isInteger(number) ? number.toFixed(1) : count(Math.round(number));
 }
 
+// Bytes that are not UTF-8 would appear as other characters, so such metadata is shown in hexadecimal.
+export function metadata(member) {
+    return member.meta_hex ? `hex:${member.meta_hex}` : member.meta ?? "";
+}
+
 // A member's tags or metadata on one line.
 export function description(member) {
-    if (!member.tags) return member.meta ?? "";
+    if (!member.tags) return metadata(member);
     return Object.entries(member.tags).map(([name, value]) => `${name}=${value}`).join("  ");
 }

@@ -3,7 +3,7 @@
 import {ask} from "./client.js";
 import {element} from "./elements.js";
 import {feedItem} from "./feed.js";
-import {age, roundTrip} from "./format.js";
+import {age, metadata, roundTrip} from "./format.js";
 
 const namesMax = 100;  // in each list
 
@@ -21,7 +21,7 @@ function fields(member) {
             : `${new Date(member.changedAt).toLocaleString()} (${age(Date.now() - member.changedAt)} ago)`],
         ...Object.entries(member.tags ?? {}).map(([name, value]) => [`Tag ${name}`, value]),
     ];
-    if (member.meta) rows.push(["Metadata", member.meta]);
+    if (member.meta) rows.push(["Metadata", metadata(member)]);
     return element("dl", {}, ...rows.flatMap(([name, value]) => field(name, value)));
 }
 

@@ -39,6 +39,15 @@ function readinessOfAll(tables) {
     }).join(", ");
 }
 
+/**
+ * Bytes that are not UTF-8 would appear as other characters, so they are shown in base64.
+ * @type {(entry: Record<string, string>, field: string) => string}
+ */
+function exact(entry, field) {
+    const encoded = entry[`${field}_base64`];
+    return encoded ? `base64:${encoded}` : entry[field];
+}
+
 /** @param {Table} table */
 function notesOn({entries, matches, searched = entries, omitted_members: omitted, first_entries: first}) {
     const size = entries === 1 ? "1 entry" : `${count(entries)} entries`;
@@ -82,7 +91,7 @@ class TableSection {
         this.#rows.setAttribute("aria-label", table.name);
         this.#rows.hidden = table.first_entries.length === 0;
         this.#rows.replaceChildren(row("th", "Member", "Key", "Value"),
-            ...table.first_entries.map(({member, key, value}) => row("td", member, key, value)));
+            ...table.first_entries.map(entry => row("td", entry.member, exact(entry, "key"), exact(entry, "value"))));
     }
 }
 

@@ -1,0 +1,20 @@
+// Recovers the bytes that an answer's JSON shows as U+FFFD, from the fields that encode them; see
+// events/exact_bytes.hpp. Any program may have sent the answer, so nothing here trusts its form.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "agent/commands/commands.hpp"
+
+namespace memberlist::agent {
+
+// The bytes of a field such as `meta_hex`, `name_bytes` or `value_base64`. Absent if the field is
+// no such encoding of another one in `object`.
+std::optional<std::string> decoded_field(const Json& object, const std::string& field);
+
+// Returns `object` with the exact bytes in each field that has an encoding beside it. Those
+// encodings stay, except for `tags_hex`, which is of no use to people.
+Json with_exact_bytes(Json object);
+
+}  // namespace memberlist::agent
