@@ -1,9 +1,9 @@
 // MemberPinger: asks one member with packets, from a socket of its own.
 //
 // Over UDP, each question is sent three times before it counts as unanswered, so that a single lost
-// packet is no finding. An answer that comes after that still counts in log(), as long as `io` runs.
-// Answers carry gossip; the suspicions in it are collected. Nothing that is
-// sent changes the cluster. Single-threaded: everything happens on the thread that runs `io`.
+// packet is no finding. A later answer still counts in log(), as long as `io` runs. Answers carry
+// gossip; the suspicions in it are collected. Nothing that is sent changes the cluster.
+// Single-threaded: everything happens on the thread that runs `io`.
 #pragma once
 
 #include <asio/awaitable.hpp>

@@ -46,8 +46,8 @@ inline bool is_listening(StreamAnswer answer) {
     return answer != StreamAnswer::none && answer != StreamAnswer::refused;
 }
 
-// Whether nothing came back, neither an answer nor a refusal. The system of a paused process accepts
-// connections only until their queue is full.
+// Whether nothing came back, neither an answer nor a refusal. The system of a paused process
+// accepts connections only until their queue is full.
 inline bool has_timed_out(StreamAnswer answer) {
     return answer == StreamAnswer::none || answer == StreamAnswer::silent;
 }

@@ -3,8 +3,8 @@
 // It asks the targets for their members, then all of these, or a sample. Where the lists of members
 // or the application's state are large, only some members are asked for theirs.
 //
-// Plain pings accompany the tests of sizes and paths, and connections that timed out are tried again
-// beside them. So the diagnosis can tell a slow member from a network that loses something.
+// Plain pings accompany the tests of sizes and paths, and connections that timed out are tried
+// again beside them. So the diagnosis can tell a slow member from a network that loses something.
 //
 // Without UDP, it asks only over streams, so it tries no paths and hears no gossip.
 // probe/packet_socket.hpp says what a packet would cost the members.

@@ -37,7 +37,7 @@ export function rate(number) {
     return number < 10 && !Number.isInteger(number) ? number.toFixed(1) : count(Math.round(number));
 }
 
-// Bytes that are not UTF-8 would appear as other characters, so such metadata is shown in hexadecimal.
+// Bytes that are not UTF-8 would appear as other characters, so they are shown in hexadecimal.
 export function metadata(member) {
     return member.meta_hex ? `hex:${member.meta_hex}` : member.meta ?? "";
 }
