@@ -27,7 +27,7 @@ class Memberlist(ConanFile):
     exports_sources = (
         "CMakeLists.txt", "include/*", "src/*", "scripts/cmake/*",
         # The documentation.
-        "LICENSE", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/*", "tests/examples/*",
+        "LICENSE", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs/*", "examples/*",
         "interop/README.md", "interop/clusters/README.md", "interop/go/README.md", "tests/unit/serf/go_metrics.txt",
         "interop/twin/README.md", "tools/sim/README.md",
     )

@@ -1,7 +1,9 @@
 # Compiles and runs the examples of the documentation: nodes on loopback, on free ports. Where
 # possible they link the shared library, so that they notice symbols it does not export.
+set(examples ${PROJECT_SOURCE_DIR}/examples)
+
 function(example name)
-    add_executable(example_${name} ${name}.cpp)
+    add_executable(example_${name} ${examples}/${name}.cpp)
     target_link_libraries(example_${name} PRIVATE memberlist_warnings ${ARGN})
 endfunction()
 
@@ -50,11 +52,11 @@ example_test(serf_network example_serf_network)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 foreach(name serve serve_async)
-    add_executable(example_${name} sharded_cache/${name}.cpp)
+    add_executable(example_${name} ${examples}/sharded_cache/${name}.cpp)
     target_link_libraries(example_${name} PRIVATE memberlist_warnings memberlist::status memberlist_public_asio PkgConfig::httplib)
 endforeach()
-example_test("sharded cache, as a service" ${CMAKE_CURRENT_SOURCE_DIR}/sharded_cache/serve.sh ${CMAKE_BINARY_DIR}/bin)
-add_executable(example_sharded_cache_test sharded_cache/cache_test.cpp)
+example_test("sharded cache, as a service" ${CMAKE_CURRENT_SOURCE_DIR}/sharded_cache.sh ${CMAKE_BINARY_DIR}/bin)
+add_executable(example_sharded_cache_test ${examples}/sharded_cache/cache_test.cpp)
 target_link_libraries(example_sharded_cache_test PRIVATE memberlist_warnings memberlist::testing)
 example_test("sharded cache, its test" example_sharded_cache_test)
 

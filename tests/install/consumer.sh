@@ -54,7 +54,7 @@ check_stage() {
     done
     for file in include/memberlist/memberlist.hpp lib/libmemberlist.a lib/libmemberlist.so lib/pkgconfig/memberlist.pc \
         lib/cmake/memberlist/memberlist-config.cmake share/doc/memberlist/{LICENSE,README.md,CHANGELOG.md} \
-        share/doc/memberlist/tests/examples/quickstart.cpp; do
+        share/doc/memberlist/examples/quickstart.cpp; do
         [[ -e "$prefix/$file" ]] || fail "$file is not installed"
     done
     ! grep -rlF -e "$source" -e "$build" "$prefix/lib/cmake" "$prefix/lib/pkgconfig" || fail "paths of the build got installed"
@@ -63,7 +63,7 @@ check_stage() {
 }
 
 check_find_package() {
-    cp "$here/find_package/CMakeLists.txt" "$source/tests/examples/quickstart.cpp" .
+    cp "$here/find_package/CMakeLists.txt" "$source/examples/quickstart.cpp" .
     local shared
     for shared in OFF ON; do
         configure "shared-$shared" -DCMAKE_PREFIX_PATH="$prefix" -DBUILD_SHARED_LIBS=$shared || fail "$(<"shared-$shared.log")"
@@ -80,7 +80,7 @@ check_find_package() {
 }
 
 # add_other_targets: to the CMakeLists.txt here. run_other_targets TREE: builds and runs them.
-add_other_targets() { printf 'set(EXAMPLES %s)\ninclude(%s)\n' "$source/tests/examples" "$here/other_targets.cmake" >>CMakeLists.txt; }
+add_other_targets() { printf 'set(EXAMPLES %s)\ninclude(%s)\n' "$source/examples" "$here/other_targets.cmake" >>CMakeLists.txt; }
 run_other_targets() {
     local program programs
     env "${environment[@]}" cmake --build "$1" --target others >log || fail "$(<log)"
@@ -98,7 +98,7 @@ run_other_targets() {
 
 check_targets() {
     sed 's/REQUIRED/& COMPONENTS asio status serf transports consul/' "$here/find_package/CMakeLists.txt" >CMakeLists.txt
-    cp "$source/tests/examples/quickstart.cpp" .
+    cp "$source/examples/quickstart.cpp" .
     add_other_targets
     configure tree -DCMAKE_PREFIX_PATH="$prefix" || fail "$(<tree.log)"
     run_other_targets tree
@@ -142,7 +142,7 @@ check_documented_modules() {
         mapfile -t modules < <(grep "^| .memberlist::$name\b" "$source/docs/install.md" | cut -d '|' -f 4 |
             grep -o 'memberlist[-a-z]*')
         ((${#modules[@]})) || fail "docs/install.md names no module for $name"
-        $launcher "$compiler" -std=c++20 $flags $(pkg-config --cflags "${modules[@]}") -c "$source/tests/examples/$example.cpp" ||
+        $launcher "$compiler" -std=c++20 $flags $(pkg-config --cflags "${modules[@]}") -c "$source/examples/$example.cpp" ||
             fail "${modules[*]} do not compile $example"
         link_and_run "$example" "${modules[@]}"
         [[ "$name" == testing ]] || link_and_run "$example" "${modules[@]/%memberlist/memberlist-static}"
@@ -155,7 +155,7 @@ check_pkg_config() {
     local header
     header=$(sed -n 's/#define MEMBERLIST_VERSION_[A-Z]* \([0-9]*\).*/\1/p' moved/include/memberlist/version.hpp | paste -sd.)
     [[ "$(pkg-config --modversion memberlist)" == "$header" ]] || fail "version $(pkg-config --modversion memberlist)"
-    $launcher "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -c "$source/tests/examples/quickstart.cpp" -o quickstart.o
+    $launcher "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -c "$source/examples/quickstart.cpp" -o quickstart.o
     "$compiler" quickstart.o $(pkg-config --libs memberlist) -o quickstart
     links_dynamically quickstart || fail "the shared one is static"
     run_program env LD_LIBRARY_PATH=moved/lib ./quickstart
@@ -171,11 +171,11 @@ check_pkg_config() {
     LD_LIBRARY_PATH=moved/lib ./dskit_guest >output || fail "dskit_guest ends with code $? if it hides its libraries"
     echo "ok      dskit_guest with hidden symbols"
 
-    "$compiler" -std=c++20 $flags $(pkg-config --cflags memberlist) -fsyntax-only "$source/tests/examples/coroutine.cpp" 2>log ||
+    "$compiler" -std=c++20 $flags $(pkg-config --cflags memberlist) -fsyntax-only "$source/examples/coroutine.cpp" 2>log ||
         fail "Asio is refused with its default settings: $(head -n 3 log)"
     echo "ok      coroutines with the default settings of Asio, too"
 
-    ! "$compiler" -std=c++17 $(pkg-config --cflags memberlist) -fsyntax-only "$source/tests/examples/quickstart.cpp" 2>log ||
+    ! "$compiler" -std=c++17 $(pkg-config --cflags memberlist) -fsyntax-only "$source/examples/quickstart.cpp" 2>log ||
         fail "C++17 is accepted"
     grep -m 1 error: log | grep -q 'needs C++20' || fail "C++17 is refused with: $(head -n 3 log)"
     echo "ok      an older C++ is refused, and the first line says why"
@@ -199,7 +199,7 @@ build_from_sources() {
 }
 
 check_add_subdirectory() {
-    cp "$here/add_subdirectory/CMakeLists.txt" "$source/tests/examples/quickstart.cpp" .
+    cp "$here/add_subdirectory/CMakeLists.txt" "$source/examples/quickstart.cpp" .
     # The same compiler commands as BUILD's, in a folder of the same depth, so that ccache hits.
     local tree=$build-consumer
     rm -rf "$tree"
@@ -210,7 +210,7 @@ check_add_subdirectory() {
 }
 
 check_fetch_content() {
-    cp "$here/fetch_content/CMakeLists.txt" "$source/tests/examples/quickstart.cpp" .
+    cp "$here/fetch_content/CMakeLists.txt" "$source/examples/quickstart.cpp" .
     # The clone has no tags, and Git finds it at the address in the file.
     local address release commit
     address=$(sed -n 's/^ *GIT_REPOSITORY //p' CMakeLists.txt)

@@ -96,7 +96,7 @@ check_library() {
     local libraries
     libraries=$system/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)
     # shellcheck disable=SC2046  # several words
-    PKG_CONFIG_PATH=$libraries/pkgconfig g++ -std=c++20 "$here/../examples/quickstart.cpp" -o "$system/quickstart" \
+    PKG_CONFIG_PATH=$libraries/pkgconfig g++ -std=c++20 "$here/../../examples/quickstart.cpp" -o "$system/quickstart" \
         $(PKG_CONFIG_PATH=$libraries/pkgconfig pkg-config --cflags --libs memberlist)
     says '^bob at 127\.0\.0\.1:' /quickstart
     ok "a program built with libmemberlist-dev runs"

@@ -22,7 +22,7 @@ class Quickstart(ConanFile):
     def build(self):
         tests = os.path.join(self.recipe_folder, "../..")
         copy(self, "CMakeLists.txt", src=os.path.join(tests, "install/find_package"), dst=self.build_folder)
-        copy(self, "quickstart.cpp", src=os.path.join(tests, "examples"), dst=self.build_folder)
+        copy(self, "quickstart.cpp", src=os.path.join(tests, "../examples"), dst=self.build_folder)
         cmake = CMake(self)
         cmake.configure(build_script_folder=self.build_folder)
         cmake.build()

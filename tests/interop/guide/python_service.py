@@ -15,7 +15,7 @@ import network
 import processes
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-SERVICE = ROOT / "tests/examples/registry.py"
+SERVICE = ROOT / "examples/registry.py"
 LIMIT = 120
 AGENT = f"{sys.argv[1]}/memberlist-agent"
 

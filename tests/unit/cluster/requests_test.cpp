@@ -1,5 +1,5 @@
 // Requests and replies, and messages that are posted.
-#include "examples/sharded_cache/cache.hpp"
+#include "../../../examples/sharded_cache/cache.hpp"
 #include "unit/cluster/virtual_cluster.hpp"
 
 namespace memberlist::requests_test {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# serve.sh BIN: runs both forms of the service as one cluster, stores a value, replaces the key, and
-# lets one of them leave.
+# sharded_cache.sh BIN: runs both forms of the service as one cluster, stores a value, replaces the
+# key, and lets one of them leave.
 set -euo pipefail
 
 bin=$1
