@@ -1,5 +1,5 @@
 """The recipe for Conan 2. `conan create .` builds and installs the library, and runs the README's
-quickstart with it (tests/install/conan).
+program with it (tests/install/conan).
 
 Its dependencies come from Conan Center or, with the option system_packages, from the system.
 """
@@ -76,7 +76,7 @@ class Memberlist(ConanFile):
         CMake(self).install()
 
     def package_info(self):
-        # The installed CMake package has all targets and components of docs/install.md.
+        # The installed CMake package has all targets and components of docs/platforms.md.
         self.cpp_info.set_property("cmake_find_mode", "none")
         self.cpp_info.builddirs = ["lib/cmake/memberlist"]
         self.cpp_info.libs = ["memberlist"]

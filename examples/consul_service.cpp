@@ -1,49 +1,62 @@
 // A service without a Consul agent: it registers, reports its health, and finds another service.
-#include <pthread.h>
-#include <signal.h>
-
 #include <serf/consul.hpp>
 #include <serf/consul_watch.hpp>
 
+#include <cstdlib>
 #include <iostream>
 #include <thread>
 
+#include "signals.hpp"
+
 namespace serf = memberlist::serf;
 using namespace std::chrono_literals;
-using enum serf::ConsulHealth;
+using serf::ConsulHealth;
+
+void print_instances(const serf::ConsulWatch& watch) {
+    const memberlist::Result<serf::ConsulInstances> instances = watch.instances();
+    if (!instances) {
+        std::cerr << instances.error().message() << '\n';
+        return;
+    }
+    for (const serf::ConsulInstance& instance : *instances)
+        std::cout << "found " << instance.address << ':' << instance.port << '\n';
+}
 
 int main(int argc, char** argv) try {
-    if (argc < 3) return std::cerr << "usage: example_consul_service HOST:8301... UUID\n", 2;
-    const std::vector<std::string> servers(argv + 1, argv + argc - 1);
-    const std::string uuid = argv[argc - 1];
+    if (argc < 5) {
+        std::cerr << "usage: consul_service NAME IP:PORT UUID SERVER...\n";
+        return 2;
+    }
+    const auto address = memberlist::SocketAddress::parse(argv[2]).value();
+    serf::Config config =
+        serf::consul_config({.datacenter = "dc1", .node_id = argv[3], .build = "1.14.11"}).value();
+    config.node = memberlist::Config::production(config.node);
+    config.node.name = argv[1];
+    config.node.bind_host = address.ip.to_string();
+    config.node.bind_port = address.port;
+    config.node.seeds.assign(argv + 4, argv + argc);
+    if (const char* key = std::getenv("GOSSIP_KEY"))
+        config.node.secret_key = memberlist::parse_key(key).value();
 
-    // Blocked before the first thread starts, so that only sigwait() receives them.
-    sigset_t signals;
-    sigemptyset(&signals);
-    for (const int number : {SIGINT, SIGTERM}) sigaddset(&signals, number);
-    pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+    const Signals signals;
+    serf::Serf node = serf::Serf::create(config).value();
+    const serf::ConsulService service{.name = "web", .port = 8080, .health = ConsulHealth::critical};
+    const auto web = serf::register_services(node, {service}).value();
+    const auto db = serf::watch_service(node, {.name = "db"}).value();
 
-    // --- registering ---
-    auto config = serf::consul_config({.datacenter = "dc1", .node_id = uuid, .build = "1.14.11"}).value();
-    config.node = memberlist::Config::production(config.node);  // named after this host
-    config.node.seeds = servers;                                // all of them
-    auto node = serf::Serf::create(config).value();
-    auto web = serf::register_services(node, {{.name = "web", .port = 8080, .health = critical}}).value();
-    auto db = serf::watch_service(node, {.name = "db"}).value();
-    std::ignore = db->wait_until_known(30s);     // fails while the servers have no leader
-    const auto found = db->instances().value();  // call this whenever you need the list
+    // This fails while the servers have no leader, but instances() may have a list even then.
+    std::ignore = db->wait_until_known(30s);
+    print_instances(*db);
+
     // Load your data and open port 8080 here. Consul does not offer a critical service.
-    web->set_health("web", passing).value();
+    web->set_health("web", ConsulHealth::passing).value();
+    const memberlist::Result<void> synced = web->wait_until_synced(30s);
+    std::cout << (synced ? "ready" : "not yet in Consul: " + synced.error().message()) << std::endl;
+    signals.wait();
 
-    // --- serving ---
-    for (const auto& instance : found) std::cout << instance.address << ':' << instance.port << '\n';
-    std::cout << "serving until SIGTERM" << std::endl;
-    int number = 0;
-    sigwait(&signals, &number);
-
-    // Drain: serve on until the callers have heard of it.
-    if (web->set_health("web", critical, "stopping") && web->wait_until_synced(30s))
-        std::this_thread::sleep_for(2s);
+    // Serve on until the callers have heard that this instance stops.
+    web->set_health("web", ConsulHealth::critical, "stopping").value();
+    if (web->wait_until_synced(30s)) std::this_thread::sleep_for(2s);
     node.leave().value();
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';

@@ -8,7 +8,6 @@
 using namespace std::chrono_literals;
 using namespace memberlist;
 
-// --- measuring ---
 // Returns the time from a crash until all other members know of it.
 Duration detection_time(Config config, std::size_t members, std::uint64_t seed) {
     testing::Network network(seed);
@@ -33,8 +32,7 @@ Duration detection_time(Config config, std::size_t members, std::uint64_t seed) 
     return network.now() - crash;
 }
 
-// --- settings ---
-int main() {
+int main() try {
     Config fast = Config::lan();
     fast.probe_interval = 500ms;
     fast.probe_timeout = 200ms;
@@ -54,4 +52,7 @@ int main() {
                       << std::chrono::ceil<std::chrono::seconds>(longest).count() << " s\n";
         }
     }
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

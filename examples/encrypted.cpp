@@ -18,25 +18,26 @@ Result<Memberlist> start(std::string name, std::string_view key) {
     return Memberlist::create(config);
 }
 
-int main() {
-    const std::string_view key =
-        "0123456789abcdef0123456789abcdef";  // take yours from a vault or from `openssl rand`
-    auto alice = start("alice", key);
-    auto bob = start("bob", key);
-    auto mallory = start("mallory", "a guess, 16 long");
-    if (!alice || !bob || !mallory) return 1;
-    const std::string seed = alice->bound_address().to_string();
+int main() try {
+    // Take yours from a vault or from `openssl rand`.
+    const std::string_view key = "0123456789abcdef0123456789abcdef";
+    const Memberlist alice = start("alice", key).value();
+    const std::string seed = alice.bound_address().to_string();
 
-    if (const auto joined = bob->join({seed}, 1min); !joined)
-        return std::cerr << joined.error().message() << '\n', 1;
-    std::cout << "bob is in: " << bob->members().size() << " members\n";
+    Memberlist bob = start("bob", key).value();
+    bob.join(seed, 1min).value();
+    std::cout << "bob is in: " << bob.member_count() << " members\n";
 
-    const auto refused = mallory->join({seed}, 1min);
-    if (refused) return std::cerr << "mallory got in\n", 1;
-    std::cout << "mallory is not: " << refused.error().message() << '\n';
+    Memberlist mallory = start("mallory", "a guess, 16 long").value();
+    const Result<JoinSummary> joined = mallory.join(seed, 1min);
+    if (joined) throw std::runtime_error("mallory got in");
+    std::cout << "mallory is not: " << joined.error().message() << '\n';
 
     // A key of any other length is rejected before a socket is opened.
-    const auto eve = start("eve", "too short");
-    if (eve) return 1;
+    const Result<Memberlist> eve = start("eve", "too short");
+    if (eve) throw std::runtime_error("eve has started");
     std::cout << "neither is eve: " << eve.error().message() << '\n';
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

@@ -7,7 +7,7 @@
 using namespace std::chrono_literals;
 using namespace memberlist;
 
-int main() {
+int main() try {
     testing::Network network(1);
     Config config = Config::lan();
     config.log = nullptr;
@@ -42,4 +42,7 @@ int main() {
     for (const char* name : healthy) {
         if (suspicions[name] >= suspicions["emil"]) return 1;
     }
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

@@ -8,8 +8,6 @@
 using namespace std::chrono_literals;
 using namespace memberlist;
 
-// --- events ---
-
 // Prints events. Called on the node's own thread, so it must be quick.
 struct Printer {
     std::promise<void> bob_has_left;
@@ -32,31 +30,33 @@ struct Printer {
     }
 };
 
-// --- program ---
-
-int main() {
-    Printer printer;
+Config on_loopback(const std::string& name) {
     Config config = Config::local();
+    config.name = name;
     config.bind_host = "127.0.0.1";
-    config.bind_port = 0;       // pick a free port
+    config.bind_port = 0;       // picks a free port
     config.tcp_timeout = 1min;  // enough even for a busy machine
-    config.name = "alice";
-    config.on_event = [&printer](const Event& event) { std::visit(printer, event); };
-    auto alice = Memberlist::create(config);
+    return config;
+}
 
-    config.name = "bob";
-    config.on_event = nullptr;
-    config.metadata = to_bytes("standby");
-    auto bob = Memberlist::create(config);
-    if (!alice || !bob) return 1;
+int main() try {
+    Printer printer;  // declared before the node, which calls it until it is gone
+    Config watching = on_loopback("alice");
+    watching.on_event = [&printer](const Event& event) { std::visit(printer, event); };
+    const Memberlist alice = Memberlist::create(watching).value();
 
-    if (const auto joined = bob->join({alice->bound_address().to_string()}, 1min); !joined)
-        return std::cerr << joined.error().message() << '\n', 1;
-    std::cout << "members: " << alice->member_count() << '\n';
+    Config standby = on_loopback("bob");
+    standby.metadata = to_bytes("standby");
+    Memberlist bob = Memberlist::create(standby).value();
 
-    if (const auto changed = bob->set_metadata(to_bytes("primary"), 1min); !changed)
-        return std::cerr << changed.error().message() << '\n', 1;
+    bob.join(alice.bound_address().to_string(), 1min).value();
+    std::cout << "members: " << alice.member_count() << '\n';
+    bob.set_metadata(to_bytes("primary"), 1min).value();
+    bob.leave(1min).value();
 
-    if (const auto left = bob->leave(1min); !left) return std::cerr << left.error().message() << '\n', 1;
-    if (printer.bob_has_left.get_future().wait_for(1min) != std::future_status::ready) return 1;
+    if (printer.bob_has_left.get_future().wait_for(1min) != std::future_status::ready)
+        throw std::runtime_error("alice has not seen bob leave");
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

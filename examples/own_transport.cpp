@@ -91,22 +91,26 @@ struct ExchangeTransport final : Transport {
     const SocketAddress self;
 };
 
-int main() {
-    Exchange exchange;
+Memberlist start(Exchange& exchange, const std::string& name, std::string_view address) {
     Config config = Config::local();
+    config.name = name;
     config.tcp_timeout = 1min;  // enough even for a busy machine
-    const auto create = [&](const std::string& name, const std::string& address) {
-        config.name = name;
-        config.transport = std::make_shared<ExchangeTransport>(exchange, *SocketAddress::parse(address));
-        return Memberlist::create(config);
-    };
-    auto alice = create("alice", "10.0.0.1:7946");
-    auto bob = create("bob", "10.0.0.2:7946");
-    if (!alice || !bob) return 1;
-    const auto joined = bob->join({"10.0.0.1:7946"});
-    if (!joined) return std::cerr << joined.error().message() << '\n', 1;
-    for (const Node& node : bob->members())
+    config.transport = std::make_shared<ExchangeTransport>(exchange, SocketAddress::parse(address).value());
+    return Memberlist::create(config).value();
+}
+
+int main() try {
+    Exchange exchange;  // declared before the nodes, which use it until they are gone
+    const Memberlist alice = start(exchange, "alice", "10.0.0.1:7946");
+    Memberlist bob = start(exchange, "bob", "10.0.0.2:7946");
+
+    bob.join("10.0.0.1:7946").value();
+    for (const Node& node : bob.members())
         std::cout << node.name << " at " << node.address.to_string() << '\n';
-    if (!bob->send_reliable(alice->local_node(), as_bytes("hello"))) return 1;
-    return bob->leave(1min) && alice->stats().streams_accepted > 0 ? 0 : 1;
+    bob.send_reliable(alice.local_node(), as_bytes("hello")).value();
+    bob.leave(1min).value();
+    if (alice.stats().streams_accepted == 0) throw std::runtime_error("no stream has reached alice");
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

@@ -21,9 +21,10 @@ public:
         if (texts_.emplace(as_text(message->payload)).second) std::cout << as_text(message->payload) << '\n';
         changed_.notify_all();
     }
-    bool wait_for(const std::string& text) {
+    void wait_for(const std::string& text) {
         std::unique_lock lock(mutex_);
-        return changed_.wait_for(lock, 1min, [&] { return texts_.contains(text); });
+        if (!changed_.wait_for(lock, 1min, [&] { return texts_.contains(text); }))
+            throw std::runtime_error("this message has not arrived: " + text);
     }
     bool has(const std::string& text) {
         const std::lock_guard lock(mutex_);
@@ -44,37 +45,46 @@ struct Gossip final : Delegate {
     BroadcastQueue queue;
 };
 
-int main() {
-    Heard heard;  // declared before the nodes, which call it until they are gone
-    const auto gossip = std::make_shared<Gossip>();
+Config on_loopback(const std::string& name) {
     Config config = Config::local();
+    config.name = name;
     config.bind_host = "127.0.0.1";
-    config.bind_port = 0;
+    config.bind_port = 0;       // picks a free port
     config.tcp_timeout = 1min;  // enough even for a busy machine
-    config.name = "alice";
-    config.delegate = gossip;
-    auto alice = Memberlist::create(config);
-    config.name = "bob";
-    config.delegate = nullptr;
-    config.on_event = std::ref(heard);
-    auto bob = Memberlist::create(config);
-    if (!alice || !bob) return 1;
+    return config;
+}
+
+int main() try {
+    // Declared before the nodes, whose callbacks use them until the nodes are gone.
+    Heard heard;
+    bool is_outdated = false;
+
+    const auto gossip = std::make_shared<Gossip>();
+    Config sending = on_loopback("alice");
+    sending.delegate = gossip;
+    Memberlist alice = Memberlist::create(sending).value();
+
+    Config receiving = on_loopback("bob");
+    receiving.on_event = std::ref(heard);
+    const Memberlist bob = Memberlist::create(receiving).value();
 
     // Nothing has been sent yet, so the second message replaces the first, which no node will
     // receive.
-    bool outdated = false;
-    const auto on_finished = [&](BroadcastEnd end) { outdated = end == BroadcastEnd::invalidated; };
-    if (!gossip->queue.queue("price", as_bytes("tea is 6"), on_finished)) return 1;
-    if (!gossip->queue.queue("price", as_bytes("tea is 7"))) return 1;
-    if (!outdated) return 1;
+    const auto on_finished = [&](BroadcastEnd end) { is_outdated = end == BroadcastEnd::invalidated; };
+    gossip->queue.queue("price", as_bytes("tea is 6"), on_finished).value();
+    gossip->queue.queue("price", as_bytes("tea is 7")).value();
+    if (!is_outdated) throw std::runtime_error("the first price is still queued");
 
-    if (!alice->join({bob->bound_address().to_string()}, 1min)) return 1;
-    const auto to = alice->find_node("bob");
-    if (!to) return 1;
-    if (!alice->send_reliable(*to, as_bytes("over a stream"), 1min)) return 1;
-    // A packet may get lost without notice.
-    if (!alice->send_best_effort(*to, as_bytes("by packet"))) return 1;
-    const bool all =
-        heard.wait_for("over a stream") && heard.wait_for("by packet") && heard.wait_for("tea is 7");
-    return all && !heard.has("tea is 6") ? 0 : 1;
+    alice.join(bob.bound_address().to_string(), 1min).value();
+    const Node to = alice.find_node("bob").value();
+    alice.send_reliable(to, as_bytes("over a stream"), 1min).value();
+    alice.send_best_effort(to, as_bytes("by packet")).value();  // it may get lost without notice
+
+    heard.wait_for("over a stream");
+    heard.wait_for("by packet");
+    heard.wait_for("tea is 7");
+    if (heard.has("tea is 6")) throw std::runtime_error("the outdated price has arrived");
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

@@ -16,7 +16,6 @@ int main() try {
     config.seeds = {alice.bound_address().to_string()};
     Memberlist bob = Memberlist::create(config).value();
 
-    // --- publish and look up ---
     alice.table("services").set("web", "10.0.0.7:8080").value();
 
     Table services = bob.table("services");
@@ -24,7 +23,6 @@ int main() try {
     for (const TableEntry& entry : services.snapshot().entries("web"))
         std::cout << entry.member << " serves at " << entry.value << '\n';
 
-    // --- follow changes ---
     const TableWatch watch = services.watch("web", [](const TableChange& change) {
         if (!change.value) std::cout << change.member << " no longer serves\n";
     });

@@ -1,28 +1,75 @@
 """registry.py AGENT ADDRESS: registers ADDRESS at an agent, and follows all instances."""
-import http.client, json, sys, threading, time  # noqa: I001
+
+import http.client
+import json
+import sys
+import threading
+import time
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, contextmanager
 
-def call(method: str, path: str, body: str | None = None) -> Iterator[bytes]:
-    try:  # unlike urllib, http.client ignores proxies in the environment
-        with closing(http.client.HTTPConnection(sys.argv[1], timeout=30)) as agent:
-            agent.request(method, f"/v1/table/{path}", body, {"Content-Type": "application/json"})
-            if (answer := agent.getresponse()).status != 200:
-                raise OSError(answer.read().decode())
-            yield from (line[6:] for line in answer if line.startswith(b"data: ") and line.endswith(b"\n"))
-    except (OSError, http.client.HTTPException) as error:
-        print("agent:", error, file=sys.stderr)
-    time.sleep(1)  # before the next renewal or attempt
+TABLE = "web"
+AGENT_ERRORS = (OSError, http.client.HTTPException)
 
-def register() -> None:
+
+@contextmanager
+def call(agent: str, method: str, path: str, body: str | None = None) -> Iterator[http.client.HTTPResponse]:
+    """Sends a request to the agent. Unlike urllib, http.client ignores proxies in the environment."""
+    with closing(http.client.HTTPConnection(agent, timeout=30)) as connection:
+        connection.request(method, path, body, {"Content-Type": "application/json"})
+        response = connection.getresponse()
+        if response.status != 200:
+            raise OSError(response.read().decode())
+        yield response
+
+
+def keep_registered(agent: str, address: str) -> None:
+    """Renews our entry every second. It expires five seconds after the last renewal."""
+    entry = json.dumps({"table": TABLE, "key": address, "value": "up", "ttl": "5s"})
     while True:
-        list(call("POST", "set", json.dumps({"table": "web", "key": sys.argv[2], "value": "up", "ttl": "5s"})))
+        try:
+            with call(agent, "POST", "/v1/table/set", entry) as response:
+                response.read()
+        except AGENT_ERRORS as error:
+            print("agent:", error, file=sys.stderr)
+        time.sleep(1)
 
-threading.Thread(target=register, daemon=True).start()
-while True:  # the last list of peers stays in use until a new one is complete
-    entries, is_complete = set[tuple[str, str]](), False
-    for event in map(json.loads, call("GET", "watch?table=web&mark=true")):
-        if "key" in event:
-            (entries.discard if event["value"] is None else entries.add)((event["member"], event["key"]))
-        if is_complete := is_complete or "caught_up" in event:
-            print("peers:", *sorted({address for _, address in entries}), flush=True)
+
+def follow_peers(agent: str) -> None:
+    """Prints the peers once the list is complete, and after each change, until the connection ends."""
+    entries: set[tuple[str, str]] = set()
+    is_complete = False
+    with call(agent, "GET", f"/v1/table/watch?table={TABLE}&mark=true") as response:
+        for line in response:
+            is_whole_event = line.startswith(b"data: ") and line.endswith(b"\n")
+            if not is_whole_event:
+                continue
+            event = json.loads(line.removeprefix(b"data: "))
+            if "caught_up" in event:
+                is_complete = True
+            elif "key" in event:
+                entry = (event["member"], event["key"])
+                if event["value"] is None:
+                    entries.discard(entry)
+                else:
+                    entries.add(entry)
+            if is_complete:
+                peers = sorted({address for _, address in entries})
+                print("peers:", *peers, flush=True)
+
+
+def main() -> None:
+    if len(sys.argv) != 3:
+        sys.exit("usage: registry.py AGENT ADDRESS")
+    agent, address = sys.argv[1:]
+    threading.Thread(target=keep_registered, args=(agent, address), daemon=True).start()
+    while True:  # the last list of peers stays in use until a new one is complete
+        try:
+            follow_peers(agent)
+        except AGENT_ERRORS as error:
+            print("agent:", error, file=sys.stderr)
+        time.sleep(1)
+
+
+if __name__ == "__main__":
+    main()

@@ -18,29 +18,41 @@ Memberlist start(std::string name) {
     return Memberlist::create(config).value();
 }
 
-asio::awaitable<Bytes> ask(Memberlist node) {
-    co_return co_await async_request(node, "alice", "price", to_bytes("coffee"), 1min, SendMode::automatic,
-                                     asio::use_awaitable);
+// --- answering ---
+void answer_price(const TopicRequest& request) {
+    const bool is_in_stock = as_text(request.payload) == "tea";
+    const Result<void> sent = is_in_stock ? request.reply("7") : request.fail("sold out");
+    if (!sent) std::cerr << "cannot answer: " << sent.error().message() << '\n';
 }
 
-int main() {
+// --- in a coroutine ---
+asio::awaitable<std::string> ask_for_coffee(const Memberlist& bob) {
+    const Result<Bytes> price =
+        co_await async_request(bob, "alice", "price", "coffee", 1min, with_detail(asio::use_awaitable));
+    if (!price) co_return price.error().message();  // contains "sold out"
+    co_return std::string(as_text(*price));
+}
+
+// --- the program ---
+int main() try {
+    asio::io_context context;  // declared before the nodes, which post to it until they are gone
     Memberlist alice = start("alice");
     Memberlist bob = start("bob");
-    if (!bob.join(alice.bound_address().to_string())) return 1;
+    bob.join(alice.bound_address().to_string()).value();
 
     // --- asking ---
-    // To answer later or on another thread, keep a copy of the request.
-    alice.on_request("price", [](const TopicRequest& request) {
-        std::ignore = request.reply(as_text(request.payload) == "tea" ? "7" : "sold out");
-    });
+    alice.on_request("price", answer_price);
 
-    const Result<Bytes> price = bob.request("alice", "price", "tea", 1min);
-    if (!price) return std::cerr << price.error().message() << '\n', 1;
-    std::cout << as_text(*price) << '\n';
+    const Bytes tea = bob.request("alice", "price", "tea", 1min).value();
+    std::cout << "tea: " << as_text(tea) << '\n';
 
-    // --- in a coroutine ---
-    asio::io_context context;
-    auto other = asio::co_spawn(context, ask(bob), asio::use_future);
+    // --- running the coroutine ---
+    std::future<std::string> asked = asio::co_spawn(context, ask_for_coffee(bob), asio::use_future);
     context.run();
-    return as_text(*price) == "7" && other.get() == to_bytes("sold out") ? 0 : 1;
+    const std::string coffee = asked.get();
+    std::cout << "coffee: " << coffee << '\n';
+    return as_text(tea) == "7" && coffee.ends_with("sold out") ? 0 : 1;
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

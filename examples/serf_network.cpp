@@ -1,7 +1,7 @@
 // An application that asks its cluster, tested without sockets, threads or waiting.
-#include <iostream>
+#include <serf/testing.hpp>
 
-#include "serf/testing.hpp"
+#include <iostream>
 
 using namespace std::chrono_literals;
 using memberlist::as_bytes;
@@ -20,7 +20,7 @@ serf::Config worker(const std::string& name, const std::string& load) {
     return config;
 }
 
-int main() {
+int main() try {
     memberlist::testing::Network network;
     serf::Serf one = serf::create_in(network, worker("worker-1", "0.7")).value();
     serf::Serf two = serf::create_in(network, worker("worker-2", "0.2")).value();
@@ -28,4 +28,7 @@ int main() {
     const auto replies = one.query("load").value();
     for (const auto& [member, load] : replies.answers) std::cout << member << ": " << as_text(load) << '\n';
     return replies.answers.size() == 2 ? 0 : 1;
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

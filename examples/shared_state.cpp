@@ -52,12 +52,14 @@ private:
         std::istringstream lines{std::string(as_text(entries))};
         std::string name;
         for (std::uint64_t count = 0; lines >> name >> count;) {
-            if (count > counts_[name]) announce(name, counts_[name] = count);
+            if (count <= counts_[name]) continue;
+            counts_[name] = count;
+            announce(name, count);
         }
     }
     // Replaces the queued message of the same name. One that is refused travels by push/pull.
     void announce(const std::string& name, std::uint64_t count) {
-        (void)queue_.queue(name, as_bytes(line(name, count)));
+        std::ignore = queue_.queue(name, as_bytes(line(name, count)));
     }
     static std::string line(const std::string& name, std::uint64_t count) {
         return name + ' ' + std::to_string(count) + '\n';
@@ -91,31 +93,35 @@ struct Member {
 
 }  // namespace
 
-// NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the program, which is a failure.
-int main() {
+int main() try {
     testing::Network network;
     Member anna(network, "anna");
     Member bert(network, "bert");
-    if (!bert.node.join("anna")) return 1;
+    bert.node.join("anna").value();
 
     // The first periodic push/pull comes after 30 s, so only gossip can be this quick.
     anna.counter->increment("anna");
     bert.counter->increment("bert");
     const auto both_have = [&] { return anna.counter->total() == 2 && bert.counter->total() == 2; };
-    if (!network.run_until(both_have, 10s)) return 1;
+    if (!network.run_until(both_have, 10s)) throw std::runtime_error("gossip has not brought the counts");
     std::cout << "by gossip, bert has " << bert.counter->total() << '\n';
 
     // The gossip is over before cleo starts, so only the push/pull of her join can tell her.
     network.run_for(10s);
     Member cleo(network, "cleo");
-    if (!cleo.node.join("anna") || cleo.counter->total() != 2) return 1;
+    cleo.node.join("anna").value();
+    if (cleo.counter->total() != 2) throw std::runtime_error("the join has not brought the counts");
     std::cout << "by joining, cleo has " << cleo.counter->total() << '\n';
 
     network.partition({"cleo"});
     anna.counter->increment("anna");
     network.run_for(2min);
-    if (cleo.counter->total() != 2) return 1;
+    if (cleo.counter->total() != 2) throw std::runtime_error("a count has crossed the partition");
     network.heal();
-    if (!network.run_until([&] { return cleo.counter->total() == 3; }, 10min)) return 1;
+    if (!network.run_until([&] { return cleo.counter->total() == 3; }, 10min))
+        throw std::runtime_error("cleo has not caught up");
     std::cout << "after a partition, cleo has " << cleo.counter->total() << '\n';
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

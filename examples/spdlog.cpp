@@ -3,6 +3,7 @@
 
 #include <memberlist/memberlist.hpp>
 
+#include <iostream>
 #include <memory>
 
 using namespace memberlist;
@@ -27,7 +28,7 @@ LogSink to_spdlog(std::shared_ptr<spdlog::logger> logger) {
     };
 }
 
-int main() {
+int main() try {
     spdlog::set_level(spdlog::level::debug);
     Config config = Config::local();
     config.name = "alice";
@@ -35,9 +36,12 @@ int main() {
     config.bind_port = 0;
     config.log = to_spdlog(spdlog::default_logger());
     config.log_level = LogLevel::debug;  // lower levels never reach spdlog, whatever its own level
-    auto alice = Memberlist::create(config);
-    if (!alice) return spdlog::error("{}", alice.error().message()), 1;
+    Memberlist alice = Memberlist::create(config).value();
 
     // No node listens there, which is logged.
-    if (alice->join({"127.0.0.1:1"}, std::chrono::seconds(5))) return 1;
+    const Result<JoinSummary> joined = alice.join("127.0.0.1:1", std::chrono::seconds(5));
+    return joined ? 1 : 0;
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

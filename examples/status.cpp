@@ -3,15 +3,16 @@
 
 #include <iostream>
 
-int main() {
+int main() try {
     memberlist::Config config = memberlist::Config::local();
     config.bind_host = "127.0.0.1";
     config.bind_port = 0;  // pick a free port
     config.name = "alice";
     const auto metrics = std::make_shared<memberlist::CollectedMetrics>();
     config.metrics = metrics;
-    const auto alice = memberlist::Memberlist::create(config);
-    if (!alice) return 1;
-    std::cout << memberlist::status_json(*alice) << '\n'
-              << memberlist::prometheus_text(*alice, metrics.get());
+    const memberlist::Memberlist alice = memberlist::Memberlist::create(config).value();
+    std::cout << memberlist::status_json(alice) << '\n' << memberlist::prometheus_text(alice, metrics.get());
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

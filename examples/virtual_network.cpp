@@ -15,7 +15,6 @@ public:
     explicit Application(Memberlist node) : node_(std::move(node)) {}
 
     std::string leader() const { return node_.snapshot().begin()->name; }
-    bool join(const std::string& seed) { return node_.join({seed}).has_value(); }
 
 private:
     Memberlist node_;
@@ -23,33 +22,41 @@ private:
 
 // --- test ---
 
-Config named(const std::string& name) {
-    Config config = Config::lan();
+Memberlist start(testing::Network& network, const std::string& name) {
+    Config config = Config::own_cluster("test", to_bytes("a key for a test"));
     config.name = name;
+    config.seeds = {"anna"};  // the network's name server knows every node by its name
     config.log = nullptr;
-    return config;
+    Memberlist node = network.create(config).value();
+    node.wait_until_ready(1min).value();  // a blocking call advances time until it is done
+    return node;
 }
 
-int main() {
+int main() try {
     testing::Network network;
     network.set_quality({.delay = 5ms, .loss = 0.05});
-    Application anna(*network.create(named("anna")));
-    Application bert(*network.create(named("bert")));
-    Application cleo(*network.create(named("cleo")));
-    // Blocking calls advance time until they are done. The name server knows every node by its
-    // name.
-    if (!bert.join("anna") || !cleo.join("anna")) return 1;
-    const auto all_follow = [&](const std::string& name) {
-        return [&bert, &cleo, name] { return bert.leader() == name && cleo.leader() == name; };
+    const Application anna(start(network, "anna"));
+    const Application bert(start(network, "bert"));
+    const Application cleo(start(network, "cleo"));
+    const auto wait_for_leader = [&](const std::string& name, Duration limit) {
+        if (!network.run_until([&] { return bert.leader() == name && cleo.leader() == name; }, limit))
+            throw std::runtime_error(name + " has not become the leader");
     };
-    if (!network.run_until(all_follow("anna"), 10s)) return 1;
+    wait_for_leader("anna", 10s);
 
     network.partition({"anna"});
     const TimePoint lost = network.now();
-    if (!network.run_until(all_follow("bert"), 2min)) return 1;
+    wait_for_leader("bert", 2min);
     std::cout << "without anna, bert leads after "
               << std::chrono::duration_cast<std::chrono::seconds>(network.now() - lost).count() << " s\n";
-
     network.heal();
-    return network.run_until(all_follow("anna"), 2min) ? 0 : 1;
+    wait_for_leader("anna", 2min);
+
+    // A long pause costs anna the lead, too, although she keeps running.
+    network.pause("anna", 30s);
+    wait_for_leader("bert", 30s);
+    wait_for_leader("anna", 2min);
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

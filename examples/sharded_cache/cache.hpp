@@ -15,35 +15,31 @@ public:
     Cache(const Cache&) = delete;
     Cache& operator=(const Cache&) = delete;
 
+    // --- asking the owner ---
+    // The handler gets only the payload, so the payload contains the key.
     Reply put(const std::string& key, const std::string& value) {
-        return ask(node_, "put", key, key + '\0' + value);
+        return ask_owner(key, "put", key + '\0' + value);
     }
-    Reply get(const std::string& key) { return ask(node_, "get", key, key); }  // empty: no value
+    // The reply is empty if the key has no value.
+    Reply get(const std::string& key) { return ask_owner(key, "get", key); }
+
+    Reply ask_owner(const std::string& key, const std::string& topic, const std::string& payload) {
+        memberlist::Memberlist node = node_;  // so that the cache may be destroyed while we wait
+        return node.request_owner(key, topic, payload, std::chrono::seconds(30));
+    }
+
+    // --- its node ---
     memberlist::Memberlist& node() { return node_; }
 
 private:
-    // --- asking the owner ---
-    // It has its own handle to the node, so the cache may be destroyed while it waits.
-    static Reply ask(memberlist::Memberlist node, const char* topic, const std::string& key,
-                     const std::string& text) {
-        // Until it has joined, this node would own every key.
-        if (auto ready = node.wait_until_ready(std::chrono::seconds(30)); !ready) return ready.error();
-        Reply reply = memberlist::Errc::shutting_down;  // if we have left, and know nobody
-        for (const memberlist::Node& owner : node.snapshot().owners(key, 3)) {
-            reply = node.request(owner.name, topic, text, std::chrono::seconds(30));
-            // An owner that is leaving has not handled the request, and the next inherits the key.
-            if (reply || reply.error().code != memberlist::Errc::unknown_node) break;
-        }
-        return reply;
-    }
-
     // --- answering ---
     static memberlist::Config answering(memberlist::Config config) {
         // The handlers own the entries. They all run on the node's thread, so there is no lock.
         const auto entries = std::make_shared<std::map<std::string, std::string>>();
         config.on_request["put"] = [entries](const memberlist::TopicRequest& request) {
             const std::string entry(memberlist::as_text(request.payload));
-            (*entries)[entry.substr(0, entry.find('\0'))] = entry.substr(entry.find('\0') + 1);
+            const std::size_t end_of_key = entry.find('\0');
+            (*entries)[entry.substr(0, end_of_key)] = entry.substr(end_of_key + 1);
             std::ignore = request.reply("");
         };
         config.on_request["get"] = [entries](const memberlist::TopicRequest& request) {

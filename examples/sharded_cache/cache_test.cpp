@@ -7,11 +7,9 @@
 
 using namespace std::chrono_literals;
 
-int failures = 0;
-
-void check(const char* what, bool holds) {
-    std::cout << (holds ? "ok      " : "FAILED  ") << what << '\n';
-    failures += !holds;
+void check(const std::string& claim, bool holds) {
+    if (!holds) throw std::runtime_error("FAILED  " + claim);
+    std::cout << "ok      " << claim << '\n';
 }
 
 memberlist::Config named(const std::string& name) {
@@ -22,11 +20,12 @@ memberlist::Config named(const std::string& name) {
     return config;
 }
 
-// --- the test ---
-int main() {
+int main() try {
     memberlist::testing::Network network;
     const auto create = [&](memberlist::Config config) { return network.create(std::move(config)); };
-    Cache anna(named("anna"), create), bert(named("bert"), create), cleo(named("cleo"), create);
+    Cache anna(named("anna"), create);
+    Cache bert(named("bert"), create);
+    Cache cleo(named("cleo"), create);
     network.run_for(5s);
     anna.put("grass", "green").value();
     check("all get the value from its owner", memberlist::as_text(bert.get("grass").value()) == "green");
@@ -35,5 +34,7 @@ int main() {
     check("a request ends when the owner fails",
           anna.get("grass").error().code == memberlist::Errc::no_response);
     check("then the key has another owner", anna.get("grass").value().empty());
-    return failures;
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

@@ -29,6 +29,7 @@ nav:
 - Tutorial:
   - Installing: docs/install.md
   - A first cluster: docs/guide/first-cluster.md
+  - To production: docs/guide/production.md
 - Building a service:
   - Events and threads: docs/threads.md
   - Requests: docs/guide/requests.md
@@ -39,6 +40,7 @@ nav:
   - Your own merge: docs/guide/own-merge.md
   - Testing: docs/guide/testing.md
   - Examples and API: docs/guide/README.md
+  - The example programs: examples/README.md
 - Joining others:
   - Someone else's cluster: docs/guide/joining.md
   - Consul: docs/consul.md
@@ -46,6 +48,7 @@ nav:
   - Migrating from Go: docs/guide/migrating.md
   - dskit and TLS: docs/guide/transports.md
 - Operating:
+  - A cluster of agents: docs/guide/agents.md
   - Keys: docs/guide/keys.md
   - Kubernetes: docs/guide/kubernetes.md
   - Monitoring: docs/guide/monitoring.md
@@ -71,6 +74,7 @@ nav:
   - The doctor: docs/doctor.md
   - Serf's agent and commands: docs/serf.md
   - Consul's options and rules: docs/consul-reference.md
+  - Platforms and packages: docs/platforms.md
   - Compatibility: docs/compatibility.md
   - Headers and Go's settings: include/README.md
   - The Go package: interop/go/README.md

@@ -1,5 +1,6 @@
-# Compiles and runs the examples of the documentation: nodes on loopback, on free ports. Where
-# possible they link the shared library, so that they notice symbols it does not export.
+# Compiles and runs the programs in examples/: nodes on loopback, on free ports. Where possible they
+# link the shared library, so that they notice symbols it does not export. Users build them with
+# examples/CMakeLists.txt, which tests/install checks.
 set(examples ${PROJECT_SOURCE_DIR}/examples)
 
 function(example name)
@@ -11,15 +12,21 @@ function(example_test name)
     memberlist_test(loopback "example: ${name}" ${ARGN})
 endfunction()
 
-foreach(name quickstart registry membership messaging raw_messages encrypted key_rotation own_transport)
+foreach(name registry membership messaging raw_messages encrypted key_rotation own_transport)
     example(${name} memberlist::shared)
     example_test(${name} example_${name})
 endforeach()
 
-example(hello memberlist::shared)
-example_test(hello ${CMAKE_CURRENT_SOURCE_DIR}/hello.sh ${CMAKE_BINARY_DIR}/bin)
+# The tutorial's program, in its three steps.
+foreach(name hello hello_requests hello_service)
+    example(${name} memberlist::shared)
+endforeach()
+example_test(hello ${CMAKE_CURRENT_SOURCE_DIR}/hello.py ${CMAKE_BINARY_DIR}/bin/example_hello)
+example_test(hello_requests ${CMAKE_CURRENT_SOURCE_DIR}/hello_requests.sh ${CMAKE_BINARY_DIR}/bin)
+example_test("no call of hello_service fails while the key rotates and the members restart"
+    ${CMAKE_CURRENT_SOURCE_DIR}/hello_service.py ${CMAKE_BINARY_DIR}/bin)
 
-# Only compiled: they listen on the default ports.
+# Only compiled: they need a Consul server.
 example(consul memberlist::serf_shared)
 example(consul_service memberlist::consul)
 

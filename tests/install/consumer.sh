@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # tests/install/consumer.sh KIND SOURCE BUILD PREFIX
 #
-# Builds the README's quickstart in an empty folder, as a user would, and runs it. KIND:
+# Builds the README's program in an empty folder, as a user would, and runs it. KIND:
 #   stage             installs the library of BUILD to PREFIX, for use by the other kinds
 #   find_package      CMake, static and shared; an incompatible version is refused
 #   targets           CMake, an example for each of the package's other targets
-#   pkg_config        without CMake: each row of the table in docs/install.md, static and shared,
+#   examples          CMake, the installed examples, with and without their optional libraries
+#   pkg_config        without CMake: each row of the table in docs/platforms.md, static and shared,
 #                     after moving the installed folder
 #   add_subdirectory  CMake, from the sources, with all targets; takes long without ccache
 #   fetch_content     CMake, from a clone of SOURCE; compiles the last release and the last commit
@@ -27,11 +28,9 @@ environment=()   # for ccache
 
 fail() { echo "FAILED  $kind: $*"; exit 1; }
 
-# run_program PROGRAM: runs it and checks that it prints both nodes.
+# run_program COMMAND...: runs two members of the README's program.
 run_program() {
-    "$@" >output || fail "$1 ends with code $?"
-    { grep -q '^alice at 127\.0\.0\.1:' output && grep -q '^bob at 127\.0\.0\.1:' output; } ||
-        fail "$1 says: $(<output)"
+    "$source/tests/examples/hello.py" "$@" >output 2>&1 || fail "$*: $(<output)"
     echo "ok      $kind: $* runs, and both nodes are there"
 }
 
@@ -54,7 +53,7 @@ check_stage() {
     done
     for file in include/memberlist/memberlist.hpp lib/libmemberlist.a lib/libmemberlist.so lib/pkgconfig/memberlist.pc \
         lib/cmake/memberlist/memberlist-config.cmake share/doc/memberlist/{LICENSE,README.md,CHANGELOG.md} \
-        share/doc/memberlist/examples/quickstart.cpp; do
+        share/doc/memberlist/examples/hello.cpp; do
         [[ -e "$prefix/$file" ]] || fail "$file is not installed"
     done
     ! grep -rlF -e "$source" -e "$build" "$prefix/lib/cmake" "$prefix/lib/pkgconfig" || fail "paths of the build got installed"
@@ -63,15 +62,15 @@ check_stage() {
 }
 
 check_find_package() {
-    cp "$here/find_package/CMakeLists.txt" "$source/examples/quickstart.cpp" .
+    cp "$here/find_package/CMakeLists.txt" "$source/examples/hello.cpp" .
     local shared
     for shared in OFF ON; do
         configure "shared-$shared" -DCMAKE_PREFIX_PATH="$prefix" -DBUILD_SHARED_LIBS=$shared || fail "$(<"shared-$shared.log")"
         cmake --build "shared-$shared" >log || fail "$(<log)"
-        run_program "shared-$shared/quickstart"
+        run_program "shared-$shared/hello"
     done
-    ! links_dynamically shared-OFF/quickstart || fail "the static one is shared"
-    links_dynamically shared-ON/quickstart || fail "the shared one is static"
+    ! links_dynamically shared-OFF/hello || fail "the static one is shared"
+    links_dynamically shared-ON/hello || fail "the shared one is static"
 
     sed -i 's/memberlist 0\.[0-9]*/memberlist 0.999/' CMakeLists.txt
     ! configure refused -DCMAKE_PREFIX_PATH="$prefix" || fail "version 0.999 was found"
@@ -89,6 +88,8 @@ run_other_targets() {
     for program in "${programs[@]}"; do
         if [[ "$program" == */with_consul ]]; then  # it needs a server to do more
             [[ "$("$program" 2>&1)" == usage:* ]] || fail "$program does not start"
+        elif [[ "$program" == */with_static || "$program" == */with_shared ]]; then
+            run_program "$program"
         else
             "$program" >output || fail "$program ends with code $?"
         fi
@@ -98,7 +99,7 @@ run_other_targets() {
 
 check_targets() {
     sed 's/REQUIRED/& COMPONENTS asio status serf transports consul/' "$here/find_package/CMakeLists.txt" >CMakeLists.txt
-    cp "$source/examples/quickstart.cpp" .
+    cp "$source/examples/hello.cpp" .
     add_other_targets
     configure tree -DCMAKE_PREFIX_PATH="$prefix" || fail "$(<tree.log)"
     run_other_targets tree
@@ -111,6 +112,23 @@ check_targets() {
     ! configure old -DCMAKE_PREFIX_PATH="$prefix" -DAsio_INCLUDE_DIR="$PWD/other" || fail "found with an old Asio"
     grep -q 'has 1\.16\.2' old.log || fail "$(<old.log)"
     echo "ok      the component asio is refused with a version of Asio that is too old"
+}
+
+check_examples() {
+    local installed=$prefix/share/doc/memberlist/examples file
+    diff -r -x build -x __pycache__ "$source/examples" "$installed" >log || fail "the installed examples differ: $(<log)"
+    configure few -S "$installed" -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_DISABLE_FIND_PACKAGE_{Re2,spdlog}=ON || fail "$(<few.log)"
+    { grep -q 'Left out spdlog.cpp: this needs spdlog' few.log && grep -q 'Left out .*serf_tags.cpp: this needs the component serf' few.log; } ||
+        fail "$(<few.log)"
+    echo "ok      examples whose libraries are missing are left out"
+
+    configure all -S "$installed" -DCMAKE_PREFIX_PATH="$prefix" -DBUILD_SHARED_LIBS=ON || fail "$(<all.log)"
+    cmake --build all --parallel 2 >log || fail "$(<log)"
+    for file in "$installed"/*.cpp "$installed"/*/*.cpp; do
+        [[ -x "all/$(basename "$file" .cpp)" ]] || { [[ "$file" == */spdlog.cpp ]] && grep -q 'Left out spdlog' all.log; } ||
+            fail "$file is not built"
+    done
+    run_program all/hello
 }
 
 # link_and_run EXAMPLE MODULE...: only the module `memberlist` may bring in the shared library.
@@ -130,7 +148,7 @@ link_and_run() {
     echo "ok      $example with ${modules[*]}"
 }
 
-# Builds an example for each further installed module, with what its row in docs/install.md names.
+# Builds an example for each further installed module, with what its row in docs/platforms.md names.
 check_documented_modules() {
     local -A examples=([testing]=virtual_network [asio]=coroutine [status]=status [transports]=dskit_guest
         [serf]=serf_events [consul]=consul_service)
@@ -139,9 +157,9 @@ check_documented_modules() {
         name=$(basename "${file##*/memberlist-}" .pc)
         [[ "$name" != static && "$name" != boost-asio ]] || continue   # hosts.sh has a Boost for it
         example=${examples[$name]}
-        mapfile -t modules < <(grep "^| .memberlist::$name\b" "$source/docs/install.md" | cut -d '|' -f 4 |
+        mapfile -t modules < <(grep "^| .memberlist::$name\b" "$source/docs/platforms.md" | cut -d '|' -f 4 |
             grep -o 'memberlist[-a-z]*')
-        ((${#modules[@]})) || fail "docs/install.md names no module for $name"
+        ((${#modules[@]})) || fail "docs/platforms.md names no module for $name"
         $launcher "$compiler" -std=c++20 $flags $(pkg-config --cflags "${modules[@]}") -c "$source/examples/$example.cpp" ||
             fail "${modules[*]} do not compile $example"
         link_and_run "$example" "${modules[@]}"
@@ -155,14 +173,14 @@ check_pkg_config() {
     local header
     header=$(sed -n 's/#define MEMBERLIST_VERSION_[A-Z]* \([0-9]*\).*/\1/p' moved/include/memberlist/version.hpp | paste -sd.)
     [[ "$(pkg-config --modversion memberlist)" == "$header" ]] || fail "version $(pkg-config --modversion memberlist)"
-    $launcher "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -c "$source/examples/quickstart.cpp" -o quickstart.o
-    "$compiler" quickstart.o $(pkg-config --libs memberlist) -o quickstart
-    links_dynamically quickstart || fail "the shared one is static"
-    run_program env LD_LIBRARY_PATH=moved/lib ./quickstart
+    $launcher "$compiler" -std=c++20 $(pkg-config --cflags memberlist) -c "$source/examples/hello.cpp" -o hello.o
+    "$compiler" hello.o $(pkg-config --libs memberlist) -o hello
+    links_dynamically hello || fail "the shared one is static"
+    run_program env LD_LIBRARY_PATH=moved/lib ./hello
 
-    "$compiler" quickstart.o $(pkg-config --libs memberlist-static) -o quickstart
-    ! links_dynamically quickstart || fail "the static one is shared"
-    run_program ./quickstart
+    "$compiler" hello.o $(pkg-config --libs memberlist-static) -o hello
+    ! links_dynamically hello || fail "the static one is shared"
+    run_program ./hello
 
     check_documented_modules
 
@@ -175,7 +193,7 @@ check_pkg_config() {
         fail "Asio is refused with its default settings: $(head -n 3 log)"
     echo "ok      coroutines with the default settings of Asio, too"
 
-    ! "$compiler" -std=c++17 $(pkg-config --cflags memberlist) -fsyntax-only "$source/examples/quickstart.cpp" 2>log ||
+    ! "$compiler" -std=c++17 $(pkg-config --cflags memberlist) -fsyntax-only "$source/examples/hello.cpp" 2>log ||
         fail "C++17 is accepted"
     grep -m 1 error: log | grep -q 'needs C++20' || fail "C++17 is refused with: $(head -n 3 log)"
     echo "ok      an older C++ is refused, and the first line says why"
@@ -191,7 +209,7 @@ build_from_sources() {
     setting=$(jq -r '.configurePresets[0].environment | to_entries[] | "\(.key)=\(.value)"' "$source/CMakePresets.json")
     mapfile -t environment <<<"${setting//'${sourceDir}'/$base}"
     env "${environment[@]}" cmake --build "$tree" >log || fail "$(<log)"
-    run_program "$tree/quickstart"
+    run_program "$tree/hello"
     # The first release compiled more.
     ! grep -q '^include(.*other_targets' CMakeLists.txt ||
         [[ -z "$(find "$tree" -name 'libmemberlist.so*' -o -name 'libmemberlist_*.a' -o -name memberlist-agent \
@@ -199,7 +217,7 @@ build_from_sources() {
 }
 
 check_add_subdirectory() {
-    cp "$here/add_subdirectory/CMakeLists.txt" "$source/examples/quickstart.cpp" .
+    cp "$here/add_subdirectory/CMakeLists.txt" "$source/examples/hello.cpp" .
     # The same compiler commands as BUILD's, in a folder of the same depth, so that ccache hits.
     local tree=$build-consumer
     rm -rf "$tree"
@@ -210,7 +228,7 @@ check_add_subdirectory() {
 }
 
 check_fetch_content() {
-    cp "$here/fetch_content/CMakeLists.txt" "$source/examples/quickstart.cpp" .
+    cp "$here/fetch_content/CMakeLists.txt" "$source/examples/hello.cpp" .
     # The clone has no tags, and Git finds it at the address in the file.
     local address release commit
     address=$(sed -n 's/^ *GIT_REPOSITORY //p' CMakeLists.txt)
@@ -252,7 +270,7 @@ check_headers() {
     echo "int main() {}" >>all.cpp
     printf '%s\n' all.cpp "${headers[@]}" | xargs -n 1 -P 2 "${compile[@]}" 2>log || fail "$(<log)"
 
-    cp all.cpp quickstart.cpp
+    cp all.cpp hello.cpp
     cp "$here/find_package/CMakeLists.txt" .
     configure tree -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_DISABLE_FIND_PACKAGE_Asio=ON -DCMAKE_DISABLE_FIND_PACKAGE_Msgpack=ON ||
         fail "find_package needs more than it should: $(<tree.log)"

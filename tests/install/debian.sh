@@ -92,13 +92,18 @@ $(inside journalctl --no-pager --lines 20 --unit memberlist-agent 2>&1)"
 
 agent_pid() { inside systemctl show --property MainPID --value memberlist-agent; }
 
+# Runs two members of the README's program with the system's libraries.
+run_hello() {
+    "$here/../examples/hello.py" --root "$system" /hello >"$work/log" 2>&1 || fail "$(<"$work/log")"
+}
+
 check_library() {
     local libraries
     libraries=$system/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)
     # shellcheck disable=SC2046  # several words
-    PKG_CONFIG_PATH=$libraries/pkgconfig g++ -std=c++20 "$here/../../examples/quickstart.cpp" -o "$system/quickstart" \
+    PKG_CONFIG_PATH=$libraries/pkgconfig g++ -std=c++20 "$here/../../examples/hello.cpp" -o "$system/hello" \
         $(PKG_CONFIG_PATH=$libraries/pkgconfig pkg-config --cflags --libs memberlist)
-    says '^bob at 127\.0\.0\.1:' /quickstart
+    run_hello
     ok "a program built with libmemberlist-dev runs"
 }
 
@@ -160,7 +165,7 @@ check_removal() {
     ok "removing stops the agent and keeps its configuration"
 
     inside dpkg --purge memberlist-tools libmemberlist-dev "$serf_library" >"$work/log" 2>&1 || fail "$(<"$work/log")"
-    says '^bob at 127\.0\.0\.1:' /quickstart
+    run_hello
     ok "the program needs nothing but $library"
     inside dpkg --purge "$library" >"$work/log" 2>&1 || fail "$(<"$work/log")"
     local left

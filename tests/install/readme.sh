@@ -62,10 +62,22 @@ echo "ok      $(wc -l <"$work/built") files compiled, all of them installed"
 
 mkdir "$work/first"
 cd "$work/first"
-block cpp 1 >quickstart.cpp
+block cpp 1 >hello.cpp
 block cmake 1 >CMakeLists.txt
 follow "$(block sh 2)"
-cat "$work/log"
-{ grep -q '^alice at 127\.0\.0\.1:' "$work/log" && grep -q '^bob at 127\.0\.0\.1:' "$work/log"; } ||
-    fail "one is not there"
-echo "ok      steps 2 and 3: both nodes are there"
+echo "ok      step 2: the program builds"
+
+# Each line is for a terminal of its own. They run one after the other here, on free ports.
+mapfile -t terminals < <(block sh 3 | sed -E 's/:700[0-9{][^ ]*/:0/; s/ 127[.0-9]*:700[^ ]*//')
+((${#terminals[@]} == 3)) || fail "step 3 has ${#terminals[@]} lines, which this does not know"
+for line in "${terminals[@]}"; do
+    follow "$line </dev/null"
+    grep -q ' joined from 127\.0\.0\.1:' "$work/log" || fail "$line says: $(<"$work/log")"
+done
+"$source/tests/examples/hello.py" build/hello
+echo "ok      step 3: the members start, and find each other"
+
+# The README leaves the components out, but users compile them with the same flags.
+{ cmake -B "$tree" -S "$source" -DMEMBERLIST_COMPONENTS=ON && cmake --build "$tree" --parallel "$(nproc)"; } >"$work/log" 2>&1 ||
+    fail "the components: $(tail -n 50 "$work/log")"
+echo "ok      the components compile without warnings, too"

@@ -1,4 +1,4 @@
-# An overlay port, which builds the clone that it is part of (docs/install.md). It has not been run.
+# An overlay port, which builds the clone that it is part of (docs/platforms.md). It was never run.
 set(VCPKG_BUILD_TYPE release)
 set(SOURCE_PATH ${CMAKE_CURRENT_LIST_DIR}/../../..)
 

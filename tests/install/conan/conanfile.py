@@ -1,15 +1,13 @@
-"""Builds the README's quickstart with the package that `conan create` has just made, and runs it."""
-import io
+"""Builds the README's program with the package that `conan create` has just made, and runs it."""
 import os
 
 from conan import ConanFile
-from conan.errors import ConanException
 from conan.tools.build import can_run
 from conan.tools.cmake import CMake
 from conan.tools.files import copy
 
 
-class Quickstart(ConanFile):
+class Hello(ConanFile):
     settings = "os", "compiler", "build_type", "arch"
     generators = "CMakeToolchain", "CMakeDeps"
 
@@ -22,7 +20,7 @@ class Quickstart(ConanFile):
     def build(self):
         tests = os.path.join(self.recipe_folder, "../..")
         copy(self, "CMakeLists.txt", src=os.path.join(tests, "install/find_package"), dst=self.build_folder)
-        copy(self, "quickstart.cpp", src=os.path.join(tests, "../examples"), dst=self.build_folder)
+        copy(self, "hello.cpp", src=os.path.join(tests, "../examples"), dst=self.build_folder)
         cmake = CMake(self)
         cmake.configure(build_script_folder=self.build_folder)
         cmake.build()
@@ -30,8 +28,5 @@ class Quickstart(ConanFile):
     def test(self):
         if not can_run(self):
             return
-        output = io.StringIO()
-        self.run(os.path.join(self.build_folder, "quickstart"), stdout=output)
-        self.output.info(output.getvalue())
-        if "alice at 127.0.0.1:" not in output.getvalue() or "bob at 127.0.0.1:" not in output.getvalue():
-            raise ConanException("the quickstart does not list both nodes")
+        driver = os.path.join(self.recipe_folder, "../../examples/hello.py")
+        self.run(f'python3 "{driver}" "{os.path.join(self.build_folder, "hello")}"')

@@ -19,7 +19,7 @@ To show output without its commands, put them into a comment above. The last one
 
 A command that only looks is repeated for up to a minute, until its output is as expected. If it is not the last one in a comment, any
 output will do. Times, durations, incarnations, random ports, keys and fingerprints may differ, and so may the width of columns. ./NAME runs the
-example of that name in examples. If it uses the network in memory, its durations depend only on random draws, and must be
+program of that name in examples/. If it uses the network in memory, its durations depend only on random draws, and must be
 within a factor of two of those in the page.
 
 After starting a node in the background, the next command waits until it listens. After `kill -TERM` or `kill -KILL`, it waits until
