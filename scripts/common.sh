@@ -32,7 +32,7 @@ fail() {
 # The labels of the tests that scripts/test runs.
 default_labels="unit|sim|loopback|mixed"
 
-is_preset() { [[ "$1" =~ ^(dev|demo|release|asan|tsan|clang)$ ]]; }
+is_preset() { [[ "$1" =~ ^(dev|agent|demo|release|asan|tsan|clang)$ ]]; }
 
 # find_go: prints the path of a Go that can build interop/, or nothing.
 find_go() {

@@ -8,9 +8,9 @@
 # scenario with faults in the network puts each node into a network namespace of its own, which
 # takes root.
 #
-#   --preset P           the preset to build: demo, dev, release, asan, tsan or clang. The default
-#                        is demo, which builds the least, or dev if the scenario uses further tools
-#   --bin DIR            build nothing; memberlist-agent and go-peer are in DIR
+#   --preset P           the preset to build: demo, agent, dev, release, asan, tsan or clang. The
+#                        default is the first of these that has the scenario's programs
+#   --bin DIR            build nothing; the programs, such as memberlist-agent, are in DIR
 #   --nodes-go N         how many Go nodes; also --go. The default depends on the scenario
 #   --nodes-cpp N        how many C++ nodes; also --cpp
 #   --seconds N          how long the scenario runs undisturbed, or how long its fault lasts. In a
@@ -31,7 +31,8 @@
 #                        (default 200 and 100)
 #   --large-bytes N      `user-messages`: the size of the large message (default 5000000);
 #                        `tables`: that of the large values (default 3000)
-#   --departing KIND     `full`: whose second node leaves and third is killed, cpp (default) or go
+#   --departing KIND     `full` and `demo`: whose second node leaves and third is killed, cpp
+#                        (default) or go
 #   --release REF        `upgrade`: the commit or tag to upgrade from (default: the last release);
 #                        `tables`: that of one more writer, or `none`
 #
@@ -103,7 +104,7 @@ is_option() {
 }
 
 check_values() {
-    is_preset "${preset:-dev}" || fail "unknown preset '$preset': demo, dev, release, asan, tsan or clang"
+    is_preset "${preset:-dev}" || fail "unknown preset '$preset': demo, agent, dev, release, asan, tsan or clang"
     [[ "${go_count:-0}${cpp_count:-0}${timeout:-0}${seconds:-0}$repetition$large_bytes" =~ ^[0-9]+$ ]] ||
         fail "--nodes-go, --nodes-cpp, --seconds, --large-bytes and --timeout take whole numbers"
     { [[ "$loss" =~ ^[0-9]+$ ]] && ((loss <= 90)); } || fail "--loss takes a whole percentage of at most 90"
@@ -125,10 +126,11 @@ scenario_seconds=""            # the default of --seconds; empty: the time spent
 scenario_hosts=0               # 1: each node needs a network namespace
 scenario_takes=""              # the options for some scenarios only that it takes
 scenario_refuses=""            # the options for all scenarios that it refuses
-scenario_tools=()              # further programs that it uses; the preset demo does not build them
+scenario_tools=()              # further programs that it uses; the preset agent does not build them
+scenario_cpp_program="memberlist-agent"   # what its C++ nodes run
 scenario_go_program="go-peer"  # what its Go nodes run, and the target that builds it
 scenario_go_target=go_peer
-scenario_packages=demo         # its group of scripts/bootstrap, with the preset demo on loopback
+scenario_packages=agent        # its group of scripts/bootstrap, with a small preset on loopback
 scenario_counts_probes=0       # 1: it calls watch_probe_rounds
 check_counts() { :; }          # fails if the scenario cannot run with these numbers of nodes
 prepare_scenario() { :; }      # what takes long; runs before the time of the scenario begins
@@ -147,7 +149,9 @@ apply_defaults() {
     go_count=${go_count:-$scenario_go} cpp_count=${cpp_count:-$scenario_cpp}
     profile=${profile:-$scenario_profile}
     ((${#scenario_tools[@]} == 0)) || preset=${preset:-dev}
-    preset=${preset:-demo}
+    preset=${preset:-agent}
+    # The preset demo has no agent; the nearest one that has is meant.
+    [[ "$preset" != demo || "$scenario_cpp_program" != memberlist-agent ]] || preset=agent
     [[ -n "$scenario_seconds" ]] || stay=${seconds:-0}
     seconds=${seconds:-${scenario_seconds:-0}} timeout=${timeout:-$((scenario_timeout + seconds))}
     ((use_hosts |= scenario_hosts)) || true
@@ -159,12 +163,12 @@ apply_defaults() {
 }
 
 find_programs() {
-    if [[ "$preset" == demo ]]; then
+    if [[ "$preset" =~ ^(agent|demo)$ ]]; then
         scenario_tools=()
         ((use_hosts)) || packages=$scenario_packages
     fi
-    [[ -n "$bin" ]] || build_programs "$preset" "$go_count" memberlist-agent "${scenario_tools[@]}"
-    ((cpp_count == 0)) || need_program memberlist-agent
+    [[ -n "$bin" ]] || build_programs "$preset" "$go_count" "$scenario_cpp_program" "${scenario_tools[@]}"
+    ((cpp_count == 0)) || need_program "$scenario_cpp_program"
     ((go_count == 0)) || [[ -x "$bin/$scenario_go_program" ]] ||
         skip "no Go nodes, because there is no $scenario_go_program in '$bin'; it takes Go 1.26 or later"
 }

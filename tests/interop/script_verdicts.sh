@@ -54,8 +54,12 @@ prepares() {
     PATH=$dir/bin:$PATH timeout 60 "$dir/project/scripts/interop" "${@:2}" >"$dir/out" 2>&1 || true
     report "interop ${*:2}: $1" "$(tr '\n' ' ' <"$dir/out" | grep -Ev "$1" || true)"
 }
-prepares "installs <demo>.*build demo memberlist-agent go_peer" basic
-prepares "installs <demo>.*build demo memberlist-agent go_peer" full --preset demo
+prepares "installs <agent>.*build agent memberlist-agent go_peer" basic
+prepares "installs <agent>.*build agent memberlist-agent go_peer" full --preset demo
+prepares "installs <demo>.*build demo demo-member go_peer" demo
+prepares "installs <agent>.*build agent memberlist-agent go_peer" demo --preset agent
+prepares "installs <>.*build release demo-member memberlist-debug-members go_peer" demo --preset release
+ends_with 1 "FAIL: the build failed.* demo demo-member go_peer" demo --label blue
 prepares "installs <>.*build dev memberlist-agent memberlist-debug-members go_peer" full
 prepares "installs <>" udp-only
 prepares "installs <old-peers>" old-peers
@@ -91,6 +95,7 @@ printf '#!/bin/sh\n' >"$dir/project/scripts/bootstrap"
 write_stub go 'exit 1'   # and no other Go is of use in a copy without interop/go.mod
 for script in "${four[@]}"; do ends_with 77 "SKIPPED: no Go nodes.*" "$script"; done
 ends_with 1 "FAIL: the build failed.*" interop-basic.sh --nodes-go 0
+ends_with 1 "FAIL: the build failed.* demo demo-member" demo
 
 complains "interop: there is no scenario 'nosuch'.*" interop nosuch
 complains "interop: there is no scenario 'nosuch'.*" interop basic nosuch

@@ -28,6 +28,7 @@ is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
 add_targets_of() {
     case "$1" in
         full) targets+=(memberlist-debug-members) ;;
+        demo) [[ "$preset" == agent ]] || targets+=(demo-member) ;;
         old-peers) targets+=(memberlist-debug-codec memberlist-debug-ping) packages=old-peers ;;
         guest) packages=old-peers ;;
         transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;

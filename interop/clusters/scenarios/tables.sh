@@ -17,7 +17,7 @@ check_counts() {
 old_writers=()
 prepare_scenario() {
     [[ "$release" != none ]] || return 0
-    build_release "$release" "${preset/demo/dev}"   # not every release has the preset demo
+    build_release "$release" "${preset/agent/dev}"   # not every release has the preset agent
     old_writers=(cpp-old)
 }
 

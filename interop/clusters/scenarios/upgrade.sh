@@ -2,8 +2,8 @@
 
 scenario_go=1 scenario_cpp=3 scenario_timeout=240 scenario_takes="release" scenario_packages=test
 check_counts() { ((cpp_count >= 2)) || fail "this scenario needs two C++ nodes"; }
-# Not every release has the preset demo.
-prepare_scenario() { build_release "$release" "${preset/demo/dev}"; }
+# Not every release has the preset agent.
+prepare_scenario() { build_release "$release" "${preset/agent/dev}"; }
 
 declare -A is_upgraded=()
 program_of() {

@@ -5,6 +5,13 @@ foreach(script interop-basic.sh interop-encrypted.sh interop-go-joins.sh)
 endforeach()
 interop_test(mixed "scripts/interop-udp-only.sh" ${PROJECT_SOURCE_DIR}/scripts/interop-udp-only.sh --bin ${bin} --seconds 5)
 
+# What scripts/demo runs. Only this test and the next notice if demo-member and the scenario drift
+# apart; the second needs no Go, and passes each option that reaches the member.
+set(demo ${PROJECT_SOURCE_DIR}/scripts/interop demo --bin ${bin})
+interop_test(mixed "the demo" ${demo})
+interop_test(loopback "the demo without Go, and with options" ${demo} --go 0 --cpp 5 --seconds 1
+    --label blue --key-bits 256 --compression lz4 --protocol 5 --delegate-versions 2,5,4)
+
 # cluster_test(NAME SCENARIO OPTIONS...): runs `scripts/interop SCENARIO`. Its timeout is shorter
 # than ctest's, so that it can still print the logs.
 function(cluster_test name scenario)
