@@ -12,6 +12,7 @@ Result<void> Leaves::begin(OpId id, TimePoint called, Duration timeout) {
     if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
     const auto deadline = deadline_after(called, timeout);
     open_[id] = {Phase::draining, deadline};
+    node_.owner_requests().on_leave();
     messaging::Messaging& topics = node_.messenger().core();
     topics.begin_drain(node_.engine().now(), called + (deadline ? timeout / 2 : tcp_timeout_));
     if (topics.is_drained(called)) announce();

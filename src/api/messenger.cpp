@@ -305,6 +305,7 @@ std::optional<core::CompactNode> Messenger::find_member(std::string_view name) c
 }
 std::size_t Messenger::member_count() const { return node_.view().member_count(); }
 bool Messenger::has_left() const { return node_.view().has_left(); }
+bool Messenger::may_redirect_requests() const { return node_.owner_requests().has_any_under_way(); }
 
 // The protocol needs the rest of what a node may dial.
 std::size_t Messenger::streams_max() const {

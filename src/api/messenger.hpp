@@ -101,6 +101,7 @@ private:
     std::size_t member_count() const override;
     std::size_t streams_max() const override;
     bool has_left() const override;
+    bool may_redirect_requests() const override;
     std::chrono::system_clock::time_point time_of_day() const override {
         return clock_ != nullptr ? clock_->time_of_day() : std::chrono::system_clock::now();
     }

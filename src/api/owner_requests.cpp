@@ -80,8 +80,7 @@ Messenger::Done OwnerRequests::after_request(const SharedCall& call) {
 void OwnerRequests::send_request(Call& call) { node_.messenger().begin(call.step, next_request(call)); }
 
 Result<messaging::Outgoing> OwnerRequests::next_request(Call& call) const {
-    if (call.is_canceled) return Errc::operation_canceled;
-    if (auto may = node_.messenger().check_topic(call.topic); !may) return may.error();
+    if (call.why_aborted) return *call.why_aborted;
     const Duration timeout = time_left(call);
     const bool is_ready = node_.is_ready();
     if (timeout <= Duration::zero())
@@ -95,19 +94,35 @@ Result<messaging::Outgoing> OwnerRequests::next_request(Call& call) const {
     const auto owner = node_.view().members().owner(call.key, is_unasked);
     if (!owner) return Error{Errc::unknown_node, "all members are leaving, and none has handled the request"};
     call.asked.push_back(owner->name);
-    return node_.messenger().prepare_request(
+    auto request = node_.messenger().prepare_request(
         {.member = owner->name, .topic = call.topic, .payload = call.payload, .timeout = timeout});
+    if (request) request->is_redirected = call.asked.size() > 1;
+    return request;
 }
 
 Duration OwnerRequests::time_left(const Call& call) const { return call.deadline - node_.engine().now(); }
 
-// The flag is for a step that ends before its cancellation arrives.
 bool OwnerRequests::cancel(OpId id) {
     const auto found = open_.find(id);
     if (found == open_.end()) return false;
-    found->second->is_canceled = true;
-    node_.cancel(found->second->step);
+    abort(*found->second, Errc::operation_canceled);
     return true;
+}
+
+void OwnerRequests::on_leave() {
+    for (const auto& [id, call] : open_) {
+        if (call->asked.empty() && !call->why_aborted) abort(*call, Errc::shutting_down);
+    }
+}
+
+bool OwnerRequests::has_any_under_way() const {
+    return std::ranges::any_of(open_, [](const auto& any) { return !any.second->asked.empty(); });
+}
+
+// The step may end by itself before its cancellation arrives, so the next one must know, too.
+void OwnerRequests::abort(Call& call, Errc why) {
+    call.why_aborted = why;
+    node_.cancel(call.step);
 }
 
 void OwnerRequests::end(const Call& call, endpoint::Finish finish) {

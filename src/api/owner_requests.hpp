@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,8 +31,14 @@ public:
 
     // For any thread. See RunningNode::begin() for `id` and `done`.
     OpId start(OpId id, const Arguments& arguments, Messenger::Done done);
-    // For the engine's thread. Returns false if `id` is not one of these calls.
+
+    // --- for the engine's thread ---
+    // Returns false if `id` is not one of these calls.
     bool cancel(OpId id);
+    // Ends the calls that wait until the node is ready. The others go on, and the leave waits.
+    void on_leave();
+    // Whether a call has asked an owner, so that it may yet ask the next.
+    bool has_any_under_way() const;
 
 private:
     struct Call {
@@ -42,7 +49,7 @@ private:
         TimePoint deadline;
         std::vector<std::string> asked{};  // all but the last have refused
         OpId step{};
-        bool is_canceled = false;
+        std::optional<Errc> why_aborted{};
     };
     using SharedCall = std::shared_ptr<Call>;
 
@@ -54,6 +61,7 @@ private:
     void send_request(Call& call);
     Result<messaging::Outgoing> next_request(Call& call) const;
     Duration time_left(const Call& call) const;
+    void abort(Call& call, Errc why);
     void end(const Call& call, endpoint::Finish finish);
 
     RunningNode& node_;

@@ -43,6 +43,8 @@ struct Host {
     // How many streams messaging may have dialed at a time. It grows with the cluster.
     virtual std::size_t streams_max() const = 0;
     virtual bool has_left() const = 0;
+    // Whether a request that a member refuses may be followed by one to another member.
+    virtual bool may_redirect_requests() const = 0;
     virtual std::chrono::system_clock::time_point time_of_day() const = 0;
     virtual Traffic traffic_of(std::string_view topic) const = 0;
     virtual bool handles_requests(std::string_view topic) const = 0;

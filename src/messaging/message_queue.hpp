@@ -43,6 +43,7 @@ struct Outgoing {
     Stage stage = Stage::unsent;
     bool is_duplicate = false;         // an answer that also took a packet; its failure is no loss
     bool is_deadline_assumed = false;  // an answer whose caller has told us none
+    bool is_redirected = false;        // a request that another member has refused before
 
     MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, open_calls}; }
     // Whether it is up to us to choose its path.

@@ -10,8 +10,9 @@ void Messaging::send(TimePoint now, Outgoing message) {
 }
 
 Result<void> Messaging::request(TimePoint now, Outgoing message) {
-    // Handlers may have to ask others before they can answer.
-    if ((drain_ && responder_.open_count() == 0) || context_.host.has_left())
+    // Handlers may have to ask others before they can answer, and an earlier call goes on.
+    const bool is_part_of_drain = responder_.open_count() > 0 || message.is_redirected;
+    if ((drain_ && !is_part_of_drain) || context_.host.has_left())
         return Error{Errc::shutting_down, "this node is leaving the cluster"};
     return calls_.start(now, std::move(message));
 }
@@ -38,7 +39,8 @@ void Messaging::begin_drain(TimePoint now, TimePoint deadline) {
 
 bool Messaging::has_work_for(Drain& drain) {
     if (drain.has_requests) {
-        if (deliveries_.has_any_until(drain.began) || responder_.owes_answers() || !calls_.empty())
+        const bool awaits_replies = !calls_.empty() || context_.host.may_redirect_requests();
+        if (deliveries_.has_any_until(drain.began) || responder_.owes_answers() || awaits_replies)
             return true;
         drain = {drain.began, drain.deadline, false, outbox_.last_ticket(), broadcasts_.last_ticket()};
     }

@@ -13,6 +13,7 @@ struct MessagingHost : messaging::Host, messaging::Wire {
     std::size_t member_count() const override { return 2; }
     std::size_t streams_max() const override { return 128; }
     bool has_left() const override { return false; }
+    bool may_redirect_requests() const override { return false; }
     std::chrono::system_clock::time_point time_of_day() const override { return {}; }
     messaging::Traffic traffic_of(std::string_view topic) const override {
         return topic == "background" ? messaging::Traffic::background : messaging::Traffic::application;

@@ -33,9 +33,9 @@ struct Service {
     }
 
     // The member refuses requests, but stays listed while it owes this answer.
-    void begin_leave(std::size_t member) {
-        nodes[0].start_request(nodes[member].local_node().name, "slow", {}, 1h, SendMode::automatic,
-                               [](std::error_code, const Bytes&) {});
+    void begin_leave(std::size_t member, std::size_t caller = 0) {
+        nodes[caller].start_request(nodes[member].local_node().name, "slow", {}, 1h, SendMode::automatic,
+                                    [](std::error_code, const Bytes&) {});
         network.run_for(1s);
         nodes[member].start_leave(1h, [](std::error_code) {});
     }
@@ -186,13 +186,13 @@ TEST_CASE("a call whose time has passed before the node takes it does not wait f
     CHECK(node.request_owner("key", "who", "?", timeout).error().code == Errc::timed_out);
 }
 
-TEST_CASE("a call that waits for readiness says so if the node has left meanwhile") {
+TEST_CASE("a leave ends the calls that wait for readiness") {
     Network network;
     Memberlist node = network.create(joining("early", "10.0.0.2")).value();
     Outcome outcome;
-    node.start_request_owner("key", "who", "?", 10s, outcome.completion());
+    node.start_request_owner("key", "who", "?", 1h, outcome.completion());
     REQUIRE(node.leave(1s));
-    network.run_for(1min);
+    network.run_for(1s);
     CHECK(outcome.code == Errc::shutting_down);
 }
 
@@ -213,15 +213,18 @@ TEST_CASE("cancel() ends request_owner() at whichever owner it has reached") {
 TEST_CASE("a leave waits for the request_owner() that was called just before it") {
     Service service;
     const std::string key = service.key_of("n1", "n2");
+    const bool is_owner_leaving = GENERATE(false, true);
+    if (is_owner_leaving) service.begin_leave(1, 2);
     Outcome outcome;
     Memberlist& node = service.nodes[0];
     node.defer([&](std::error_code) {
         CHECK(node.request_owner(key, "who", "?", 1s).error().code == Errc::would_deadlock);
         node.start_request_owner(key, "who", "?", 1s, outcome.completion());
-        node.start_leave(10s, [](std::error_code) {});
+        node.start_leave(1h, [](std::error_code) {});
     });
     service.network.run_for(10s);
-    CHECK(outcome.reply == "n1");
+    CHECK(outcome.reply == (is_owner_leaving ? "n2" : "n1"));
+    CHECK_FALSE(service.nodes[2].find_node("n0"));
     CHECK(node.request_owner(key, "who", "?", 1s).error().code == Errc::shutting_down);
 }
 
