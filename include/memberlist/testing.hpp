@@ -105,9 +105,9 @@ public:
     // Ends all partitions and clears all per-link quality settings.
     void heal();
     // Stops a node for `duration`, zero to 365 days, as SIGSTOP or a stalled virtual machine would.
-    // Returns at once. The node runs no timer, callback or call meanwhile, and then reads what has
-    // arrived. Of overlapping pauses, the later end counts; shutdown() ends a pause. `name` must be
-    // that of a created node; nothing happens if that node has stopped.
+    // Returns at once. The node ends its current turn, and then runs no timer, callback or call. Of
+    // overlapping pauses, the later end counts; shutdown() ends a pause. `name` must be that of a
+    // created node; nothing happens if that node has stopped.
     void pause(const std::string& name, Duration duration);
     // Adds a host name, which must not be empty, to the name server. An empty list means that the
     // name has no address.

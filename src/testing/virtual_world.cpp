@@ -14,12 +14,10 @@ std::chrono::system_clock::time_point VirtualWorld::time_of_day() const {
 }
 
 void VirtualWorld::post(sim::HostId host, Completion<> task) {
-    if (const auto pause = pauses_.find(host); pause != pauses_.end())
-        return pause->second.tasks.push_back(std::move(task));
     if (world_.now_at(host) > world_.now() || held_.contains(host)) {
         held_[host].tasks.push_back(std::move(task));
     } else {
-        tasks_.push_back(std::move(task));
+        tasks_.emplace_back(host, std::move(task));
     }
     if (is_busy_) return;
     const Busy busy(is_busy_);
@@ -42,8 +40,15 @@ void VirtualWorld::pause(sim::HostId host, Duration duration) {
 void VirtualWorld::end_pause(sim::HostId host) {
     auto ended = pauses_.extract(host);
     if (ended.empty()) return;
-    tasks_.emplace_back([this, host](std::error_code) { world_.resume(host); });
-    for (Completion<>& task : ended.mapped().tasks) tasks_.push_back(std::move(task));
+    Pause& pause = ended.mapped();
+    for (Report& report : pause.reports) reports_.emplace_back(host, std::move(report));
+    // Its tasks that have not come up since the pause began are the later ones.
+    for (; !pause.tasks.empty(); pause.tasks.pop_back())
+        tasks_.emplace_front(host, std::move(pause.tasks.back()));
+    tasks_.emplace_front(host, [this, host](std::error_code) {
+        deliver();
+        if (!pauses_.contains(host)) world_.resume(host);  // a callback may have paused it again
+    });
 }
 
 bool VirtualWorld::advance(TimePoint end) {
@@ -58,8 +63,12 @@ bool VirtualWorld::advance(TimePoint end) {
 
 void VirtualWorld::run_tasks() {
     while (!tasks_.empty()) {
-        auto task = std::move(tasks_.front());
+        auto [host, task] = std::move(tasks_.front());
         tasks_.pop_front();
+        if (const auto pause = pauses_.find(host); pause != pauses_.end()) {
+            pause->second.tasks.push_back(std::move(task));
+            continue;
+        }
         task({});
         deliver();
     }
@@ -71,7 +80,7 @@ void VirtualWorld::schedule_held_tasks() {
     for (auto& [host, held] : held_) {
         if (std::exchange(held.is_scheduled, true)) continue;
         world_.call_at(world_.now_at(host) + Duration(1), [this, id = host] {
-            for (Completion<>& task : held_.at(id).tasks) tasks_.push_back(std::move(task));
+            for (Completion<>& task : held_.at(id).tasks) tasks_.emplace_back(id, std::move(task));
             held_.erase(id);
         });
     }
@@ -83,6 +92,10 @@ void VirtualWorld::deliver() {
         reports_.pop_front();
         const auto node = nodes_.find(host);
         if (node == nodes_.end()) continue;
+        if (const auto pause = pauses_.find(host); pause != pauses_.end()) {
+            pause->second.reports.push_back(std::move(report));
+            continue;
+        }
         std::visit(Overloaded{
                        [&, host = host](endpoint::Announce& event) {
                            node->second->on_event(std::move(event.event),

@@ -41,7 +41,7 @@ public:
     // Whether a step or a callback is running.
     bool is_busy() const { return is_busy_; }
     void post(sim::HostId host, Completion<> task);
-    // Stops the process there, if one runs, and holds back its tasks.
+    // Stops the process there, if one runs, and holds back its tasks and reports.
     void pause(sim::HostId host, Duration duration);
     // The process resumes before the next task runs. Does nothing if it is not paused.
     void end_pause(sim::HostId host);
@@ -62,6 +62,7 @@ private:
     struct Pause {
         TimePoint end;
         std::vector<Completion<>> tasks;
+        std::vector<Report> reports;
     };
 
     // Marks the world as busy, and this thread as working for a node, for the lifetime of this
@@ -87,7 +88,7 @@ private:
     sim::World world_;
     std::map<sim::HostId, net::EngineListener*> nodes_;
     std::deque<std::pair<sim::HostId, Report>> reports_;
-    std::deque<Completion<>> tasks_;
+    std::deque<std::pair<sim::HostId, Completion<>>> tasks_;
     std::map<sim::HostId, HeldTasks> held_;
     std::map<sim::HostId, Pause> pauses_;
     std::shared_ptr<const std::function<void(const Packet&)>> on_packet_;

@@ -45,6 +45,34 @@ TEST_CASE("a pause of three seconds is a failure with fast(), but not with lan()
     for (const Memberlist& node : nodes) CHECK(node.member_count() == 3);
 }
 
+TEST_CASE("a pause holds back the events and calls that were already due, in their order") {
+    Network network;
+    std::vector<std::string> done;
+    Config config = test::named("a");
+    config.on_event = [&](const Event&) { done.emplace_back("event"); };
+    Memberlist node = network.create(config).value();
+    SECTION("right after the start") {
+        network.pause("a", 2s);
+        network.run_for(1s);
+        CHECK(done.empty());
+        network.run_for(2s);
+        CHECK(done == std::vector<std::string>{"event"});
+    }
+    SECTION("in a callback") {
+        network.run_for(1s);
+        done.clear();
+        node.defer([&](std::error_code) {
+            node.defer([&](std::error_code) { done.emplace_back("first"); });
+            network.pause("a", 2s);
+            node.defer([&](std::error_code) { done.emplace_back("second"); });
+        });
+        network.run_for(1s);
+        CHECK(done.empty());
+        network.run_for(2s);
+        CHECK(done == std::vector<std::string>{"first", "second"});
+    }
+}
+
 TEST_CASE("of overlapping pauses, the later end counts") {
     Network network;
     Memberlist node = test::create(network, "a");
