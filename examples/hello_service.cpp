@@ -47,7 +47,8 @@ void make_calls(const std::stop_token& stop, Memberlist& node) {
 // --- reading keys ---
 Result<std::vector<Bytes>> read_keys(const std::string& path) {
     std::ostringstream text;
-    if (!(text << std::ifstream(path).rdbuf())) return Error(Errc::invalid_key, "cannot read " + path);
+    if (!(text << std::ifstream(path).rdbuf()))
+        return Error(Errc::invalid_key, "cannot read a key from " + path);
     return parse_keys(text.str());
 }
 

@@ -12,6 +12,12 @@ namespace {
 
 constexpr std::string_view white_space = " \t\r\n\v\f";
 
+// Some editors on Windows begin each file with it.
+std::string_view without_byte_order_mark(std::string_view text) {
+    constexpr std::string_view mark = "\xef\xbb\xbf";
+    return text.starts_with(mark) ? text.substr(mark.size()) : text;
+}
+
 bool is_valid_key(BytesView key) { return key.size() == 16 || key.size() == 24 || key.size() == 32; }
 
 Error invalid_key() { return Error(Errc::invalid_key, "key size must be 16, 24 or 32 bytes"); }
@@ -24,6 +30,7 @@ auto find_key(std::vector<Bytes>& keys, BytesView key) {
 }  // namespace
 
 Result<Bytes> parse_key(std::string_view base64) {
+    base64 = without_byte_order_mark(base64);
     const auto first = base64.find_first_not_of(white_space);
     if (first != std::string_view::npos)
         base64 = base64.substr(first, base64.find_last_not_of(white_space) - first + 1);
@@ -39,6 +46,7 @@ Result<std::vector<Bytes>> parse_keys(std::string_view text) {
         for (Bytes& key : keys) security::wipe(key);
         return Error(Errc::invalid_key, why);
     };
+    text = without_byte_order_mark(text);
     for (std::size_t number = 1; !text.empty(); ++number) {
         const std::string_view line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(text.size(), line.size() + 1));

@@ -29,6 +29,9 @@ TEST_CASE("create puts the primary key first and skips duplicates", "[security][
 
 TEST_CASE("a key has 16, 24 or 32 bytes, and a complaint does not repeat it", "[security][keyring]") {
     CHECK(parse_key("AAECAwQFBgcICQoLDA0ODw==").value().size() == 16);
+    const std::string byte_order_mark = "\xef\xbb\xbf";
+    CHECK(parse_key(byte_order_mark + "AAECAwQFBgcICQoLDA0ODw==\r\n").value().size() == 16);
+    CHECK(parse_keys(byte_order_mark + "\r\nAAECAwQFBgcICQoLDA0ODw==\r\n").value().size() == 1);
     const auto refused = parse_key("c2VjcmV0");
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == Errc::invalid_key);
