@@ -7,7 +7,7 @@
 //
 // async_join() corresponds to Memberlist::start_join(), and so on: it takes the same parameters,
 // except for the id, and reports the same errors. The token comes last, as everywhere in Asio, so
-// the timeout before it has no default. Pass `no_timeout` for no limit. In addition:
+// the timeout before it has no default. Pass `no_timeout` in its place. In addition:
 //
 // - An error arrives as a code. To get its detail, too, wrap the token in with_detail().
 // - The completion handler runs on its associated executor (asio::bind_executor, or the coroutine's
