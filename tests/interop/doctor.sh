@@ -129,6 +129,26 @@ check_busy_member() {
     stop a TERM
 }
 
+# starve PID: lets the process run only for a moment in each two seconds, for at most a minute.
+starve() {
+    for _ in {1..30}; do
+        kill -STOP "$1"
+        sleep 2
+        kill -CONT "$1"
+        sleep 0.05
+    done
+}
+
+# Neither member probes, so the starved one stays alive.
+check_starved_member() {
+    start_node steady memberlist-agent --probe-interval 1h
+    start_node starved memberlist-agent --probe-interval 1h --join "${address[steady]}"
+    await steady '"event":"join","node":"starved"'
+    starve "${pid[starved]}" & pid[starver]=$!
+    finds "a member whose answers come late" 1 "slow" "^starved .* is slow" "${address[steady]}"
+    for name in starver starved steady; do stop "$name" KILL; done
+}
+
 check_replaced_members() {
     stop c KILL
     start new "$program" --name new --bind "${address[c]}" --events json --join "${address[b]}"
@@ -330,6 +350,7 @@ case "$part" in
         check_busy_member
         check_replaced_members
         check_forged_incarnation
+        check_starved_member
         check_alertmanager
         check_rings
         check_tls
