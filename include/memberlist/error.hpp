@@ -135,7 +135,8 @@ MEMBERLIST_API std::string_view errc_name(Errc code) noexcept;
 
 // Says whether repeating a request that ended with `error` could repeat its work. If it returns
 // false, no handler has seen the request, so you may ask again or ask another member. It returns
-// true for a success, and for every error that leaves doubt. docs/errors.md has the table.
+// true for a success, and for every error that leaves doubt. docs/errors.md has the table, and one
+// rare exception: a copy of a refused request that the network has held back.
 MEMBERLIST_API bool may_have_been_handled(std::error_code error) noexcept;
 
 // A code and an optional detail, as carried by a Result.
