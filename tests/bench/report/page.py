@@ -20,9 +20,9 @@ PARTS = {"benchmarks": single_operations, "benchmarks-live": running_nodes}
 def pages() -> dict[pathlib.Path, str]:
     measured = [(part, results) for name, part in PARTS.items() if (results := files.load(name))]
     machines = sorted({files.described(origin) for part, results in measured for origin in part.origins(results)})
-    commits = sorted({origin["commit"] for part, results in measured for origin in part.origins(results)})
     parts = {"machine": f"Measured with release builds on: {'; '.join(machines)}.\n"
-                        f"The figures of `scripts/bench` are from commit {', '.join(commits)}."}
+                        "[benchmarks.json](benchmarks.json) and [benchmarks-live.json](benchmarks-live.json) hold the figures of\n"
+                        "`scripts/bench`, and name the commit of each."}
     for part, results in measured:
         parts |= part.summary(results)
     return {files.PERFORMANCE: files.performance_with(parts),
