@@ -1,5 +1,5 @@
-// What this package offered at commit 509b388a and in release 0.4.0; see docs/compatibility.md. If
-// one of these tests fails, change the package, not the test.
+// What this package offered at commit 509b388a and in the releases since; see
+// docs/compatibility.md. If one of these tests fails, change the package, not the test.
 
 package cluster
 
@@ -22,10 +22,12 @@ var (
 	_ func(*memberlist.Config, Options) (*Node, error)         = Create
 	_ func([]*memberlist.Node, string) *memberlist.Node        = Owner
 	_ func([]*memberlist.Node, string, int) []*memberlist.Node = Owners
+	_ func(*memberlist.Config, string, []byte) error           = UseOwnCluster
 
 	_ interface {
 		Broadcast(topic, key string, payload []byte) error
 		Join(seeds []string) (int, error)
+		JoinUntilReady(ctx context.Context, seeds []string) error
 		Leave(timeout time.Duration) error
 		Request(ctx context.Context, member, topic string, payload []byte) ([]byte, error)
 		RequestReliable(ctx context.Context, member, topic string, payload []byte) ([]byte, error)

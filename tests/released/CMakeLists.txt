@@ -1,7 +1,7 @@
 # Checks two promises: a program written against commit ebb2364, de70a766, 16715577 or 509b388a, or
-# against release 0.4.0, works with every later release, and so do the files that they stored. Add
-# to these tests, lists and files when a release adds something. If one of them fails, change the
-# product, not the test.
+# against a release from 0.4.0 on, works with every later release, and so do the files that they
+# stored. Add to these tests, lists and files when a release adds something. If one of them fails,
+# change the product, not the test.
 # interop/go/released_test.go does the same for the Go package.
 #
 # The *_api.cpp files use every released name. They only have to compile and link.
@@ -22,7 +22,7 @@ foreach(tag defaults ebb2364 metrics numbers snapshot)
 endforeach()
 released_test(loopback "references into Members, from several threads" released_tests ${fail_without_match} [threads])
 
-foreach(part flags agent serf tools stored notes tables guests wire)
+foreach(part flags agent serf tools stored notes tables guests binary wire)
     released_test(loopback "programs, ${part}" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})
 endforeach()
 

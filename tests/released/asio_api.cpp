@@ -41,4 +41,18 @@ void use_async_functions_of_ebb2364(const Memberlist& node, const Node& peer) {
     async_send(node, "a", "topic", Bytes(), Handler<>());
 }
 
+void use_async_functions_of_0_5_0(const Memberlist& node) {
+    const auto with = [&](const auto& payload) {
+        async_send(node, "a", "topic", payload, 1s, Handler<>());
+        async_send(node, "a", "topic", payload, SendMode::stream, 1s, Handler<>());
+        async_request(node, "a", "topic", payload, 1s, Handler<Bytes>());
+        async_request(node, "a", "topic", payload, 1s, SendMode::stream, Handler<Bytes>());
+        async_request_owner(node, "key", "topic", payload, 1s, Handler<Bytes>());
+    };
+    with(Bytes());
+    with("text");
+    async_request(node, "a", "topic", {}, 1s, with_detail([](const Result<Bytes>&) {}));
+    async_leave(node, 1s, with_detail([](const Result<void>&) {}));
+}
+
 }  // namespace memberlist::released

@@ -213,4 +213,15 @@ void use_node_of_0_4_0(Memberlist& node, const Memberlist& constant, const Topic
     have_type<std::function<std::optional<Duration>()>>(request.timer);
 }
 
+void use_node_of_0_5_0(Memberlist& node, const Memberlist& constant, testing::Network& network) {
+    have_type<Result<Bytes>>(node.request_owner("key", "topic", "text", 1s),
+                             node.request_owner("key", "topic", Bytes(), 1s),
+                             node.request_owner("key", "topic", {}, 1s));
+    have_type<OpId>(node.start_request_owner("key", "topic", "text", 1s, Completion<Bytes>()),
+                    node.start_request_owner("key", "topic", Bytes(), 1s, Completion<Bytes>(), OpId()));
+    have_type<bool>(may_have_been_handled(Errc::timed_out));
+    have_type<std::shared_ptr<Keyring>>(constant.keyring());
+    network.pause("a", 1s);
+}
+
 }  // namespace memberlist::released

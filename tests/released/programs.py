@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""programs.py BIN flags|agent|serf|tools|stored|notes|tables|guests|wire [--extend]
+"""programs.py BIN flags|agent|serf|tools|stored|notes|tables|guests|binary|wire [--extend]
 
 Checks the programs in BIN against the lists of what has been released, in lists/. A program may offer more.
 
@@ -11,6 +11,7 @@ Checks the programs in BIN against the lists of what has been released, in lists
   notes    a pipe gets only a command's answer
   tables   routes, JSON fields and stored options of tables
   guests   the same for TLS, dskit's partitions and Consul's services
+  binary   JSON fields with the exact bytes of what is not UTF-8
   wire     the bytes of tables and connections
 
 --extend adds what the programs offer now to the lists. Before you commit them, delete the lines that depend on timing.
@@ -435,10 +436,25 @@ def check_services_of_0_4_0(cluster: Cluster, seed: Agent) -> None:
     wait_until(lambda: {"passing"} - {one["health"] for one in agent.get("/v1/maint")["services"]})
 
 
+def check_binary(cluster: Cluster) -> None:
+    (cluster.folder / "meta").write_bytes(b"a\xff")
+    plain = cluster.start("plain", "--meta-file", "meta")
+    expect("binary metadata", plain.get("/v1/members")["members"][0]["meta_hex"], "61ff")
+
+    serf = cluster.start("serf", "--serf", "--tag", os.fsdecode(b"a=\xff"), "--event-handler", r"query:ask=printf '\377'")
+    expect("binary tags", serf.get("/v1/tags")["tags_hex"], {"61": "ff"})
+
+    def missing_answer() -> set[str]:
+        body = serf.request("POST", "/v1/query", json.dumps({"name": "ask", "timeout": "1s"}))[2]
+        return {"/w=="} - {answer.get("answer_base64") for answer in json.loads(body)["answers"]}
+
+    wait_until(missing_answer)
+
+
 def main() -> None:
     checks = {"flags": check_flags, "agent": check_agent, "serf": check_serf, "tools": check_tools,
               "stored": check_stored, "notes": check_notes, "tables": check_tables, "guests": check_guests,
-              "wire": check_wire}
+              "binary": check_binary, "wire": check_wire}
     if len(sys.argv) != 3 + EXTENDS or sys.argv[2] not in checks:
         raise SystemExit(__doc__)
     programs = pathlib.Path(sys.argv[1]).resolve()

@@ -137,4 +137,11 @@ void use_consul_watch(const serf::Serf& node, const serf::ConsulWatch& watch,
     have_type<bool>(found.empty());
 }
 
+void use_consul_of_0_5_0(serf::ConsulRegistration& registration) {
+    const serf::ConsulService service{.name = "web", .port = 80, .health_ttl = 3s};
+    const serf::ConsulQuery query{.name = "web", .datacenter = "another"};
+    have_type<Result<void>>(registration.update(service));
+    have_type<std::string>(query.datacenter);
+}
+
 }  // namespace memberlist::released

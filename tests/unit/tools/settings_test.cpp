@@ -138,7 +138,7 @@ TEST_CASE("every plain field of the library's configurations has an option", "[t
     }
     CHECK(fields.size() >= 77);
     std::erase(fields, "metric_labels");                // the agent's MetricsSink ignores labels
-    std::erase(fields, "incarnation_of_system_clock");  // a note for testing::Network, not a setting
+    std::erase(fields, "incarnation_of_system_clock");  // a note for testing::Network
     for (const std::string& field : fields) {
         INFO(field << " needs a row in src/api/settings.hpp, src/serf/settings.hpp or tools/agent/options");
         CHECK(app.get_option_no_throw(flag_of(irregular.contains(field) ? irregular.at(field) : field)));
