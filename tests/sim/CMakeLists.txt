@@ -57,6 +57,10 @@ endforeach()
 memberlist_test(sim "sim: a table of 100 members converges" tables_cluster 100)
 memberlist_test(sim "sim: messages and requests arrive or are reported" messaging_cluster 1 ${small_band})
 memberlist_test(sim "sim: the clock of a node that stops during a slow handler does not go back" messaging_cluster 4686 4686)
+# In these runs, a pause lies between a call and its packet.
+foreach(seed 3053 4456)
+    memberlist_test(sim "sim: a paused caller keeps the rules of messages, seed ${seed}" messaging_cluster ${seed} ${seed})
+endforeach()
 
 memberlist_test(sim "sim: every planted fault still fits the code" ${PROJECT_SOURCE_DIR}/scripts/sim mutants --check)
 memberlist_test(sim "sim: the command line of sim-run" ${CMAKE_CURRENT_SOURCE_DIR}/sim_run_cli.sh $<TARGET_FILE:sim-run>)

@@ -9,7 +9,8 @@
 // - A message on a connection arrives at most once, and in order. If it does not, its sender is
 //   told.
 // - A send succeeds only after its handler has returned.
-// - An heir handles nothing, except packets of a sender that the member had not greeted.
+// - An heir handles nothing, except packets of a sender that the member had not greeted since it
+//   joined.
 // - A mild fault alone gets nobody suspected, and loses nothing. But slow handlers may refuse
 //   requests.
 // - When the faults are over, everything succeeds.
@@ -36,7 +37,8 @@ struct Sent {
     enum Kind : std::uint8_t { request, send, post, note } kind = request;
     Faults faults = Faults::none;
     std::string to{};
-    TimePoint time{};
+    SendMode mode = SendMode::automatic;
+    TimePoint time{};  // of the call, or the end of a pause that has held it up
     bool may_lack_preface = false;
     bool may_reach_two_runs = false;
     TimePoint handler_returned = TimePoint::max();
@@ -128,8 +130,17 @@ private:
         return number;
     }
 
+    // After a pause, a node may learn that a member is gone before it takes up the calls that wait.
+    void forget_greeting(std::size_t run, const std::string& member) {
+        for (Sent& sent : sent_) {
+            if (sent.from == run && sent.to == member && sent.time == network_.now())
+                sent.may_lack_preface |= sent.mode == SendMode::automatic;
+        }
+    }
+
     void add_handlers(Config& config, const Place& place) {
-        config.on_event = [this](const Event& event) {
+        config.on_event = [this, run = runs_.size()](const Event& event) {
+            if (const auto* left = std::get_if<NodeLeft>(&event)) forget_greeting(run, left->node.name);
             if (faults_ != Faults::mixed && std::holds_alternative<NodeSuspected>(event))
                 broken_.push_back("a member was suspected with " + describe(faults_));
         };
@@ -236,6 +247,9 @@ private:
         if (place.state == Place::down || place.state == Place::inherited) start(index);
         if (place.state != Place::paused) return;
         place.state = Place::up;
+        for (Sent& sent : sent_) {
+            if (sent.from == place.run && !sent.is_over()) sent.time = network_.now();
+        }
         world().resume(host_of(place));
     }
 
@@ -275,6 +289,7 @@ private:
                          .kind = kind,
                          .faults = faults_,
                          .to = to,
+                         .mode = mode,
                          .time = node.now(),
                          .may_lack_preface = mode == SendMode::automatic && !is_greeted});
         const auto end = [this, number](std::error_code error, const Bytes& reply = {}) {
