@@ -61,17 +61,12 @@ Result<void> Messenger::check_topics() {
     return {};
 }
 
-Result<void> Messenger::check_topic(std::string_view topic) {
+Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
     if (auto here = node_.check_process(); !here) return here.error();
     if (auto may = check_topics(); !may) return may.error();
     if (has_left()) return Error{Errc::shutting_down, "this node has left the cluster"};
     if (topic.empty() || topic.size() > messaging::topic_bytes_max)
         return wrong_length("a topic", topic, "1 to " + std::to_string(messaging::topic_bytes_max));
-    return {};
-}
-
-Result<messaging::TopicEnvelope> Messenger::envelope_for(std::string_view topic, BytesView payload) {
-    if (auto checked = check_topic(topic); !checked) return checked.error();
     return messaging::TopicEnvelope{
         .topic = topic, .sender = context_.name, .number = {}, .key = {}, .payload = payload};
 }
@@ -160,6 +155,15 @@ Result<void> Messenger::queue(OpId id, Outgoing&& message) {
     if (message.kind == Kind::request) return core_.request(now, std::move(message));
     core_.send(now, std::move(message));
     return {};
+}
+
+Result<void> Messenger::check_request(const Draft& draft) {
+    if (auto checked = check_request_timeout(draft.timeout); !checked) return checked;
+    auto envelope = envelope_for(draft.topic, draft.payload);
+    if (!envelope) return envelope.error();
+    envelope->part = {CallPart::request, 1};
+    const std::size_t bytes = topic_overhead(*envelope) + draft.payload.size();
+    return endpoint::check_stream_payload(bytes, stream_bytes_max_);
 }
 
 Result<Outgoing> Messenger::prepare_request(Draft draft) {

@@ -44,8 +44,8 @@ public:
 
     // --- for any thread; see Memberlist, and RunningNode::begin() for `id` and `done` ---
     Result<void> check_topics();
-    // Whether this node may send on `topic` at all.
-    Result<void> check_topic(std::string_view topic);
+    // Whether this node may send such a request at all, whichever member it is for.
+    Result<void> check_request(const Draft& draft);
     Result<messaging::Outgoing> prepare(const Draft& draft);
     Result<messaging::Outgoing> prepare_request(Draft draft);
     void post(messaging::Outgoing message);

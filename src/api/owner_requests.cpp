@@ -8,9 +8,14 @@
 
 namespace memberlist::api {
 
+OwnerRequests::OwnerRequests(RunningNode& node, const NodeLimits& limits)
+    : node_(node), waiting_({.messages = limits.open_calls, .bytes = limits.held_bytes}) {}
+
 OpId OwnerRequests::start(OpId id, const Arguments& arguments, Messenger::Done done) {
-    if (auto checked = check(arguments); !checked)
-        return node_.messenger().start(id, checked.error(), std::move(done));
+    // A call that cannot succeed must not wait until the node is ready.
+    const auto checked = node_.messenger().check_request(
+        {.member = {}, .topic = arguments.topic, .payload = arguments.payload, .timeout = arguments.timeout});
+    if (!checked) return node_.messenger().start(id, checked.error(), std::move(done));
     if (id == OpId{}) id = node_.reserve();
     const auto call = std::make_shared<Call>(
         Call{.id = id,
@@ -24,17 +29,11 @@ OpId OwnerRequests::start(OpId id, const Arguments& arguments, Messenger::Done d
     });
 }
 
-// A call that cannot succeed must not wait until the node is ready.
-Result<void> OwnerRequests::check(const Arguments& arguments) const {
-    if (auto checked = check_request_timeout(arguments.timeout); !checked) return checked;
-    return node_.messenger().check_topic(arguments.topic);
-}
-
 // The first request is not posted, so that it keeps its place before the caller's later calls.
 void OwnerRequests::begin(const SharedCall& call) try {
     open_.emplace(call->id, call);
-    const bool may_wait = open_.size() <= node_.messenger().context().limits.open_calls;
-    if (!node_.is_ready() && may_wait) return wait_until_ready(call);
+    if (!node_.is_ready()) call->share = waiting_.take({}, call->key.size() + call->payload.size());
+    if (call->share) return wait_until_ready(call);
     call->step = node_.reserve();
     node_.open_here(call->step, after_request(call), [&]() -> Result<void> {
         send_request(*call);
@@ -87,7 +86,7 @@ Result<messaging::Outgoing> OwnerRequests::next_request(Call& call) const {
         return Error{Errc::timed_out, is_ready ? "" : "this node is not ready, so it knows no owner"};
     if (!is_ready)
         return Error{Errc::limit_exceeded,
-                     "too many requests wait until the node is ready; see limits.open_calls"};
+                     "too many requests wait for readiness; see limits.open_calls and limits.held_bytes"};
     const auto is_unasked = [&](const Node& member) {
         return std::ranges::find(call.asked, member.name) == call.asked.end();
     };
@@ -111,12 +110,12 @@ bool OwnerRequests::cancel(OpId id) {
 
 void OwnerRequests::on_leave() {
     for (const auto& [id, call] : open_) {
-        if (call->asked.empty() && !call->why_aborted) abort(*call, Errc::shutting_down);
+        if (!call->is_under_way() && !call->why_aborted) abort(*call, Errc::shutting_down);
     }
 }
 
 bool OwnerRequests::has_any_under_way() const {
-    return std::ranges::any_of(open_, [](const auto& any) { return !any.second->asked.empty(); });
+    return std::ranges::any_of(open_, [](const auto& any) { return any.second->is_under_way(); });
 }
 
 // The step may end by itself before its cancellation arrives, so the next one must know, too.

@@ -27,7 +27,7 @@ public:
     };
 
     // `node` owns this object.
-    explicit OwnerRequests(RunningNode& node) : node_(node) {}
+    OwnerRequests(RunningNode& node, const NodeLimits& limits);
 
     // For any thread. See RunningNode::begin() for `id` and `done`.
     OpId start(OpId id, const Arguments& arguments, Messenger::Done done);
@@ -41,6 +41,8 @@ public:
     bool has_any_under_way() const;
 
 private:
+    // A call waits until it asks its first owner, and is under way from then on. In both states it
+    // can be aborted, and then ends with its current step.
     struct Call {
         OpId id;
         std::string key;
@@ -50,10 +52,12 @@ private:
         std::vector<std::string> asked{};  // all but the last have refused
         OpId step{};
         std::optional<Errc> why_aborted{};
+        messaging::Quota::Share share{};  // of `waiting_`, if the call had to wait
+
+        bool is_under_way() const { return !asked.empty(); }
     };
     using SharedCall = std::shared_ptr<Call>;
 
-    Result<void> check(const Arguments& arguments) const;
     void begin(const SharedCall& call);
     void wait_until_ready(const SharedCall& call);
     void ask_next_owner(const SharedCall& call);
@@ -65,6 +69,7 @@ private:
     void end(const Call& call, endpoint::Finish finish);
 
     RunningNode& node_;
+    const messaging::Quota waiting_;  // for the calls that wait until the node is ready
     // For the engine's thread only. The steps refer to their calls weakly, because the engine may
     // refuse a step after the node is gone.
     std::map<OpId, SharedCall> open_;

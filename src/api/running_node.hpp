@@ -128,7 +128,7 @@ private:
         std::bind_front(&RunningNode::offer_to_relay, this);
     std::unordered_map<OpId, Done> operations_;  // engine's thread only
     Leaves leaves_{*this, application_};
-    OwnerRequests owner_requests_{*this};
+    OwnerRequests owner_requests_{*this, application_.limits};
     std::uint64_t last_event_ = 0;            // engine's thread only
     TimePoint next_poll_ = TimePoint::min();  // engine's thread only
     bool is_gossip_asleep_ = false;           // engine's thread only

@@ -178,6 +178,31 @@ TEST_CASE("calls that wait for readiness are bounded, and bad arguments do not w
     CHECK(node.request_owner("c", "who", "?", 1s).error().code == Errc::shutting_down);
 }
 
+TEST_CASE("a payload that no request can carry does not wait for readiness") {
+    Network network;
+    Memberlist node = network.create(joining("early", "10.0.0.2")).value();
+    const TimePoint start = network.now();
+    const Bytes payload(20 << 20);  // leaves no room for the topic
+    const Error error = node.request_owner("key", "who", payload, 1min).error();
+    CHECK(error.code == Errc::message_too_large);
+    CHECK(error.detail == node.request("early", "who", payload, 1min).error().detail);
+    CHECK(network.now() == start);
+}
+
+TEST_CASE("calls that wait for readiness hold at most limits.held_bytes") {
+    Network network;
+    Config config = joining("early", "10.0.0.2");
+    config.limits.held_bytes = 32 << 20;
+    Memberlist node = network.create(config).value();
+    const Bytes payload(17 << 20);
+    Outcome outcome;
+    const OpId first = node.start_request_owner("a", "who", payload, 1h, outcome.completion());
+    CHECK(node.request_owner("b", "who", payload, 1s).error().code == Errc::limit_exceeded);
+    CHECK(node.request_owner("b", "who", "?", 1s).error().code == Errc::timed_out);
+    node.cancel(first);
+    CHECK(node.request_owner("b", "who", payload, 1s).error().code == Errc::timed_out);
+}
+
 TEST_CASE("a call whose time has passed before the node takes it does not wait for readiness") {
     Network network;
     Memberlist node = network.create(joining("early", "10.0.0.2")).value();
