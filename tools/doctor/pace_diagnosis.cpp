@@ -9,10 +9,13 @@ namespace memberlist::tools {
 namespace {
 
 // A member that pings another for us drops an answer that takes longer than its own probe timeout,
-// so we never see that it came. That timeout is 500 ms by default, and covers the way between them.
+// so we never see that it came. That timeout is 500 ms by default and 100 ms with Config::fast(),
+// and a fifth of it is left for the way between them. No member tells us its timeout.
+constexpr std::chrono::milliseconds relayed_delay_max{400};
+constexpr std::chrono::milliseconds fast_relayed_delay_max{80};
+
 bool is_too_slow_for_relays(const ObservedMember& member) {
-    constexpr std::chrono::milliseconds delay_max{400};
-    return is_unsteady(member) || member.slowest_answer >= delay_max;
+    return is_unsteady(member) || member.slowest_answer >= relayed_delay_max;
 }
 
 bool has_failed_path(const Observations& seen, std::size_t member) {
@@ -55,6 +58,19 @@ bool pace_explains_stream(const Observations& seen, const ObservedMember& member
 
 bool pace_explains_path(const Observations& seen, const ObservedPath& path) {
     return is_too_slow_for_relays(seen.members[path.from]) || is_too_slow_for_relays(seen.members[path.to]);
+}
+
+std::string doubt_about_paths(const Observations& seen, const std::vector<std::string>& ends) {
+    const ObservedMember* slowest = nullptr;
+    for (const ObservedMember& member : seen.members) {
+        if (std::ranges::find(ends, member.name) == ends.end()) continue;
+        if (slowest == nullptr || member.slowest_answer > slowest->slowest_answer) slowest = &member;
+    }
+    if (slowest == nullptr || slowest->slowest_answer < fast_relayed_delay_max) return {};
+    const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(slowest->slowest_answer);
+    return "An answer of " + shown(slowest->name) + " took " + std::to_string(delay.count()) +
+           " ms. If the members' probe timeout is that short, as with the preset fast, the packets may be "
+           "late rather than lost. ";
 }
 
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings) {

@@ -18,6 +18,10 @@ bool pace_explains_stream(const Observations& seen, const ObservedMember& member
 // Whether the pace of one of its ends is reason enough for a path to fail.
 bool pace_explains_path(const Observations& seen, const ObservedPath& path);
 
+// Sentences that go before the advice about failed paths between these members, if their pace would
+// explain the failure in a cluster with a short probe timeout. Otherwise, the text is empty.
+std::string doubt_about_paths(const Observations& seen, const std::vector<std::string>& ends);
+
 // Appends a finding for each member that answered late, or whose pace kept a test from a result.
 void diagnose_pace(const Observations& seen, std::vector<Finding>& findings);
 

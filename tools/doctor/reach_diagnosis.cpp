@@ -299,6 +299,7 @@ void diagnose_paths(const Observations& seen, std::vector<Finding>& findings) {
                          std::string problem, std::string advice) {
         std::vector<std::string> members{seen.members[member].name};
         members.insert(members.end(), others.begin(), others.end());
+        advice.insert(0, doubt_about_paths(seen, members));
         findings.push_back({.severity = Severity::error,
                             .kind = kind,
                             .members = std::move(members),

@@ -67,6 +67,20 @@ TEST_CASE("a delay within the timeout excuses only the tests that it can spoil",
     }
 }
 
+TEST_CASE("the advice about a path names a delay that a short probe timeout turns into silence",
+          "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    silence_paths(seen, 0, 1);
+    seen.members[2].slowest_answer = 300ms;
+    ObservedMember& end = seen.members[GENERATE(0U, 1U)];
+    end.slowest_answer = 79ms;
+    CHECK(only_finding(seen).advice == "Check the firewalls and the routes between their hosts.");
+    end.slowest_answer = 80ms;
+    CHECK_THAT(only_finding(seen).advice,
+               Catch::StartsWith("An answer of " + end.name + " took 80 ms.") &&
+                   Catch::EndsWith("Check the firewalls and the routes between their hosts."));
+}
+
 TEST_CASE("a slow member hides neither a refusal nor the faults of others", "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "c"});
     seen.members[1].pace = Pace::late;
