@@ -115,6 +115,12 @@ TEST_CASE("request_owner() does not turn away from an owner that keeps the key o
         CHECK(service.nodes[0].request_owner(key, "who", "?", 1s).error().detail == "sold out");
         expected = Errc::remote_error;
     }
+    SECTION("it has as many of our requests as we may open") {
+        for (std::size_t call = 0; call < NodeLimits().open_calls; ++call)
+            service.nodes[0].start_request("n1", "slow", {}, 1h, SendMode::automatic,
+                                           [](std::error_code, const Bytes&) {});
+        expected = Errc::limit_exceeded;
+    }
     SECTION("it has crashed") {
         service.nodes[1].shutdown();
         expected = Errc::no_response;
