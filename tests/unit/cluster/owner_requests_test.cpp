@@ -204,6 +204,7 @@ TEST_CASE("calls that wait for readiness hold at most limits.held_bytes") {
     Outcome outcome;
     const OpId first = node.start_request_owner("a", "who", payload, 1h, outcome.completion());
     CHECK(node.request_owner("b", "who", payload, 1s).error().code == Errc::limit_exceeded);
+    CHECK(node.request_owner(as_text(payload), "who", "?", 1s).error().code == Errc::limit_exceeded);
     CHECK(node.request_owner("b", "who", "?", 1s).error().code == Errc::timed_out);
     node.cancel(first);
     CHECK(node.request_owner("b", "who", payload, 1s).error().code == Errc::timed_out);
