@@ -29,6 +29,8 @@ memberlist_test(sim "sim: a band of seeds with a hostile member"
     sim-run --jobs 1 --hostile --seeds 1..${hostile_band} --nodes 3..12)
 memberlist_test(sim "sim: twenty seeds run twice have equal effects"
     sim-run --jobs 1 --seeds 1..20 --nodes 4..16 --twice)
+memberlist_test(sim "sim: a verdict is recognized although the same step revives the member"
+    sim-run --seed 20818328 --nodes 52 --hostile --no-minimize)
 
 # Small variants of the runs of docs/internals/scale.md; each has to keep its bound.
 foreach(run start quiet churn crashes split restart long-split replace crash-loop accuser keys)

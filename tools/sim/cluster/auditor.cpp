@@ -70,7 +70,11 @@ void Auditor::on_action(HostId host, const endpoint::Action& action, BytesView d
                    [&](const endpoint::WriteStream& written) {
                        if (watched.tap->is_encrypting()) plain_texts_.on_stream_write(name, written.data);
                    },
-                   [&](const endpoint::Announce& announce) { count(announce.event); },
+                   [&](const endpoint::Announce& announce) {
+                       count(announce.event);
+                       const auto* left = std::get_if<NodeLeft>(&announce.event);
+                       if (left != nullptr && !left->graceful) watched.last_failed = left->node;
+                   },
                    [&](const endpoint::Finish& finish) { operations_.on_finish(host, finish.operation); },
                    [](const auto&) {},
                },
@@ -151,11 +155,11 @@ void Auditor::check_correction(HostId host, std::string_view subject, const Sock
     ++watched.corrections;
     const Host& sender = world_.host(host);
     const TimePoint now = sender.clock.show(world_.now());
-    const core::MemberTable& members = world_.process(host).state().members;
-    const auto id = members.find(subject);
-    const bool has_just_died =
-        id && members[*id].state == NodeState::dead && members[*id].state_changed == now;
-    if (watched.config.swim.detect_closed_ports && has_just_died && members[*id].address() != to)
+    // The table cannot tell a verdict: it shows the end of the step, and the packet with the last
+    // nack may also carry gossip that revives the member.
+    const Node& failed = watched.last_failed;
+    const bool has_just_died = failed.name == subject && failed.state_changed == now;
+    if (watched.config.swim.detect_closed_ports && has_just_died && failed.address != to)
         return corrections_.on_verdict(sender.name, to, now, watched.corrections_sent);
     corrections_.on_correction(sender.name, subject, now, watched.config.swim.probe_interval,
                                watched.corrections_sent);

@@ -88,6 +88,7 @@ private:
         core::SwimCounters last;
         std::uint64_t corrections = 0;  // packets recognized as one
         CorrectionChecker::History corrections_sent;
+        Node last_failed;                  // as announced
         std::uint64_t leave_repeats = 0;   // packets recognized as one
         std::uint64_t direct_answers = 0;  // packets recognized as one
         DirectAnswerChecker::History answers_sent;
