@@ -4,7 +4,7 @@ project(hello LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(memberlist
     GIT_REPOSITORY https://git.example.org/memberlist.git
-    GIT_TAG 3de1c4f0c2829d20584638839db26d4f11894e7a)  # version 0.4.0
+    GIT_TAG v0.5.0)
 FetchContent_MakeAvailable(memberlist)
 add_executable(hello hello.cpp)
 target_link_libraries(hello PRIVATE memberlist::memberlist)
