@@ -52,8 +52,12 @@ set_tests_properties("interop: key-rotation" PROPERTIES RUN_SERIAL TRUE)
 
 # The module interop/go. With an empty cache, Go first compiles its standard library for -race.
 if(TARGET go_peer)
-    interop_test(mixed "the Go package" ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off
-        ${GO_EXECUTABLE} -C ${PROJECT_SOURCE_DIR}/interop/go test -race -trimpath -vet=off .)
+    set(go_test ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off
+        ${GO_EXECUTABLE} -C ${PROJECT_SOURCE_DIR}/interop/go test -trimpath -vet=off)
+    # The race detector crashes if two threads fire timers of one synctest bubble at once
+    # (golang/go#78156). It finds races between goroutines on one thread, too.
+    interop_test(mixed "the Go package" ${go_test} -race -cpu 1 .)
+    interop_test(mixed "the Go package, on all cores" ${go_test} .)
     set_tests_properties("interop: the Go package" PROPERTIES TIMEOUT 900)
     interop_test(mixed "the Go package, imported from outside the checkout"
         ${CMAKE_CURRENT_SOURCE_DIR}/go_import.sh ${GO_EXECUTABLE} ${bin}/go-peer)
