@@ -1,3 +1,5 @@
+//go:build go1.25
+
 // What this package offered at commit 509b388a and in the releases since; see
 // docs/compatibility.md. If one of these tests fails, change the package, not the test.
 

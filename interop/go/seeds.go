@@ -107,11 +107,20 @@ func (n *Node) startSeeding(seeds []seedName) *seeding {
 	return s
 }
 
+// goIn stands for WaitGroup.Go, which Go 1.24 lacks.
+func goIn(group *sync.WaitGroup, task func()) {
+	group.Add(1)
+	go func() {
+		defer group.Done()
+		task()
+	}()
+}
+
 func (s *seeding) run() {
 	n := s.node
 	var work sync.WaitGroup
 	for i := range s.seeds {
-		work.Go(func() { s.repeat(func() { s.trySeed(i) }) })
+		goIn(&work, func() { s.repeat(func() { s.trySeed(i) }) })
 	}
 	if !s.awaitReadiness() {
 		return // the node stays unready, and its syncs keep waiting
@@ -195,7 +204,7 @@ func (s *seeding) trySeed(index int) {
 	s.change(func() { s.replaceAddresses(index, targets) })
 	var attempts sync.WaitGroup
 	for i, to := range targets {
-		attempts.Go(func() {
+		goIn(&attempts, func() {
 			outcome := s.node.tryJoin(to, func(progress joinOutcome) {
 				s.change(func() { s.noteProgress(&s.addresses[index][i], progress) })
 			})
@@ -223,7 +232,8 @@ func (s *seeding) replaceAddresses(index int, targets []memberlist.Address) {
 
 func (s *seeding) noteProgress(address *seedFacts, progress joinOutcome) {
 	if s.firstDial == nil {
-		s.firstDial = new(time.Now())
+		now := time.Now()
+		s.firstDial = &now
 	}
 	if address.outcome == joinPending {
 		address.outcome = progress
