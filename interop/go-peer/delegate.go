@@ -16,14 +16,14 @@ import (
 // Members or NumMembers from them would deadlock, so the delegate counts the members itself.
 type delegate struct {
 	name       string
-	meta       atomic.Pointer[string]
+	meta       atomic.Value // string
 	state      []byte
 	events     *eventPrinter
 	counted    *counters
 	showsUser  bool                // print user messages
 	refusal    string              // reason for refusing every join
 	listing    map[string]struct{} // names alive or suspect; guarded by memberlist's node lock
-	list       atomic.Pointer[memberlist.Memberlist]
+	list       atomic.Value        // *memberlist.Memberlist
 	broadcasts *memberlist.TransmitLimitedQueue
 }
 
@@ -32,15 +32,15 @@ func newDelegate(o *options, retransmitMult int, events *eventPrinter, counted *
 		name: o.name, events: events, counted: counted, showsUser: o.showMessages, refusal: o.refuseMerge,
 		listing: map[string]struct{}{}, state: o.state,
 	}
-	d.meta.Store(&o.meta)
+	d.meta.Store(o.meta)
 	d.broadcasts = queueBroadcasts(o.name, o.broadcasts, retransmitMult, d.members)
 	return d
 }
 
 // members is called outside the node lock.
 func (d *delegate) members() int {
-	list := d.list.Load()
-	if list == nil {
+	list, exists := d.list.Load().(*memberlist.Memberlist)
+	if !exists {
 		return 1
 	}
 	return list.NumMembers()
@@ -100,7 +100,7 @@ func (d *delegate) NotifyAlive(peer *memberlist.Node) error {
 	return errors.New(d.refusal)
 }
 
-func (d *delegate) NodeMeta(int) []byte                   { return []byte(*d.meta.Load()) }
+func (d *delegate) NodeMeta(int) []byte                   { return []byte(d.meta.Load().(string)) }
 func (d *delegate) LocalState(join bool) []byte           { return d.state }
 func (d *delegate) MergeRemoteState(state []byte, _ bool) {}
 func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {

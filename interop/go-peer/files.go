@@ -2,17 +2,14 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"log"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/memberlist"
-	"memberlist-cpp/cluster"
 )
 
 const updateTimeout = 5 * time.Second
@@ -28,7 +25,7 @@ func readMeta(path string) (string, error) {
 
 // followFiles rereads the files on every hangup and announces the metadata. A file that cannot be
 // used changes nothing.
-func followFiles(list *memberlist.Memberlist, table *cluster.Table, o *options, d *delegate, hangups <-chan os.Signal,
+func followFiles(node *member, o *options, d *delegate, hangups <-chan os.Signal,
 	events *eventPrinter, logger *log.Logger, stop <-chan struct{}) {
 	for {
 		select {
@@ -40,11 +37,11 @@ func followFiles(list *memberlist.Memberlist, table *cluster.Table, o *options, 
 			logger.Printf("[WARN] go-peer: SIGHUP: there is nothing to read again without --meta-file or --keys-file")
 		}
 		if o.metaFile != "" {
-			if err := updateMeta(list, o.metaFile, d); err != nil {
+			if err := updateMeta(node.Memberlist, o.metaFile, d); err != nil {
 				logger.Printf("[WARN] go-peer: -meta-file %s: %v", o.metaFile, err)
 			}
 		}
-		if err := updateEntries(table, o); err != nil {
+		if err := node.rereadEntries(o); err != nil {
 			logger.Printf("[WARN] go-peer: %v", err)
 		}
 		if o.keysFile != "" {
@@ -63,7 +60,7 @@ func updateMeta(list *memberlist.Memberlist, path string, d *delegate) error {
 	if err != nil {
 		return err
 	}
-	d.meta.Store(&meta)
+	d.meta.Store(meta)
 	if err := list.UpdateNode(updateTimeout); err != nil {
 		return fmt.Errorf("update: %w", err)
 	}
@@ -101,7 +98,9 @@ func updateKeys(path string, ring *memberlist.Keyring) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	wanted := map[string]bool{}
 	for _, key := range keys {
+		wanted[string(key)] = true
 		if err := ring.AddKey(key); err != nil {
 			return 0, err
 		}
@@ -110,7 +109,7 @@ func updateKeys(path string, ring *memberlist.Keyring) (int, error) {
 		return 0, err
 	}
 	for _, old := range ring.GetKeys() {
-		if slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, old) }) {
+		if wanted[string(old)] {
 			continue
 		}
 		if err := ring.RemoveKey(old); err != nil {

@@ -1,9 +1,11 @@
 // go-peer is a node of HashiCorp memberlist for interop tests, with the flags, events and behavior
 // of memberlist-agent.
+//
+// With the build tag `plain`, it does without our Go package, and so without topics, requests and
+// tables. The files of that build keep to Go 1.18 and memberlist v0.3.1.
 package main
 
 import (
-	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -16,7 +18,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
-	"memberlist-cpp/cluster"
 )
 
 const (
@@ -41,6 +42,10 @@ func run(arguments []string) error {
 	o, err := parseOptions(arguments)
 	if err != nil {
 		return err
+	}
+	if o.showsVersion {
+		fmt.Println(describeBuild())
+		return nil
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
@@ -70,23 +75,21 @@ func run(arguments []string) error {
 	if o.ackPayload != nil {
 		c.Ping = o.ackPayload
 	}
-	node, err := cluster.Create(c, cluster.Options{OnMessage: events.printMessage, OnRequest: requestHandlers})
+	node, err := createMember(c, events)
 	if err != nil {
 		return err
 	}
 	list := node.Memberlist
 	delegate.list.Store(list)
 	counted.node = node
-	table, err := openTable(node, o, events)
-	if err != nil {
+	stop := make(chan struct{})
+	if err := node.startExtensions(o, events, logger, stop); err != nil {
 		return usageError{err}
 	}
 
-	stop := make(chan struct{})
 	go joinUntilReached(list, o.seeds, events, logger, stop)
 	go sendMessages(list, o.sendEvery, o.onStreams, logger, stop)
-	go sendOnTopic(node, o.topicsEvery, logger, stop)
-	go followFiles(list, table, o, delegate, hangups, events, logger, stop)
+	go followFiles(node, o, delegate, hangups, events, logger, stop)
 	go printStats(counted, o.statsEvery, events, stop)
 
 	<-signals
@@ -113,7 +116,7 @@ func listen(o *options, logger *log.Logger) (transport *memberlist.NetTransport,
 	if o.bind.Port() == 0 {
 		tries = 10
 	}
-	for range tries {
+	for try := 0; try < tries; try++ {
 		transport, err = memberlist.NewNetTransport(&memberlist.NetTransportConfig{
 			BindAddrs: []string{o.bind.Addr().String()},
 			BindPort:  int(o.bind.Port()),
@@ -146,7 +149,10 @@ func config(o *options, transport *memberlist.NetTransport, logger *log.Logger) 
 	c.BindPort = transport.GetAutoBindPort()
 	if o.advertise.IsValid() {
 		c.AdvertiseAddr = o.advertise.Addr().String()
-		c.AdvertisePort = cmp.Or(int(o.advertise.Port()), c.BindPort)
+		c.AdvertisePort = int(o.advertise.Port())
+		if c.AdvertisePort == 0 {
+			c.AdvertisePort = c.BindPort
+		}
 	}
 	c.SecretKey = o.key
 	c.Keyring = o.keyring

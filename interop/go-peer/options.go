@@ -44,6 +44,7 @@ type options struct {
 	ackPayload       ackPayload    // nil: none
 	table            string        // empty: none
 	tableFile        string        // empty: no entries of its own
+	showsVersion     bool
 }
 
 type delegateVersions struct{ min, max, current uint8 }
@@ -75,8 +76,11 @@ func parseOptions(arguments []string) (*options, error) {
 	if flags.NArg() > 0 {
 		return nil, usageError{fmt.Errorf("unexpected argument %q; only flags are allowed", flags.Arg(0))}
 	}
-	if o.name == "" {
+	if o.name == "" && !o.showsVersion {
 		return nil, usageError{errors.New("missing flag: -name, unique in the cluster")}
+	}
+	if !hasPackage && (o.table != "" || o.topicsEvery != 0) {
+		return nil, usageError{fmt.Errorf("-table and -topics-every: not in this build (%s)", describeBuild())}
 	}
 	if o.tableFile != "" && o.table == "" {
 		return nil, usageError{errors.New("-table-file: needs -table")}
@@ -172,6 +176,7 @@ func flagSet(o *options) *flag.FlagSet {
 	flags.Func("table", "`NAME` of a table to open; its changes become events (default: none)", into(&o.table, notEmpty))
 	flags.Func("table-file", "`FILE` with this node's entries in that table, as a JSON object of strings; SIGHUP rereads it",
 		into(&o.tableFile, notEmpty))
+	flags.BoolVar(&o.showsVersion, "version", false, "print the versions of memberlist and Go, and exit")
 	return flags
 }
 

@@ -18,11 +18,10 @@ func (a ackPayload) NotifyPingComplete(*memberlist.Node, time.Duration, []byte) 
 
 // parseAckPayload accepts text, or hex: and digits.
 func parseAckPayload(text string) (ackPayload, error) {
-	digits, isHex := strings.CutPrefix(text, "hex:")
-	if !isHex {
+	if !strings.HasPrefix(text, "hex:") {
 		return ackPayload(text), nil
 	}
-	payload, err := hex.DecodeString(digits)
+	payload, err := hex.DecodeString(strings.TrimPrefix(text, "hex:"))
 	if err != nil {
 		return nil, errors.New("must be text, or hex: and pairs of hexadecimal digits")
 	}

@@ -1,3 +1,5 @@
+//go:build !plain
+
 // The requests that a peer answers.
 package main
 

@@ -10,20 +10,26 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-metrics"
-	"memberlist-cpp/cluster"
 )
+
+// counter stands for atomic.Int64, which Go 1.18 lacks. On 32 bits, it is only aligned at the start
+// of a struct.
+type counter int64
+
+func (c *counter) Add(amount int64) { atomic.AddInt64((*int64)(c), amount) }
+func (c *counter) Load() int64      { return atomic.LoadInt64((*int64)(c)) }
 
 // counters is the metrics sink of the process. Many goroutines use it at once.
 type counters struct {
 	metrics.BlackholeSink // of gauges and samples
 
-	node *cluster.Node // counts the messages on topics; set before the first snapshot
+	suspicions, deaths, refutations  counter
+	packetsSent, bytesSent           counter
+	packetsReceived, bytesReceived   counter
+	userMessages                     counter
+	streamsAccepted, pushPullsDialed counter
 
-	suspicions, deaths, refutations  atomic.Int64
-	packetsSent, bytesSent           atomic.Int64
-	packetsReceived, bytesReceived   atomic.Int64
-	userMessages                     atomic.Int64
-	streamsAccepted, pushPullsDialed atomic.Int64
+	node *member // counts the messages on topics; set before the first snapshot
 }
 
 // installCounters must run before the first node is created, because memberlist uses the installed
@@ -88,7 +94,7 @@ func (c *counters) snapshot() *stats {
 		PacketsReceived: c.packetsReceived.Load(),
 		BytesSent:       c.bytesSent.Load(),
 		BytesReceived:   c.bytesReceived.Load(),
-		UserMessages:    c.userMessages.Load() + int64(c.node.Stats().Received),
+		UserMessages:    c.userMessages.Load() + c.node.messagesOnTopics(),
 		StreamsAccepted: c.streamsAccepted.Load(),
 		PushPullsDialed: c.pushPullsDialed.Load(),
 	}
@@ -98,7 +104,7 @@ func (c *counters) snapshot() *stats {
 func (s *stats) text() string {
 	var parts []string
 	fields := reflect.ValueOf(*s)
-	for i := range fields.NumField() {
+	for i := 0; i < fields.NumField(); i++ {
 		parts = append(parts, fmt.Sprintf("%s=%d", fields.Type().Field(i).Tag.Get("json"), fields.Field(i).Int()))
 	}
 	return strings.Join(parts, " ")

@@ -1,3 +1,5 @@
+//go:build !plain
+
 // A table: the peer's own entries come from a file, and all changes become events.
 package main
 

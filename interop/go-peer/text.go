@@ -38,7 +38,7 @@ func showName(name *string) (text, nameBytes, digest *string) {
 		return name, nil, nil
 	}
 	sum := sha256.Sum256([]byte(*name))
-	return ptr(shown(*name, nameBytesShown)), ptr(hex.EncodeToString([]byte((*name)[:min(len(*name), maxNameBytes)]))),
+	return ptr(shown(*name, nameBytesShown)), ptr(hex.EncodeToString([]byte((*name)[:smaller(len(*name), maxNameBytes)]))),
 		ptr(hex.EncodeToString(sum[:]))
 }
 

@@ -1,3 +1,5 @@
+//go:build !plain
+
 // Messages on topics: those that arrive become events.
 package main
 

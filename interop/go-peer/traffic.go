@@ -15,6 +15,14 @@ const (
 	lastJoinRetry  = 30 * time.Second
 )
 
+// smaller stands for min, which Go 1.18 lacks.
+func smaller[T int | time.Duration](a, b T) T {
+	if a < b {
+		return a
+	}
+	return b
+}
+
 // joinUntilReached retries with back-off until a seed answers. Seeds often start later than the
 // peer.
 func joinUntilReached(list *memberlist.Memberlist, seeds []string, events *eventPrinter, logger *log.Logger,
@@ -22,7 +30,7 @@ func joinUntilReached(list *memberlist.Memberlist, seeds []string, events *event
 	if len(seeds) == 0 {
 		return
 	}
-	for retry := firstJoinRetry; ; retry = min(2*retry, lastJoinRetry) {
+	for retry := firstJoinRetry; ; retry = smaller(2*retry, lastJoinRetry) {
 		reached, err := list.Join(seeds)
 		if err == nil {
 			events.print(event{Event: "joined", Seeds: &reached})
@@ -65,7 +73,7 @@ func sendMessages(list *memberlist.Memberlist, every time.Duration, onStreams []
 			if peer.Name == self {
 				continue
 			}
-			payload := fmt.Appendf(nil, "from %s to %s #%d via %s", self, peer.Name, round, via)
+			payload := []byte(fmt.Sprintf("from %s to %s #%d via %s", self, peer.Name, round, via))
 			if via == "tcp" && onStreams != nil {
 				payload = onStreams
 			}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -64,8 +63,10 @@ func parseSeed(text string) (string, error) {
 
 func oneOf(allowed ...string) func(string) (string, error) {
 	return func(text string) (string, error) {
-		if slices.Contains(allowed, text) {
-			return text, nil
+		for _, choice := range allowed {
+			if choice == text {
+				return text, nil
+			}
 		}
 		return "", fmt.Errorf("must be one of %s", strings.Join(allowed, ", "))
 	}
