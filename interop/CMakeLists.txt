@@ -39,12 +39,33 @@ function(go_program target package)
     add_custom_target(${target} ALL DEPENDS ${CMAKE_BINARY_DIR}/bin/${name})
 endfunction()
 
+file(GLOB package CONFIGURE_DEPENDS go/*.go go/go.mod)
+
+# An older Go builds only go-peer, with an older memberlist.
+if(GO_EXECUTABLE AND NOT go_is_recent)
+    set(build_peer ${CMAKE_COMMAND} -E env GOPROXY=off ${PROJECT_SOURCE_DIR}/scripts/go/peer)
+    execute_process(COMMAND ${build_peer}
+        RESULT_VARIABLE go_result OUTPUT_VARIABLE peer OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_VARIABLE go_error)
+    if(go_result EQUAL 0)
+        file(GLOB sources CONFIGURE_DEPENDS go-peer/*.go)
+        add_custom_command(
+            OUTPUT ${CMAKE_BINARY_DIR}/bin/go-peer
+            COMMAND ${build_peer}
+            COMMAND ${CMAKE_COMMAND} -E copy ${peer} ${CMAKE_BINARY_DIR}/bin/go-peer
+            DEPENDS ${sources} ${package}
+            COMMENT "Building go-peer"
+            VERBATIM)
+        add_custom_target(go_peer ALL DEPENDS ${CMAKE_BINARY_DIR}/bin/go-peer)
+        return()
+    endif()
+endif()
+
 if(NOT go_builds_peer)
-    message(WARNING "No go-peer, so the tests with Go nodes will be SKIPPED. They need Go 1.26 or later and the "
+    message(WARNING "No go-peer, so the tests with Go nodes will be SKIPPED. They need Go 1.18 or later and the "
         "modules that scripts/bootstrap downloads. ${go_error}")
     return()
 endif()
-file(GLOB package CONFIGURE_DEPENDS go/*.go go/go.mod)
+set(has_recent_go TRUE PARENT_SCOPE)
 go_program(go_peer ./go-peer ${package})
 if(MEMBERLIST_DEVELOPER_MODE)
     go_program(go_serf github.com/hashicorp/serf/cmd/serf)  # Serf's agent, as it is

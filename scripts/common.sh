@@ -10,6 +10,8 @@ set -euo pipefail
 caller_directory=$PWD
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export MEMBERLIST_SOCKET_DIR=   # our agents put no control sockets into /run or /tmp
+source scripts/go/find.sh
+source scripts/jobs.sh
 
 # help_from SCRIPT: prints the comment block under the script's first line, which is its help text.
 help_from() { (cd "$caller_directory" && sed -n '2,/^$\|^[^#]/{ s/^# \{0,1\}//p }' "$1"); }
@@ -29,31 +31,10 @@ fail() {
     exit 1
 }
 
-# The labels of the tests that scripts/test runs.
+# The labels of the tests that `scripts/test --all` runs.
 default_labels="unit|sim|loopback|mixed"
 
 is_preset() { [[ "$1" =~ ^(dev|agent|demo|release|asan|tsan|clang)$ ]]; }
-
-# find_go: prints the path of a Go that can build interop/, or nothing.
-find_go() {
-    local go version
-    for go in "$(command -v go || true)" /usr/local/go/bin/go; do
-        [[ -x "$go" ]] || continue
-        version=$(GOTOOLCHAIN=local "$go" env GOVERSION)   # such as go1.26.0
-        if [[ "$version" =~ ^go1\.([0-9]+) ]] && ((BASH_REMATCH[1] >= 26)); then
-            echo "$go"
-            return
-        fi
-    done
-}
-
-# can_build_go: whether there is a Go and the modules of interop/ are here, so that CMake builds the
-# Go programs. CMake asks the same question (interop/CMakeLists.txt).
-can_build_go() {
-    local go
-    go=$(find_go)
-    [[ -n "$go" ]] && (cd interop && GOTOOLCHAIN=local GOPROXY=off "$go" list -deps ./go-peer >/dev/null 2>&1)
-}
 
 # recorded_releases: prints "VERSION COMMIT" for each release, oldest first.
 recorded_releases() { grep -s '^[0-9]' packaging/releases.txt || true; }
@@ -107,5 +88,5 @@ run_stoppable() {
 use_sanitizer_options() {
     export ASAN_OPTIONS=${ASAN_OPTIONS-detect_stack_use_after_return=1}
     export UBSAN_OPTIONS=${UBSAN_OPTIONS-print_stacktrace=1}
-    export TSAN_OPTIONS=${TSAN_OPTIONS-halt_on_error=1 suppressions=$PWD/tests/support/tsan.supp}
+    export TSAN_OPTIONS=${TSAN_OPTIONS-halt_on_error=1 suppressions=\"$PWD/tests/support/tsan.supp\"}
 }

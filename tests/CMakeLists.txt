@@ -8,6 +8,16 @@ if(Catch2_VERSION VERSION_LESS 3)
 endif()
 include(Tests)
 
+add_dependencies(quick memberlist_tool_manuals demo-member)
+if(MEMBERLIST_INSTALL)
+    add_dependencies(quick package_files)
+endif()
+foreach(program go_peer go_serf)
+    if(TARGET ${program})
+        add_dependencies(quick ${program})
+    endif()
+endforeach()
+
 # Optimizing the tests' own code takes longer than running it.
 add_compile_options($<$<CONFIG:Debug>:-O0>)
 

@@ -45,10 +45,11 @@ foreach(program IN LISTS programs)
     set(folder ${PROJECT_BINARY_DIR}/generated)
     add_custom_command(OUTPUT ${folder}/man/${program}.1 ${folder}/bash/${program} ${folder}/zsh/_${program}
         COMMAND ${CMAKE_COMMAND} -E make_directory ${folder}/man ${folder}/bash ${folder}/zsh
-        COMMAND ${program} --generate man >${folder}/man/${program}.1
-        COMMAND ${program} --generate bash >${folder}/bash/${program}
-        COMMAND ${program} --generate zsh >${folder}/zsh/_${program}
-        DEPENDS ${program})  # not VERBATIM, which would quote the redirections
+        COMMAND ${program} --generate man > ${folder}/man/${program}.1
+        COMMAND ${program} --generate bash > ${folder}/bash/${program}
+        COMMAND ${program} --generate zsh > ${folder}/zsh/_${program}
+        DEPENDS ${program}
+        VERBATIM)
     list(APPEND generated ${folder}/man/${program}.1)
 endforeach()
 add_custom_target(memberlist_tool_manuals ALL DEPENDS ${generated})

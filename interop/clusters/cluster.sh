@@ -11,6 +11,7 @@
 #   --preset P           the preset to build: demo, agent, dev, release, asan, tsan or clang. The
 #                        default is the first of these that has the scenario's programs
 #   --bin DIR            build nothing; the programs, such as memberlist-agent, are in DIR
+#   --memberlist VERSION|FOLDER    the memberlist of the Go nodes: v0.3.1 or later, or your fork
 #   --nodes-go N         how many Go nodes; also --go. The default depends on the scenario
 #   --nodes-cpp N        how many C++ nodes; also --cpp
 #   --seconds N          how long the scenario runs undisturbed, or how long its fault lasts. In a
@@ -74,6 +75,8 @@ parse_arguments() {
         case "$1" in
             --preset) preset=$2 ;;
             --bin) bin=$(cd "$caller_directory" && realpath -m "$2") ;;
+            --memberlist) choose_memberlist "$2" ;;
+            --go-peer) go_peer=$2 ;;
             --nodes-go | --go) go_count=$2 ;;
             --nodes-cpp | --cpp) cpp_count=$2 ;;
             --departing) departing=$2 ;;
@@ -96,10 +99,11 @@ parse_arguments() {
 }
 
 # --figures FILE and --repetition N are for compare.sh: where to write what was measured, and which
-# repetition this is.
+# repetition this is. --go-peer FILE is for matrix.sh: the peer that was built for --memberlist.
 is_option() {
     local options=" preset bin nodes-go go nodes-cpp cpp departing seconds large-bytes loss delay jitter profile
-        timeout key-bits label encrypt compression protocol delegate-versions figures repetition release "
+        timeout key-bits label encrypt compression protocol delegate-versions figures repetition release
+        memberlist go-peer "
     [[ "$1" == --?* && "${options//$'\n'/ }" == *" ${1#--} "* ]]
 }
 
@@ -163,17 +167,29 @@ apply_defaults() {
 }
 
 find_programs() {
+    local pinned_go_nodes=$go_count   # those with the memberlist of interop/go.mod
+    if [[ -n "$memberlist$go_peer" ]]; then
+        [[ "$scenario_go_program" == go-peer ]] || skip_for_own_memberlist
+        pinned_go_nodes=0
+    fi
     if [[ "$preset" =~ ^(agent|demo)$ ]]; then
         scenario_tools=()
         ((use_hosts)) || packages=$scenario_packages
     fi
-    [[ -n "$bin" ]] || build_programs "$preset" "$go_count" "$scenario_cpp_program" "${scenario_tools[@]}"
+    [[ -n "$bin" ]] || build_programs "$preset" "$pinned_go_nodes" "$scenario_cpp_program" "${scenario_tools[@]}"
     ((cpp_count == 0)) || need_program "$scenario_cpp_program"
-    ((go_count == 0)) || [[ -x "$bin/$scenario_go_program" ]] ||
-        skip "no Go nodes, because there is no $scenario_go_program in '$bin'; it takes Go 1.26 or later"
+    ((pinned_go_nodes == 0)) || [[ -x "$bin/$scenario_go_program" ]] ||
+        skip "no Go nodes, because there is no $scenario_go_program in '$bin'; it takes $(go_needed_by "$scenario_go_target")"
+    [[ -z "$memberlist" ]] || build_chosen_peer
+    go_peer=${go_peer:-$bin/$scenario_go_program}
 }
 
-for part in build release processes sanitizers hosts delay nodes beside events checks figures table; do
+# It is printed at the start, too, so that the output of a failure has it.
+print_go_version() {
+    ((go_count == 0)) || [[ "$scenario_go_program" != go-peer ]] || describe_peer | sed 's/^/the Go nodes have /'
+}
+
+for part in build memberlist release processes sanitizers hosts delay nodes beside events checks figures table; do
     source "$parts/$part.sh"
 done
 [[ "$scenario" != -h && "$scenario" != --help ]] || { help_from "$0"; exit 0; }
@@ -184,6 +200,7 @@ check_values
 source "$scenarios/$scenario.sh"
 apply_defaults
 find_programs
+print_go_version
 prepare_scenario
 
 dir=$(mktemp -d "${TMPDIR:-/tmp}/interop-cluster.XXXXXX")
@@ -201,5 +218,6 @@ check_departures
 print_table
 stop_gracefully $(running)
 check_sanitizers
+print_go_version
 echo "nodes: $go_count Go, $cpp_count C++; scenario $scenario, profile $profile ${shared_flags[*]}"
 conclude

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# matrix.sh BIN MARKDOWN-FILE|"" JOBS NAME...
+# matrix.sh BIN GO-PEER|"" MARKDOWN-FILE|"" JOBS NAME...
 #
 # For scripts/interop: runs these scenarios, JOBS at a time, with the programs in BIN and prints
 # a table of the results, which it also writes to the file. Exit code 0 if all passed or were
-# skipped, 1 if one failed, 77 if all were skipped.
+# skipped, 1 if one failed, 77 if all were skipped. GO-PEER is the one built for --memberlist.
 source "$(dirname "$0")/../../scripts/common.sh"
+source interop/clusters/lib/build.sh
+source interop/clusters/lib/memberlist.sh
 source interop/clusters/lib/names.sh
 
 # Scenarios go by their place in `names`, because a name may be given twice.
@@ -14,8 +16,12 @@ log_of() { echo "$logs/$(($1 + 1))-${names[$1]}.log"; }
 launch() {
     local command
     command_of "${names[$1]}"
-    command+=(--bin "$bin")
-    { printf '+ %s\n' "${command[*]}"; exec "${command[@]}"; } >"$2" 2>&1 &
+    command+=(--bin "$bin" ${go_peer:+--go-peer "$go_peer"})
+    {
+        [[ -z "$go_peer" ]] || takes_memberlist || skip_for_own_memberlist
+        printf '+ %s\n' "${command[*]}"
+        exec "${command[@]}"
+    } >"$2" 2>&1 &
     children[$1]=$!
     began[$1]=$SECONDS
 }
@@ -72,7 +78,7 @@ run_side_by_side() {
 
 # add_row PLACE: of a scenario that has ended.
 add_row() {
-    local log result nodes
+    local log result nodes version
     unset "children[$1]"
     log=$(log_of "$1")
     result=$(tail -n 1 "$log")
@@ -83,6 +89,8 @@ add_row() {
         *) failed=$((failed + 1)) result="FAIL: ended without a verdict" ;;
     esac
     nodes=$(sed -n 's/^nodes: \(.*\);.*/\1/p' "$log" | tail -n 1)
+    version=$(sed -n 's/^the Go nodes have \(.*\), .*, .*/\1/p' "$log" | tail -n 1)
+    [[ -z "$go_peer" || -z "$version" ]] || result+=" ($version)"
     rows[$1]="${names[$1]}|${nodes:--}|$((SECONDS - began[$1]))|$result"
     sed -n 's/^\(false deaths.*\)/    \1/p' "$log" >>"$logs/remarks"
 }
@@ -106,7 +114,7 @@ remove_logs() {
     echo "interrupted"
 }
 
-bin=$1 markdown=$2 jobs=$3 names=("${@:4}")
+bin=$1 go_peer=$2 markdown=$3 jobs=$4 names=("${@:5}")
 rows=() began=() passed=0 failed=0 skipped=0
 logs=$(mktemp -d "${TMPDIR:-/tmp}/interop.XXXXXX")
 : >"$logs/remarks"

@@ -26,5 +26,5 @@ while (($#)); do
     shift
 done
 is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan or clang"
-[[ -n "$bin" ]] || build_programs "$preset" 1 memberlist-agent go_serf datacenter
+[[ -n "$bin" ]] || scenario_go_target=go_serf build_programs "$preset" 1 memberlist-agent datacenter
 exec tests/interop/serf/serf.py --bin "$bin" "${arguments[@]}"

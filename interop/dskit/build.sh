@@ -6,5 +6,8 @@ source "$(dirname "$0")/../../scripts/common.sh"
 go=$(find_go) output=$PWD/build/dskit-node
 cd interop/dskit || exit
 export GOTOOLCHAIN=local
-[[ -n "$go" ]] && "$go" mod download || exit 77
+if [[ -z "$go" ]] || ! "$go" mod download; then
+    loud "SKIPPED: dskit needs Go 1.26 or later, and its modules"
+    exit 77
+fi
 "$go" build -trimpath -buildvcs=false -o "$output" .

@@ -3,6 +3,9 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 # The timeout only ends tests that hang. Some take minutes under sanitizers on a busy machine.
 set(hang_seconds 900)
 
+# What scripts/test builds: all that ships, and the programs of the tests with the label quick.
+add_custom_target(quick)
+
 set(sanitized FALSE)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
     set(sanitized TRUE)
@@ -58,43 +61,63 @@ function(memberlist_test_program target)
     endif()
 endfunction()
 
-# memberlist_test_cases(TARGET PREFIX LABEL [SPEC]): registers each case of a Catch2 program that
-# matches SPEC. The tags [slow] and [loopback] give a case that label instead of LABEL.
+# memberlist_test_cases(TARGET PREFIX LABEL [QUICK] [SPEC]): registers each case of a Catch2 program
+# that matches SPEC. The tags [slow] and [loopback] give a case that label instead of LABEL. QUICK
+# adds the label quick to all but the slow ones.
 function(memberlist_test_cases target prefix label)
     # If CMake mangles a test name, for example one with a semicolon, the program does not know it.
     set(options TEST_PREFIX "${prefix}: " EXTRA_ARGS ${fail_without_match} PROPERTIES TIMEOUT ${hang_seconds})
     get_target_property(sources ${target} SOURCES)
     set(others "${ARGN}")
+    set(quick)
+    if("QUICK" IN_LIST others)
+        list(REMOVE_ITEM others QUICK)
+        set(quick LABELS quick)  # Discovery cannot pass a list on, but ctest adds labels up.
+        add_dependencies(quick ${target})
+    endif()
     foreach(tag slow loopback)
         # Discovery warns if it finds no case.
         foreach(source IN LISTS sources)
             file(STRINGS ${source} tagged REGEX "\\[${tag}\\]" LIMIT_COUNT 1)
             if(tagged)
-                set(serial)
+                set(more ${quick})
                 if(tag STREQUAL slow)
-                    set(serial RUN_SERIAL TRUE)
+                    set(more RUN_SERIAL TRUE)
                 endif()
-                catch_discover_tests(${target} TEST_SPEC "[${tag}]${others}" ${options} LABELS ${tag} ${serial})
+                catch_discover_tests(${target} TEST_SPEC "[${tag}]${others}" ${options} LABELS ${tag} ${more})
                 string(APPEND others "~[${tag}]")
                 break()
             endif()
         endforeach()
     endforeach()
-    catch_discover_tests(${target} TEST_SPEC "${others}" ${options} LABELS ${label})
+    catch_discover_tests(${target} TEST_SPEC "${others}" ${options} LABELS ${label} ${quick})
 endfunction()
 
-# memberlist_test(LABEL NAME COMMAND...): registers a test; tests/README.md explains the labels.
-# Exit code 77 means skipped.
+# memberlist_test(LABEL NAME [QUICK] COMMAND...): registers a test; tests/README.md explains the
+# labels. Exit code 77 means skipped. QUICK adds the label quick, and lets scripts/test build the
+# programs that COMMAND names.
 function(memberlist_test label name)
-    add_test(NAME "${name}" COMMAND ${ARGN})
-    set_tests_properties("${name}" PROPERTIES LABELS ${label} TIMEOUT ${hang_seconds} SKIP_RETURN_CODE 77)
+    set(labels ${label})
+    set(command ${ARGN})
+    if(ARGV2 STREQUAL "QUICK")
+        list(POP_FRONT command)
+        list(APPEND labels quick)
+        foreach(word IN LISTS command)
+            string(REPLACE "${CMAKE_BINARY_DIR}/bin/" "" program "${word}")
+            if(TARGET ${program})
+                add_dependencies(quick ${program})
+            endif()
+        endforeach()
+    endif()
+    add_test(NAME "${name}" COMMAND ${command})
+    set_tests_properties("${name}" PROPERTIES LABELS "${labels}" TIMEOUT ${hang_seconds} SKIP_RETURN_CODE 77)
     # Their agents put no control sockets into /run or /tmp, and their commands look for none there.
     set_tests_properties("${name}" PROPERTIES ENVIRONMENT_MODIFICATION MEMBERLIST_SOCKET_DIR=set:)
     # They take longer than Catch2's cases, so they start first.
     set_tests_properties("${name}" PROPERTIES COST 10)
     if(label MATCHES "^(live|slow)$")
-        # Two at a time, with the six slots of the presets: on a busy machine nodes look slow to
-        # each other, and these tests measure that.
+        # One per core, which has three slots: on a busy machine nodes look slow to each other,
+        # and these tests measure that.
         set_tests_properties("${name}" PROPERTIES PROCESSORS 3)
     endif()
 endfunction()

@@ -11,4 +11,6 @@ target_compile_options(memberlist_warnings INTERFACE
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
     # With -O3, it takes members of a std::variant that is being moved for uninitialized.
     $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-Wno-maybe-uninitialized>
+    # GCC 13 and 14 suspect every function that returns a reference and is given a temporary.
+    $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,13>,$<VERSION_LESS:$<CXX_COMPILER_VERSION>,15>>:-Wno-dangling-reference>
     $<$<BOOL:${MEMBERLIST_WERROR}>:-Werror>)

@@ -36,7 +36,7 @@ flags_for_lld() {
     mkdir -p "$folder/lld"
     printf '#!/bin/sh\nexec ld.lld "$@"\n' >"$folder/lld/collect2"
     chmod +x "$folder/lld/collect2"
-    echo "-B$folder/lld -fno-use-linker-plugin"
+    echo "\"-B$folder/lld\" -fno-use-linker-plugin"
 }
 
 use_cross() {
@@ -53,7 +53,7 @@ build_openssl() {
     (cd "$tree" && CC=$cc AR=$ar RANLIB=$ranlib CFLAGS=-O2 "$folder/sources/openssl/Configure" "$2" --prefix="$1" \
         --libdir=lib --openssldir=/etc/ssl no-{shared,tests,module,dso,engine,legacy,cmp,cms,ct,ts,srp,dtls,comp,ec2m} \
         no-{aria,bf,blake2,camellia,cast,idea,md4,mdc2,rc2,rc4,rmd160,seed,sm2,sm3,sm4,whirlpool} >log)
-    run_stoppable make -s -C "$tree" -j "$(nproc)" install_dev >>"$tree/log"
+    run_stoppable make -s -C "$tree" -j "$CMAKE_BUILD_PARALLEL_LEVEL" install_dev >>"$tree/log"
     touch "$tree/complete"
 }
 

@@ -3,7 +3,7 @@
 # The sources of memberlist and Serf, in the versions that interop/ uses, if Go has them.
 foreach(module memberlist serf)
     set(${module}_source "")
-    if(GO_EXECUTABLE)
+    if(has_recent_go)
         execute_process(
             COMMAND ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off
                 ${GO_EXECUTABLE} list -m -f {{.Dir}} github.com/hashicorp/${module}
@@ -25,7 +25,7 @@ if(memberlist_source AND serf_source)
     memberlist_test(unit "${name}" ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/metrics.py
         --list ${PROJECT_SOURCE_DIR}/tests/unit/serf/go_metrics.txt ${memberlist_source} ${serf_source})
 else()
-    memberlist_test(unit "${name}" sh -c "echo SKIPPED: Go does not have the sources && exit 77")
+    memberlist_test(unit "${name}" sh -c "echo SKIPPED: it needs Go 1.26 or later and its modules && exit 77")
 endif()
 memberlist_test(unit "conformance: the check finds each kind of fault"
     ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/self_test.py)

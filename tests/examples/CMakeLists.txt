@@ -21,7 +21,7 @@ endforeach()
 foreach(name hello hello_requests hello_service)
     example(${name} memberlist::shared)
 endforeach()
-example_test(hello ${CMAKE_CURRENT_SOURCE_DIR}/hello.py ${CMAKE_BINARY_DIR}/bin/example_hello)
+example_test(hello QUICK ${CMAKE_CURRENT_SOURCE_DIR}/hello.py ${CMAKE_BINARY_DIR}/bin/example_hello)
 example_test(hello_requests ${CMAKE_CURRENT_SOURCE_DIR}/hello_requests.sh ${CMAKE_BINARY_DIR}/bin)
 example_test("no call of hello_service fails while the key rotates and the members restart"
     ${CMAKE_CURRENT_SOURCE_DIR}/hello_service.py ${CMAKE_BINARY_DIR}/bin)
@@ -36,10 +36,10 @@ foreach(name coroutine requests)
 endforeach()
 
 example(status memberlist::status)
-example_test(status example_status)
+example_test(status QUICK example_status)
 
 example(dskit_guest memberlist::transports)
-example_test(dskit_guest example_dskit_guest)
+example_test(dskit_guest QUICK example_dskit_guest)
 
 foreach(name serf_events serf_queries serf_tags)
     example(${name} memberlist::serf_shared)

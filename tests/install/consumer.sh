@@ -79,7 +79,7 @@ check_find_package() {
 }
 
 # add_other_targets: to the CMakeLists.txt here. run_other_targets TREE: builds and runs them.
-add_other_targets() { printf 'set(EXAMPLES %s)\ninclude(%s)\n' "$source/examples" "$here/other_targets.cmake" >>CMakeLists.txt; }
+add_other_targets() { printf 'set(EXAMPLES "%s")\ninclude("%s")\n' "$source/examples" "$here/other_targets.cmake" >>CMakeLists.txt; }
 run_other_targets() {
     local program programs
     env "${environment[@]}" cmake --build "$1" --target others >log || fail "$(<log)"
@@ -123,7 +123,7 @@ check_examples() {
     echo "ok      examples whose libraries are missing are left out"
 
     configure all -S "$installed" -DCMAKE_PREFIX_PATH="$prefix" -DBUILD_SHARED_LIBS=ON || fail "$(<all.log)"
-    cmake --build all --parallel 2 >log || fail "$(<log)"
+    cmake --build all >log || fail "$(<log)"
     for file in "$installed"/*.cpp "$installed"/*/*.cpp; do
         [[ -x "all/$(basename "$file" .cpp)" ]] || { [[ "$file" == */spdlog.cpp ]] && grep -q 'Left out spdlog' all.log; } ||
             fail "$file is not built"

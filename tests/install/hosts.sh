@@ -159,7 +159,7 @@ case "$host" in
     boost | beast) other_boost=$("$here/hosts/fetch.sh" boost) || skip "apt did not deliver another Boost" ;;
 esac
 if [[ "$host" != layout ]]; then
-    need_program "$build/bin/go-peer"
+    need_go_package "$build/bin/go-peer"
     prefer_own_network "$@"
     start_cluster
 fi

@@ -22,7 +22,7 @@ block() {
         /^## / { here = /Your first cluster/ }
         here && /^```/ { inside = !inside; wanted = inside && $0 == "```" language && ++found == number; next }
         wanted' "$source/README.md" |
-        sed -e "s#build/package#$tree#g" -e "s#\$HOME/memberlist#$work/memberlist#g"
+        sed -e "s#build/package#'$tree'#g" -e "s#\$HOME/memberlist#$work/memberlist#g"
 }
 setting() { sed -n "s/^$1:[A-Z]*=//p" "$build/CMakeCache.txt"; }
 
@@ -78,6 +78,6 @@ done
 echo "ok      step 3: the members start, and find each other"
 
 # The README leaves the components out, but users compile them with the same flags.
-{ cmake -B "$tree" -S "$source" -DMEMBERLIST_COMPONENTS=ON && cmake --build "$tree" --parallel "$(nproc)"; } >"$work/log" 2>&1 ||
+{ cmake -B "$tree" -S "$source" -DMEMBERLIST_COMPONENTS=ON && cmake --build "$tree"; } >"$work/log" 2>&1 ||
     fail "the components: $(tail -n 50 "$work/log")"
 echo "ok      the components compile without warnings, too"

@@ -5,7 +5,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/shell_tests.sh"
 
 go_peer=$1
 shift
-need_program "$go_peer"
+need_go_package "$go_peer"
 
 key=$(head -c 32 /dev/urandom | base64)
 start go-1 "$go_peer" --name go-1 --bind 127.0.0.1:0 --events json --encrypt "$key"

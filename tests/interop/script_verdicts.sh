@@ -101,6 +101,10 @@ complains "interop: there is no scenario 'nosuch'.*" interop nosuch
 complains "interop: there is no scenario 'nosuch'.*" interop basic nosuch
 complains "interop: there is no scenario 'nosuch'.*" interop --except nosuch
 complains "interop: unknown option '--loud'.*" interop --loud
+complains "interop: --memberlist takes v0.3.1 or later.*" interop --memberlist v0.3.0
+complains "interop basic: --memberlist takes a version .* not 'newest'" interop basic --memberlist newest
+complains "interop: --memberlist is only for scenarios" interop --memberlist v0.5.3 --differential 1
+for name in serf serf-tcp-only; do ends_with 77 "SKIPPED: .*their own memberlist.*" interop $name --memberlist v0.5.3; done
 complains "interop: --jobs takes a whole number.*" interop --jobs 0
 complains "interop basic: unknown option '--loud'.*" interop-basic.sh --loud
 complains "interop basic: --seconds needs a value" interop basic --seconds

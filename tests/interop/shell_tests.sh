@@ -76,7 +76,13 @@ attempt() { within 0 "$@"; }
 need_program() {
     [[ ! -x "$1" ]] || return 0
     [[ "$(basename "$1")" == go-peer ]] || { echo "no program '$1'; build first" >&2; exit 1; }
-    skip "no go-peer. Install Go 1.26 or later and build again"
+    skip "no go-peer. Install Go 1.18 or later and build again"
+}
+
+# need_go_package GO-PEER: skips the test unless that peer has topics, requests and tables.
+need_go_package() {
+    need_program "$1"
+    [[ "$("$1" --version)" != *"without our package" ]] || skip "our Go package needs Go 1.24 or later"
 }
 
 # report WHAT PROBLEM: an empty PROBLEM is a success.

@@ -10,7 +10,7 @@ prefer_own_network "$@"
 
 bin=$1
 need_program "$bin/memberlist-agent"
-need_program "$bin/go-peer"
+need_go_package "$bin/go-peer"
 
 # broadcast RECEIVER NUMBER TEXT: sends the receiver a keyed broadcast as if `quiet` had sent it.
 # `quiet` itself sends none.

@@ -22,8 +22,10 @@ foreach(tag defaults ebb2364 metrics numbers snapshot)
 endforeach()
 released_test(loopback "references into Members, from several threads" released_tests ${fail_without_match} [threads])
 
-foreach(part flags agent serf tools stored notes tables guests binary wire)
-    released_test(loopback "programs, ${part}" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})
+# The flags include those of the simulator, which scripts/test builds only with --all.
+released_test(loopback "programs, flags" ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin flags)
+foreach(part agent serf tools stored notes tables guests binary wire)
+    released_test(loopback "programs, ${part}" QUICK ${CMAKE_CURRENT_SOURCE_DIR}/programs.py ${CMAKE_BINARY_DIR}/bin ${part})
 endforeach()
 
 if(MEMBERLIST_INSTALL)

@@ -2,7 +2,7 @@
 """labels.py BUILD
 
 Checks that every test of BUILD has exactly one of the labels of tests/README.md, and prints how
-many tests each label has.
+many tests each label has. A default test may have the label quick beside its own.
 """
 import collections
 import json
@@ -11,7 +11,8 @@ import subprocess
 import sys
 import tempfile
 
-LABELS = ("unit", "sim", "loopback", "mixed", "live", "slow", "bench")
+DEFAULT_LABELS = ("unit", "sim", "loopback", "mixed")
+LABELS = (*DEFAULT_LABELS, "live", "slow", "bench")
 
 # ctest writes its log into the folder that it is given, where a ctest may be running already.
 with tempfile.TemporaryDirectory() as folder:
@@ -22,6 +23,8 @@ counts = collections.Counter()
 faults = []
 for test in json.loads(listing)["tests"]:
     labels = next((item["value"] for item in test.get("properties", []) if item["name"] == "LABELS"), [])
+    if "quick" in labels and any(label in DEFAULT_LABELS for label in labels):
+        labels.remove("quick")
     if len(labels) == 1 and labels[0] in LABELS:
         counts[labels[0]] += 1
     else:

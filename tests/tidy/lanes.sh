@@ -37,6 +37,7 @@ holds() {
 ci
 holds "it passes if every lane does" test "$code" = 0
 holds "it calls scripts/test" grep -qx 'test ' calls
+holds "and then the other default tests" grep -qx 'test --all --label-exclude quick' calls
 holds "checks without a build come first" test "$(grep -m 1 -oE '^(lint|test|build)' calls)" = lint
 calls=$(cut -d " " -f 1 calls)
 

@@ -1,18 +1,22 @@
 find_package(nlohmann_json 3.11 REQUIRED)
 
-# unit_tests(MODULE LABEL): one program from MODULE/*_test.cpp.
+# unit_tests(MODULE LABEL [QUICK]): one program from MODULE/*_test.cpp.
 function(unit_tests module label)
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*_test.cpp)
     memberlist_test_program(unit_${module} ${sources})
-    memberlist_test_cases(unit_${module} ${module} ${label})
+    memberlist_test_cases(unit_${module} ${module} ${label} ${ARGN})
 endfunction()
 
 unit_tests(net loopback)
-foreach(module security api consul tools cluster)
+unit_tests(security unit QUICK)
+foreach(module api consul tools cluster)
     unit_tests(${module} unit)
 endforeach()
 if(tests_one_thread)
-    foreach(module base msgpack wire frame golden core messaging tables endpoint)
+    foreach(module msgpack wire frame golden core messaging tables)
+        unit_tests(${module} unit QUICK)
+    endforeach()
+    foreach(module base endpoint)
         unit_tests(${module} unit)
     endforeach()
     # The simulator provides clusters of endpoints.
@@ -22,7 +26,7 @@ if(tests_one_thread)
 endif()
 
 if(TARGET memberlist_serf)
-    unit_tests(serf unit)
+    unit_tests(serf unit QUICK)
     target_link_libraries(unit_serf PRIVATE
         memberlist::serf_testing memberlist::status memberlist_private_json)
     target_compile_definitions(unit_serf PRIVATE

@@ -11,8 +11,10 @@ build_programs() {
     local preset=$1 go_nodes=$2 targets=("${@:3}")
     scripts/bootstrap ${packages:+"$packages"} || end_with_failure "scripts/bootstrap failed, see above"
     if ((go_nodes > 0)); then
-        can_build_go || skip "no Go nodes, because there is no Go 1.26 or later or its modules are missing"
-        targets+=("${scenario_go_target:-go_peer}")
+        local target=${scenario_go_target:-go_peer}
+        can_build_go_target "$target" ||
+            skip "no Go nodes, because there is no $(go_needed_by "$target") or its modules are missing"
+        targets+=("$target")
     fi
     pass_signals_on report_interrupt
     run_stoppable scripts/build "$preset" "${targets[@]}" ||
@@ -21,6 +23,9 @@ build_programs() {
     bin=build/$preset/bin
     use_sanitizer_options
 }
+
+# go_needed_by TARGET
+go_needed_by() { if [[ $1 == go_peer ]]; then echo "Go 1.18 or later"; else echo "Go 1.26 or later"; fi; }
 
 # build_dskit_node: sets `dskit_node`, which does not exist without Go or its modules.
 build_dskit_node() {

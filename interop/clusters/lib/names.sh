@@ -54,6 +54,9 @@ command_of() {
     command=(interop/clusters/cluster.sh "${options[@]}")
 }
 
+# takes_memberlist: whether the script in `command` knows that option.
+takes_memberlist() { [[ "${command[0]}" == */cluster.sh ]]; }
+
 is_scenario() {
     [[ " ${matrix[*]} consul " == *" $1 "* ]] || [[ "$1" =~ ^[a-z0-9-]+$ && -f "interop/clusters/scenarios/$1.sh" ]]
 }

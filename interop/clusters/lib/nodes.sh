@@ -11,7 +11,7 @@ flags_of() { flags=(--meta "meta of $1"); }
 
 # program_of NAME: the program that a node runs. Scenarios may redefine it.
 program_of() {
-    if [[ $(kind_of "$1") == go ]]; then echo "$bin/$scenario_go_program"; else echo "$bin/$scenario_cpp_program"; fi
+    if [[ $(kind_of "$1") == go ]]; then echo "$go_peer"; else echo "$bin/$scenario_cpp_program"; fi
 }
 
 # bind_of NAME: the address of a node. Scenarios may redefine it. On loopback each node of each run

@@ -16,6 +16,7 @@ check_counts() {
 
 old_writers=()
 prepare_scenario() {
+    need_go_package
     [[ "$release" != none ]] || return 0
     build_release "$release" "${preset/agent/dev}"   # not every release has the preset agent
     old_writers=(cpp-old)
@@ -23,7 +24,7 @@ prepare_scenario() {
 
 program_of() {
     case $1 in
-        go-*) echo "$bin/go-peer" ;;
+        go-*) echo "$go_peer" ;;
         cpp-old) echo "$release_bin/memberlist-agent" ;;
         *) echo "$bin/memberlist-agent" ;;
     esac

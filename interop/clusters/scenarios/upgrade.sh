@@ -8,7 +8,7 @@ prepare_scenario() { build_release "$release" "${preset/agent/dev}"; }
 declare -A is_upgraded=()
 program_of() {
     case $(kind_of "$1") in
-        go) echo "$bin/go-peer" ;;
+        go) echo "$go_peer" ;;
         *) if [[ -n "${is_upgraded[$1]:-}" ]]; then echo "$bin/memberlist-agent"; else echo "$release_bin/memberlist-agent"; fi ;;
     esac
 }

@@ -1,14 +1,14 @@
 # Clusters of Go and C++ nodes; the scenarios are in interop/clusters.
 
 foreach(script interop-basic.sh interop-encrypted.sh interop-go-joins.sh)
-    interop_test(mixed "scripts/${script}" ${PROJECT_SOURCE_DIR}/scripts/${script} --bin ${bin})
+    interop_test(mixed "scripts/${script}" QUICK ${PROJECT_SOURCE_DIR}/scripts/${script} --bin ${bin})
 endforeach()
 interop_test(mixed "scripts/interop-udp-only.sh" ${PROJECT_SOURCE_DIR}/scripts/interop-udp-only.sh --bin ${bin} --seconds 5)
 
 # What scripts/demo runs. Only this test and the next notice if demo-member and the scenario drift
 # apart; the second needs no Go, and passes each option that reaches the member.
 set(demo ${PROJECT_SOURCE_DIR}/scripts/interop demo --bin ${bin})
-interop_test(mixed "the demo" ${demo})
+interop_test(mixed "the demo" QUICK ${demo})
 interop_test(loopback "the demo without Go, and with options" ${demo} --go 0 --cpp 5 --seconds 1
     --label blue --key-bits 256 --compression lz4 --protocol 5 --delegate-versions 2,5,4)
 
@@ -51,14 +51,19 @@ cluster_test("key-rotation" key-rotation)
 set_tests_properties("interop: key-rotation" PROPERTIES RUN_SERIAL TRUE)
 
 # The module interop/go. With an empty cache, Go first compiles its standard library for -race.
-if(TARGET go_peer)
-    set(go_test ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off
-        ${GO_EXECUTABLE} -C ${PROJECT_SOURCE_DIR}/interop/go test -trimpath -vet=off)
-    # The race detector crashes if two threads fire timers of one synctest bubble at once
-    # (golang/go#78156). It finds races between goroutines on one thread, too.
-    interop_test(mixed "the Go package" ${go_test} -race -cpu 1 .)
-    interop_test(mixed "the Go package, on all cores" ${go_test} .)
-    set_tests_properties("interop: the Go package" PROPERTIES TIMEOUT 900)
-    interop_test(mixed "the Go package, imported from outside the checkout"
-        ${CMAKE_CURRENT_SOURCE_DIR}/go_import.sh ${GO_EXECUTABLE} ${bin}/go-peer)
-endif()
+with_recent_go(go_test ${CMAKE_COMMAND} -E env GOTOOLCHAIN=local GOPROXY=off ${GO_EXECUTABLE})
+set(options -trimpath -vet=off memberlist-cpp/cluster)
+# The package's own module has the lowest memberlist, and that of the test rigs the newest.
+set(with_lowest ${go_test} -C ${PROJECT_SOURCE_DIR}/interop/go test)
+set(with_newest ${go_test} -C ${PROJECT_SOURCE_DIR}/interop test)
+# The race detector crashes if two threads fire timers of one synctest bubble at once
+# (golang/go#78156). It finds races between goroutines on one thread, too.
+interop_test(mixed "the Go package" ${with_newest} -race -cpu 1 ${options})
+interop_test(mixed "the Go package, on all cores" QUICK ${with_newest} ${options})
+interop_test(mixed "the Go package, with the lowest memberlist" ${with_lowest} ${options})
+with_recent_go(import ${CMAKE_CURRENT_SOURCE_DIR}/go_import.sh ${GO_EXECUTABLE} ${bin}/go-peer)
+interop_test(mixed "the Go package, imported from outside the checkout" ${import})
+
+# It downloads modules.
+with_recent_go(others ${CMAKE_CURRENT_SOURCE_DIR}/other_memberlists.sh ${GO_EXECUTABLE} ${bin})
+interop_test(slow "other versions of memberlist, and a fork" ${others})

@@ -187,7 +187,7 @@ def main():
     wrong = commands = skipped = 0
     for path in [GUIDE / name for name in options.pages] or sorted(GUIDE.glob("*.md")):
         text = path.read_text()
-        if re.search(r"^\$ (serf|go-peer) ", text, re.MULTILINE) and not (options.bin / "go-peer").exists():
+        if not all((options.bin / name).exists() for name in re.findall(r"^\$ (serf|go-peer) ", text, re.MULTILINE)):
             print(f"\n*** SKIPPED: {path.name}: no Go programs. Install Go 1.26 or later and build again ***\n")
             skipped += 1
             continue

@@ -109,7 +109,7 @@ def main():
     options = parser.parse_args()
     serf, agent = options.serf or f"{options.bin}/serf", f"{options.bin}/memberlist-agent"
     if not shutil.which(serf):
-        print(f"SKIPPED: no {serf}")
+        print(f"SKIPPED: no {serf}; building one takes Go 1.26 or later")
         return 77
     folder = pathlib.Path(tempfile.mkdtemp(prefix="serf-limits."))
     nodes = [AnsweringGoNode(serf, folder / "go", "go"), *(CppNode(agent, folder / name, name) for name in ("cpp", "roomy"))]

@@ -97,7 +97,7 @@ def main():
     parser.add_argument("names", nargs="*", default=names)
     options = parser.parse_args()
     if not pathlib.Path(options.bin, "serf").exists():
-        print("SKIPPED: no serf in --bin; it takes Go")
+        print("SKIPPED: no serf in --bin; it takes Go 1.26 or later")
         return 77
     if options.old_serf and not shutil.which(options.old_serf):
         print(f"SKIPPED: no {options.old_serf}; scripts/bootstrap old-peers installs Debian's")
