@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"slices"
 
-	metrics "github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
 )
 
@@ -26,7 +25,7 @@ func (n *Node) sendCompound(to *memberlist.Node, first, second []byte) error {
 	if err != nil {
 		return err
 	}
-	metrics.IncrCounterWithLabels([]string{"memberlist", "udp", "sent"}, float32(len(packet)), n.config.MetricLabels)
+	n.countSent("udp", len(packet))
 	if packet, err = memberlist.AddLabelHeaderToPacket(packet, n.config.Label); err != nil {
 		return err
 	}

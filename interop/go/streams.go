@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	metrics "github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
 )
 
@@ -154,7 +153,7 @@ func (n *Node) openStream(to memberlist.Address, data []byte) (*stream, error) {
 		s.close()
 		return nil, err
 	}
-	metrics.IncrCounterWithLabels([]string{"memberlist", "tcp", "sent"}, float32(len(data)), n.config.MetricLabels)
+	n.countSent("tcp", len(data))
 	for piece := range slices.Chunk(data, progressBytes) {
 		if _, err := conn.Write(piece); err != nil {
 			s.close()
