@@ -23,10 +23,14 @@ read -ra build_flags < <(sed -n 's/^CMAKE_CXX_FLAGS:[A-Z]*=//p' "$build/CMakeCac
 export PKG_CONFIG_PATH=$prefix/lib/pkgconfig LD_LIBRARY_PATH=$prefix/lib LC_ALL=C
 modules=()   # of pkg-config, before the library's own
 
+# ask_pkg_config ARGUMENT...: sets `flags`.
+# shellcheck disable=SC2162  # pkg-config puts a backslash before each space in a path
+ask_pkg_config() { read -a flags < <(pkg-config "$@"); }
+
 # compile NAME [FLAG...]: makes $dir/NAME.o.
 compile() {
     local flags
-    read -ra flags < <(pkg-config --cflags "${modules[@]}" memberlist)
+    ask_pkg_config --cflags "${modules[@]}" memberlist
     ${launcher:+"$launcher"} "$compiler" -std=c++20 "${build_flags[@]}" "${flags[@]}" "${@:2}" \
         -c "$here/hosts/$1.cpp" -o "$dir/$1.o"
 }
@@ -35,7 +39,7 @@ compile() {
 link_with() {
     local library=memberlist flags
     [[ "$1" == shared ]] || library=memberlist-static
-    read -ra flags < <(pkg-config --libs "${modules[@]}" "$library")
+    ask_pkg_config --libs "${modules[@]}" "$library"
     "$compiler" "${build_flags[@]}" "$dir/$2.o" "${@:3}" "${flags[@]}" -o "$dir/$2"
 }
 

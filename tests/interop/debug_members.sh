@@ -31,8 +31,8 @@ expect "JSON has the versions" 0 '^\{"name":"go-node",.*"protocol":\{"speaks":2,
     "$program" --json "${address[go-node]}"
 expect "JSON shows metadata that are no text in hexadecimal" 0 '"meta_hex":"01ff"' "$program" --json "${address[go-node]}"
 # shellcheck disable=SC2016  # for the inner shell
-expect "a terminal gets colors" 0 $'\x1b\\[32malive' script -qec "$program ${address[go-node]}" /dev/null
-expect "unless NO_COLOR is set" 0 ' alive ' env NO_COLOR=1 script -qec "$program ${address[go-node]}" /dev/null
+expect "a terminal gets colors" 0 $'\x1b\\[32malive' script -qec "${program@Q} ${address[go-node]}" /dev/null
+expect "unless NO_COLOR is set" 0 ' alive ' env NO_COLOR=1 script -qec "${program@Q} ${address[go-node]}" /dev/null
 ! grep -q $'\x1b' "$dir/out" || report "NO_COLOR" "there are colors"
 report "looking leaves no trace" "$(diff <(echo "$before") <(traces) || true)"
 

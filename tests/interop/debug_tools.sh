@@ -40,22 +40,25 @@ usage() {
 
 # Checks the help of each program and of each command of codec, and runs the examples of 'encode'.
 check_help() {
-    local program section types type
+    local program command types type
     types=$({ "$codec" encode frob 2>&1 || true; } | sed 's/.*one of \(.*\); see.*/\1/; s/,//g')
     [[ $(wc -w <<<"$types") == 11 ]] || report "encode lists its types" "$types"
-    local commands=(decode pcap selftest encode)
-    for type in $types; do commands+=("encode $type"); done
-    for program in "$codec" "$recv" "$ping" "${commands[@]/#/$codec }"; do
-        for section in NAME SYNOPSIS DESCRIPTION OPTIONS "EXIT STATUS" EXAMPLES; do
-            # shellcheck disable=SC2086  # a subcommand is a word of its own
-            expect "help of ${program##*/} has $section" 0 "^$section\$" $program --help
-        done
-    done
+    for program in "$codec" "$recv" "$ping"; do check_sections "$program"; done
+    for command in decode pcap selftest encode; do check_sections "$codec" "$command"; done
+    for type in $types; do check_sections "$codec" encode "$type"; done
     for type in $types; do check_examples "$type"; done
     for program in "$codec" "$recv" "$ping"; do
         expect "${program##*/} has a version" 0 "^${program##*/} [0-9]+\.[0-9]+\.[0-9]+\$" "$program" --version
     done
     expect "an empty value does not take the next argument" 0 "^$("$codec" encode ping --seq-no 7)\$" "$codec" encode ping --node= --seq-no 7
+}
+
+# check_sections PROGRAM [COMMAND...]: of its help.
+check_sections() {
+    local section
+    for section in NAME SYNOPSIS DESCRIPTION OPTIONS "EXIT STATUS" EXAMPLES; do
+        expect "help of ${*##*/} has $section" 0 "^$section\$" "$@" --help
+    done
 }
 
 # check_examples TYPE: each example in its help makes a message of this TYPE.
@@ -67,7 +70,7 @@ check_examples() {
         [[ "$example" == *"encode $1 "* ]] || report "an example of encode $1" "it is of another type: $example"
         # shellcheck disable=SC2086  # an option, or nothing
         expect "an example of encode $1 makes one" 0 "\"kind\":\"$1\"" bash -c \
-            "PATH=$bin:\$PATH; $example | memberlist-debug-codec decode --json $stream -"
+            "PATH=${bin@Q}:\$PATH; $example | memberlist-debug-codec decode --json $stream -"
     done < <("$codec" encode "$1" --help | sed -n '/^EXAMPLES$/,$p' | tail -n +2)
     ((count > 0)) || report "examples of encode $1" "there are none"
 }

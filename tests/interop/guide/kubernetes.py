@@ -82,7 +82,7 @@ class Pod:
         arguments = [re.sub(r"\$\((\w+)\)", lambda match: environment[match[1]], text) for text in self.container["args"]]
         user = template["spec"]["securityContext"]
         self.as_user = ["setpriv", "--reuid", str(user["runAsUser"]), "--regid", "0", "--groups", str(user["fsGroup"])]
-        script = "mount -t tmpfs none /run && mount --bind $programs /usr/local/bin"
+        script = 'mount -t tmpfs none /run && mount --bind "$programs" /usr/local/bin'
         volumes = {volume["name"]: volume for volume in template["spec"]["volumes"]}
         for mount in self.container["volumeMounts"]:
             source = secret.folder if "secret" in volumes[mount["name"]] else empty_folder(folder, user["fsGroup"])
