@@ -35,4 +35,9 @@ allows 6 "a quota of version 1" proc/self/cgroup 3:cpu,cpuacct:/docker/1 \
     $top/cpu,cpuacct/cpu.cfs_quota_us 300000 $top/cpu,cpuacct/cpu.cfs_period_us 50000
 allows 16 "no quota in version 1" proc/self/cgroup 3:cpu:/ $top/cpu/cpu.cfs_quota_us -1 $top/cpu/cpu.cfs_period_us 50000
 allows 2 "3 GB in version 1" proc/self/cgroup 4:memory:/ $top/memory/memory.limit_in_bytes 3000000000
+
+possible_jobs() { echo 7; }
+unset CMAKE_BUILD_PARALLEL_LEVEL
+choose_jobs
+expect "CMake gets as many jobs as are possible" 0 '^7$' printenv CMAKE_BUILD_PARALLEL_LEVEL
 conclude

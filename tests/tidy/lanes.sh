@@ -38,6 +38,7 @@ ci
 holds "it passes if every lane does" test "$code" = 0
 holds "it calls scripts/test" grep -qx 'test ' calls
 holds "and then the other default tests" grep -qx 'test --all --label-exclude quick' calls
+holds "and those with other memberlists" grep -q 'slow tests in .*tests/interop/clusters' output
 holds "checks without a build come first" test "$(grep -m 1 -oE '^(lint|test|build)' calls)" = lint
 calls=$(cut -d " " -f 1 calls)
 

@@ -24,10 +24,12 @@ selects all "$default" --all
 selects all "$default" --all asan
 selects all "$default -LE quick" asan --all -LE quick
 selects all '-R probe' -R probe
+selects all --tests-regex=probe --tests-regex=probe
 selects all '-L live' -L live --all
 expect "the quick run names the rest" 0 "scripts/test --all runs the rest" "$script"
 expect "the user's number of jobs holds" 0 "^5 jobs" "$script"
 expect "and tests follow it" 0 "--parallel 15 " "$script"
+expect "unless they have their own" 0 "--parallel 4 " env CTEST_PARALLEL_LEVEL=4 "$script"
 expect "without one, CMake still gets a number" 0 "^[0-9]+ jobs" env -u CMAKE_BUILD_PARALLEL_LEVEL "$dir/project/scripts/build"
 expect "a wrong number is named" 1 "LEVEL must be .* not 'many'" env CMAKE_BUILD_PARALLEL_LEVEL=many "$script"
 conclude

@@ -17,6 +17,7 @@ for choice in "v0.3.1:without" "v0.5.3:with" "our fork:with"; do
     peer=$("$project/scripts/go/peer" "$version")
     expect "a cluster with $version" 0 "Go nodes have memberlist .*$version, .*, ${choice#*:} our package" \
         "$interop" converge --bin "$bin" --key-bits 128 --memberlist "$version"
+    report "its Go nodes run that peer" "$(grep -qF "+ $peer " "$dir/out" || echo "none is $peer")"
 
     start seed "$bin/memberlist-agent" --name seed --bind 127.0.0.1:0 --events json
     start go "$peer" --name go --bind 127.0.0.1:0 --events json --stats-every 100ms --join "${address[seed]}"
