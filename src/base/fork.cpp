@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <optional>
 #include <thread>
 
 #include "os/process.hpp"
@@ -16,11 +17,19 @@ namespace {
 // forks. So both give up after this time. A child that may hang is better than a parent that does.
 constexpr std::chrono::seconds delay_max{1};
 constexpr std::chrono::microseconds pause{50};
+// Between two forks. A node takes many locks in one step, and must not wait for a fork at each.
+constexpr std::chrono::milliseconds gap{1};
 
 // All of these are plain values, so they work before main() and after it.
 std::atomic<unsigned> forks{0};
 std::atomic<unsigned> forking_threads{0};
 std::atomic<unsigned> holding_threads{0};  // those whose `holds` is not zero
+std::atomic<unsigned> waiting_threads{0};  // those that a fork keeps from a lock
+std::atomic<bool> is_gap_owed{false};      // a thread has waited since the last gap
+// Forks queue, as they do in the system anyway. Otherwise they overlap, and leave no gap.
+std::atomic<unsigned> next_ticket{0};
+std::atomic<unsigned> served_ticket{0};
+thread_local std::optional<unsigned> own_ticket;
 thread_local unsigned holds = 0;
 thread_local bool is_forking = false;
 
@@ -40,8 +49,32 @@ private:
     const NoForks no_forks_;
 };
 
+// Does nothing if the queue has passed that ticket.
+void end_turn(unsigned ticket) { served_ticket.compare_exchange_strong(ticket, ticket + 1); }
+
+// The time limit applies to each fork ahead of us. With one for the whole wait, a long queue would
+// start all at once.
+void wait_for_turn(unsigned ticket) {
+    for (unsigned served = served_ticket; static_cast<int>(ticket - served) > 0; served = served_ticket) {
+        const auto end = std::chrono::steady_clock::now() + delay_max;
+        while (served_ticket == served && std::chrono::steady_clock::now() < end)
+            std::this_thread::sleep_for(pause * (ticket - served));
+        end_turn(served);
+    }
+}
+
+void let_waiting_threads_pass() {
+    const auto end = std::chrono::steady_clock::now() + delay_max;
+    while (waiting_threads > 0 && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(pause);
+    if (is_gap_owed.exchange(false)) std::this_thread::sleep_for(gap);
+}
+
 void before_fork() {
-    is_forking = true;
+    if (!std::exchange(is_forking, true) && holds == 0) {
+        own_ticket = next_ticket++;
+        wait_for_turn(*own_ticket);
+        let_waiting_threads_pass();
+    }
     ++forking_threads;
     // A signal handler may fork while its thread holds a lock for which the others wait.
     if (holds > 0) return;
@@ -51,12 +84,16 @@ void before_fork() {
 
 void after_fork_in_parent() {
     --forking_threads;
+    if (const auto ticket = std::exchange(own_ticket, std::nullopt)) end_turn(*ticket);
     is_forking = false;
 }
 
 void after_fork_in_child() {
     ++forks;
     forking_threads = 0;
+    waiting_threads = 0;
+    served_ticket = next_ticket.load();
+    own_ticket.reset();
     holding_threads = holds > 0 ? 1 : 0;
     is_forking = false;
     is_list_locked.clear();
@@ -80,11 +117,14 @@ void hold_off_forks() noexcept {
     ++holding_threads;
     if (forking_threads == 0 || is_forking) return;
     const auto end = std::chrono::steady_clock::now() + delay_max;
+    ++waiting_threads;
+    is_gap_owed = true;
     while (forking_threads > 0 && std::chrono::steady_clock::now() < end) {
         --holding_threads;
         std::this_thread::sleep_for(pause);
         ++holding_threads;
     }
+    --waiting_threads;
 }
 
 void allow_forks() noexcept {

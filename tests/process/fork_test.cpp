@@ -207,6 +207,23 @@ TEST_CASE("a fork waits for the holder of a Mutex") {
     }
 }
 
+// If the forks overlapped, each lock would take the second after which a thread stops waiting.
+TEST_CASE("a thread gets its locks between the forks of many others") {
+    constexpr int forkers = 32;
+    const Bytes memory(64 << 20, 1);  // makes each fork take a while
+    std::atomic<int> forks = 0;
+    std::vector<std::jthread> threads(forkers);
+    for (std::jthread& thread : threads)
+        thread = keep_doing([&] { forks += Child([] {}).succeeds() ? 1 : 0; });
+    REQUIRE(eventually([&] { return forks > forkers; }));
+    Mutex mutex;
+    CHECK(eventually([&, locks = 0]() mutable {
+        const std::lock_guard lock(mutex);
+        return ++locks == 300;
+    }));
+    for (std::jthread& thread : threads) thread.request_stop();
+}
+
 TEST_CASE("a fork does not wait forever for the holder of a Mutex") {
     Mutex mutex;
     std::promise<void> holds;
