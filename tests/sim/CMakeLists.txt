@@ -46,7 +46,7 @@ target_include_directories(serf_cluster PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(serf_cluster PRIVATE memberlist::serf memberlist::testing memberlist_warnings)
 memberlist_test(sim "sim: clusters of 64 Serf nodes" serf_cluster ${serf_seeds})
 
-foreach(checker messaging_cluster tables_cluster)
+foreach(checker messaging_cluster settings_cluster tables_cluster)
     add_executable(${checker} ${checker}.cpp)
     target_include_directories(${checker} PRIVATE ${PROJECT_SOURCE_DIR}/src)
     target_link_libraries(${checker} PRIVATE memberlist::testing memberlist_warnings)
@@ -65,6 +65,8 @@ memberlist_test(sim "sim: the clock of a node that stops during a slow handler d
 foreach(seed 3053 4456)
     memberlist_test(sim "sim: a paused caller keeps the rules of messages, seed ${seed}" messaging_cluster ${seed} ${seed})
 endforeach()
+
+memberlist_test(sim "sim: valid settings work in combination" settings_cluster 1 ${small_band})
 
 memberlist_test(sim "sim: every planted fault still fits the code" ${PROJECT_SOURCE_DIR}/scripts/sim mutants --check)
 memberlist_test(sim "sim: the command line of sim-run" ${CMAKE_CURRENT_SOURCE_DIR}/sim_run_cli.sh $<TARGET_FILE:sim-run>)

@@ -18,6 +18,7 @@ frame::FrameConfig for_kept_streams(frame::FrameConfig config) {
     constexpr std::size_t extra_bytes = 1'024;
     config.limits.user_message_bytes += extra_bytes;
     config.limits.sealed_stream_bytes += extra_bytes;
+    config.accept_lz4 = config.accepts_lz4();  // before its default changes with `compression`
     config.compression = wire::Compression::none;
     return config;
 }
