@@ -65,6 +65,14 @@ func errorOfFailure(payload []byte) error {
 	}
 }
 
+// goneMeanwhile is the one ErrNoMember after which the request may have been handled.
+type goneMeanwhile struct{ member string }
+
+func (g goneMeanwhile) Unwrap() error { return ErrNoMember }
+func (g goneMeanwhile) Error() string {
+	return fmt.Sprintf("%v: %q has failed or left", ErrNoMember, g.member)
+}
+
 // streamError matches ErrStream. It remains a net.Error, with the text of the network's error.
 type streamError struct{ error }
 

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"sync"
 	"time"
 )
@@ -73,7 +72,7 @@ func (n *Node) request(ctx context.Context, member, topic string, payload []byte
 	case e, ok := <-answer:
 		switch {
 		case !ok:
-			return nil, fmt.Errorf("%w: %q has failed or left", ErrNoMember, member)
+			return nil, goneMeanwhile{member}
 		case e.kind == kindReply:
 			return e.payload, nil
 		}

@@ -73,8 +73,8 @@ func (n *Node) send(ctx context.Context, name string, e envelope, onStream bool)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if len(e.payload) > maxPayloadBytes {
-		return fmt.Errorf("%w: a payload may have %d bytes", ErrLimit, maxPayloadBytes)
+	if err := checkPayload(e.payload); err != nil {
+		return err
 	}
 	n.mu.Lock()
 	m := n.members[name]
@@ -90,6 +90,13 @@ func (n *Node) send(ctx context.Context, name string, e envelope, onStream bool)
 		return n.sendInPacket(ctx, m, &to, e)
 	}
 	return n.sendOnStream(ctx, m.lane, to.FullAddress(), e)
+}
+
+func checkPayload(payload []byte) error {
+	if len(payload) > maxPayloadBytes {
+		return fmt.Errorf("%w: a payload may have %d bytes", ErrLimit, maxPayloadBytes)
+	}
+	return nil
 }
 
 func (n *Node) receive(e envelope) {

@@ -1,0 +1,104 @@
+//go:build go1.25
+
+package cluster
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// saysItsName answers "who" at once, and "work" after a minute.
+func saysItsName() Options {
+	return Options{OnRequest: map[string]Handler{
+		"who": func(_ context.Context, m Message) ([]byte, error) { return []byte(m.Node.config.Name), nil },
+		"work": func(ctx context.Context, _ Message) ([]byte, error) {
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Minute):
+			}
+			return nil, nil
+		},
+	}}
+}
+
+// keyOf returns a key whose owners are these letters, in this order.
+func keyOf(names string) string {
+	var members []*memberlist.Node
+	for _, name := range names {
+		members = append(members, &memberlist.Node{Name: string(name)})
+	}
+	for number := 0; ; number++ {
+		order := ""
+		for _, owner := range Owners(members, strconv.Itoa(number), len(names)) {
+			order += owner.Name
+		}
+		if order == names {
+			return strconv.Itoa(number)
+		}
+	}
+}
+
+func (w *network) askOwner(n *Node, owners, topic, expected string, filter func(*memberlist.Node) bool) chan error {
+	return inBackground(func() error {
+		reply, err := n.RequestOwner(w.within(time.Hour), keyOf(owners), topic, nil, filter)
+		if string(reply) != expected {
+			w.Errorf("the reply is %q, not %q", reply, expected)
+		}
+		return err
+	})
+}
+
+func TestRequestOwnerSkipsMembersThatAreFilteredOutOrLeaving(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, b := w.start("a", saysItsName()), w.start("b", saysItsName())
+		w.start("c", Options{})
+		unfiltered := <-w.askOwner(a, "cba", "who", "", nil)
+		w.fails(unfiltered, ErrNoHandler)
+		expect(w, []bool{strings.HasSuffix(unfiltered.Error(), "a filter")}, true)
+		serves := func(m *memberlist.Node) bool { return m.Name != "c" }
+		w.ok(<-w.askOwner(a, "cba", "who", "b", serves))
+		w.fails(<-w.askOwner(a, "cba", "who", "", func(*memberlist.Node) bool { return false }), ErrNoMember)
+
+		work := w.askOwner(b, "abc", "work", "", nil)
+		left := leaveAndStop(b, time.Hour)
+		w.ok(<-w.askOwner(a, "cba", "who", "a", serves))
+		w.ok(<-work)
+		w.ok(<-left)
+	})
+}
+
+func TestRequestOwnerDoesNotRepeatWhatMayHaveBeenHandled(t *testing.T) {
+	simulate(t, func(w *network) {
+		a := w.start("a", saysItsName())
+		w.start("b", saysItsName())
+		call := w.askOwner(a, "ba", "work", "", nil)
+		w.isolate("b")
+		w.fails(<-call, ErrNoMember)
+	})
+}
+
+func TestRequestOwnerWaitsUntilTheNodeIsReady(t *testing.T) {
+	simulate(t, func(w *network) {
+		a, c := w.create("a", saysItsName()), w.create("c", saysItsName())
+		for _, n := range []*Node{a, c} {
+			w.fails(n.JoinUntilReady(w.within(time.Second), seed("b")), context.DeadlineExceeded)
+		}
+		_, err := a.RequestOwner(w.within(time.Second), "key", "who", nil, nil)
+		w.fails(err, context.DeadlineExceeded)
+		_, err = a.RequestOwner(w.within(time.Second), "key", "who", make([]byte, maxPayloadBytes+1), nil)
+		w.fails(err, ErrLimit)
+
+		abandoned := w.askOwner(c, "c", "who", "", nil)
+		w.ok(c.Leave(time.Second))
+		w.fails(<-abandoned, ErrShutdown)
+
+		call := w.askOwner(a, "ba", "who", "b", nil)
+		w.create("b", saysItsName())
+		w.ok(<-call)
+	})
+}
