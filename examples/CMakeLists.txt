@@ -36,7 +36,7 @@ examples(hello.cpp encrypted.cpp join_go_cluster.cpp key_rotation.cpp membership
 examples(cancellation.cpp detection_time.cpp lossy_member.cpp shared_state.cpp virtual_network.cpp
     sharded_cache/cache_test.cpp
     LINK memberlist::testing NEEDS "the library memberlist::testing")
-examples(coroutine.cpp requests.cpp
+examples(coroutine.cpp requests.cpp server_shutdown.cpp
     LINK memberlist::asio NEEDS "Asio 1.22 or later (libasio-dev)")
 examples(spdlog.cpp
     LINK memberlist::memberlist spdlog::spdlog NEEDS "spdlog (libspdlog-dev)")

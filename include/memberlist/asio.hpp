@@ -11,15 +11,18 @@
 //
 // - An error arrives as a code. To get its detail, too, wrap the token in with_detail().
 // - The completion handler runs on its associated executor (asio::bind_executor, or the coroutine's
-//   own), or on Asio's system thread pool if it has none. The pending operation counts as
-//   outstanding work there. The handler is always posted, never called from inside the initiating
-//   function.
-// - Cancellation of any type ends the operation with `operation_canceled` as soon as the node
-//   handles the request. That code and Asio's own `operation_aborted` both equal
-//   std::errc::operation_canceled.
-// - A pending operation, except for async_next(), keeps its node alive.
-// - The executor's context must outlive the operation: shut the node down, and run the context
-//   until the operation has ended, before you destroy the context.
+//   own). If it has none, it runs on Asio's system thread pool, and a node from create_on() warns
+//   once. The pending operation counts as outstanding work there. The handler is always posted,
+//   never called from inside the initiating function.
+// - Cancellation of any type ends the operation with Errc::operation_canceled as soon as the node
+//   handles the request. That code equals std::errc::operation_canceled, but not Asio's
+//   `operation_aborted`.
+// - A pending operation, except for async_next() and async_sync(), keeps its node running.
+// - Destroying the executor's context destroys the pending handlers without calling them, as it
+//   does for Asio's sockets. That needs an executor which names its context. An
+//   any_completion_handler hides it, unless it holds an any_io_executor, or the executor of an
+//   io_context or a thread_pool, or a strand of one of these. With any other, the context must
+//   outlive the operation.
 //
 // Thread-safe: the functions may be called from any thread, including callbacks of the node. Asio's
 // cancellation is not thread-safe: emit the signal on the thread or strand on which the handler
@@ -32,17 +35,26 @@
 #include <asio/async_result.hpp>
 #include <asio/basic_stream_socket.hpp>
 #include <asio/basic_waitable_timer.hpp>
+#include <asio/bind_executor.hpp>
+#include <asio/detached.hpp>
 #include <asio/execution/outstanding_work.hpp>
 #include <asio/execution_context.hpp>
+#include <asio/executor_work_guard.hpp>
 #include <asio/generic/basic_endpoint.hpp>
+#include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <asio/prefer.hpp>
 #include <asio/strand.hpp>
+#include <asio/system_executor.hpp>
+#include <asio/thread_pool.hpp>
 #include <asio/version.hpp>
 #include <asio/write.hpp>
 #include <atomic>
 #include <concepts>
+#include <list>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <type_traits>

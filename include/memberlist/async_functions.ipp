@@ -140,6 +140,15 @@ auto async_request_owner(const Memberlist& list, std::string key, std::string to
                                                     std::move(topic), to_bytes(payload.bytes), timeout);
 }
 
+// The same with a filter.
+template <detail::MEMBERLIST_ASIO::Token Token>
+auto async_request_owner(const Memberlist& list, std::string key, std::string topic, BytesOrText payload,
+                         Duration timeout, std::function<bool(const Node&)> filter, Token&& token) {
+    return detail::MEMBERLIST_ASIO::initiate<Bytes>(
+        list, std::forward<Token>(token), MEMBERLIST_START(start_request_owner), std::move(key),
+        std::move(topic), to_bytes(payload.bytes), timeout, std::move(filter));
+}
+
 // Completes with void(error_code). See Table::sync(). Does not keep the node running.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_sync(const Table& table, Duration timeout, Token&& token) {

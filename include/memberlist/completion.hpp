@@ -29,7 +29,7 @@ class Completion {
 public:
     // Creates an empty completion.
     Completion() = default;
-    // Takes ownership of `handler`, which must not throw when called.
+    // Takes ownership of `handler`.
     template <class Handler>
     requires(!std::same_as<std::remove_cvref_t<Handler>, Completion> &&
              std::invocable<Handler&, std::error_code, Args...>) Completion(Handler handler)

@@ -209,7 +209,7 @@ struct MEMBERLIST_API Config {
     /// at a suspect (docs/internals/packet-loss.md).
     bool disable_tcp_pings = false;
     /// Returns true to skip the stream ping to the member with this name. Null: skip none. Called
-    /// on the node's thread, as Delegate functions are (delegate.hpp). Must not throw.
+    /// on the node's thread, as Delegate functions are (delegate.hpp).
     std::function<bool(std::string_view name)> disable_tcp_pings_for_node;
     /// A multiplier, 1 to 100: the shortest suspicion timeout is suspicion_mult * max(1,
     /// log10(members)) * probe_interval. Higher values leave a member more time to refute the
@@ -346,7 +346,7 @@ struct MEMBERLIST_API Config {
     /// has been handled; the first event may come before create() returns. It takes `const Event&`,
     /// or `Memberlist&` and `const Event&` (callback.hpp). To get the event's number, too, take
     /// `const EventRecord&` instead; a parameter declared `const auto&` is an EventRecord as well.
-    /// The function may call the Memberlist and must not throw. The node waits while it runs; if
+    /// The function may call the Memberlist. The node waits while it runs; if
     /// handling events takes time, read an EventStream instead. Released by shutdown(). Go:
     /// EventDelegate and ConflictDelegate.
     NodeCallback<EventRecord> on_event;

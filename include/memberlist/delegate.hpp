@@ -3,8 +3,8 @@
 //
 // All functions are called on the node's thread, one at a time, with no lock held. For a node on an
 // executor, Memberlist::create_on() makes the first calls, on the thread that called it.
-// Implementations must not throw. They may call the Memberlist, but its blocking functions return
-// `would_deadlock`. shutdown() releases the implementations. If several nodes share an
+// They are callbacks (memberlist.hpp): they may call the Memberlist, but its blocking functions
+// return `would_deadlock`. shutdown() releases the implementations. If several nodes share an
 // implementation, they may call it at the same time.
 #pragma once
 

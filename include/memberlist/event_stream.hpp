@@ -28,6 +28,16 @@ namespace api {
 class EventQueue;
 }
 
+#ifndef DOXYGEN
+class EventStream;
+class Memberlist;
+namespace detail {
+// An async_ function has a handler without an executor. A node from create_on() logs that once.
+MEMBERLIST_API void warn_of_plain_handler(const EventStream& events);
+MEMBERLIST_API void warn_of_plain_handler(const Memberlist& node);
+}  // namespace detail
+#endif
+
 // Identifies a pending read of a stream; never reused.
 enum class ReadId : std::uint64_t {};
 
@@ -62,7 +72,7 @@ public:
     // Takes the next event asynchronously. `done` is called once: before start_next() returns if an
     // event is already queued, otherwise on the node's thread when an event arrives. `done` may
     // call start_next() again; that read is served after `done` has returned, so the calls do not
-    // nest. `done` must not throw, and the node waits for it. Errors, each with an empty record:
+    // nest. The node waits for `done`. Errors, each with an empty record:
     // - `shutting_down`: as for next().
     // - `operation_canceled`: cancel_next() was called.
     // - `invalid_argument`: a read with this id is already pending.
@@ -82,6 +92,9 @@ public:
 
 private:
     friend class Memberlist;
+#ifndef DOXYGEN
+    friend void detail::warn_of_plain_handler(const EventStream& events);
+#endif
     explicit EventStream(std::shared_ptr<api::EventQueue> queue) : queue_(std::move(queue)) {}
 
     std::shared_ptr<api::EventQueue> queue_;

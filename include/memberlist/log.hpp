@@ -97,7 +97,7 @@ struct LogRecord {
 MEMBERLIST_API std::string render(const LogRecord& record);
 
 // Receives log records. Called on the node's thread, and by Memberlist::create() before that thread
-// runs; one call at a time for each node. Must not throw or block for long, because the node waits.
+// runs; one call at a time for each node. Must not block for long, because the node waits.
 using LogSink = std::function<void(const LogRecord&)>;
 
 // Returns the line that Go's library would write: "2026/01/02 15:04:05 [WARN] memberlist: ", the

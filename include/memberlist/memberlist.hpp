@@ -12,7 +12,8 @@
 // A node handles one packet, timer or request at a time, on the node's thread: a thread of its own
 // or, with an executor, whichever thread runs its strand. Callbacks are functions that the
 // application supplies and the node calls: handlers, delegates, sinks and completions. It calls
-// them on the node's thread unless their comments say otherwise, and waits until they return.
+// them on the node's thread unless their comments say otherwise, and waits until they return. A
+// callback must not throw, unless it handles requests or its node is from create_on().
 //
 // Thread-safe: every function may be called from any thread, including callbacks. Inside a
 // callback, however, the blocking functions of every node in the process fail with
@@ -68,7 +69,7 @@ class Executor;  // executor.hpp
 // cancel(), and reports the result and the same errors to `done`. Details:
 // - Only `id` has a default. For the defaults of the blocking functions, pass `no_timeout`,
 //   `PingPath{}` and `SendMode::automatic`.
-// - `done` must not throw. It is called exactly once, on the node's thread. If the node has already
+// - `done` is called exactly once, on the node's thread. If the node has already
 //   stopped, it is called on the caller's thread, before the start_ function returns. Do not retry
 //   after `shutting_down`: if completions keep starting operations on a stopped node, it eventually
 //   destroys them without calling them (docs/threads.md).
@@ -95,9 +96,13 @@ public:
     // node, and several threads may run it. Errors as for create(). The node differs from one with
     // a thread of its own:
     // - It runs, and reports events, only while a thread runs the context, for example with
-    //   asio::io_context::run(). Do not call a blocking function on the only such thread; the call
-    //   would wait for itself.
-    // - shutdown() only asks the node to stop; it stops when the context next runs.
+    //   asio::io_context::run(). A blocking function needs another thread that does so. If there
+    //   is none, a call with a timeout ends at most a second late, with `timed_out` or, for a join,
+    //   with its result so far. A call without a timeout waits until the context runs.
+    // - If a callback throws, run() throws that exception once, and the node goes on. An
+    //   AdmissionPolicy that throws has refused, and any other delegate has supplied nothing new.
+    // - shutdown() only asks the node to stop; it stops when the context next runs. If the
+    //   context is destroyed first, so are the callbacks and completions, without being called.
     MEMBERLIST_LAYOUT static Result<Memberlist> create_on(const Executor& executor, Config config);
 
     // Joins a cluster by exchanging state with every address of every seed. Succeeds if at least
@@ -311,9 +316,15 @@ public:
     // all of this. The handler gets only `payload`, so put the key there if it needs it.
     //
     // The errors are those of request(). `unknown_node` means that every member is leaving, and
-    // `timed_out` may also mean that the node was not ready in time. Go has no counterpart.
+    // `timed_out` may also mean that the node was not ready in time. Go programs get this from our
+    // package (interop/go).
     Result<Bytes> request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
                                 Duration timeout);
+    // The same among the members that `filter` accepts, as in Members::owner(). Use it if some
+    // members have no handler for the topic, such as agents. The filter is a callback, so it runs
+    // on the node's thread. `unknown_node` may also mean that it accepts no member.
+    Result<Bytes> request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                                Duration timeout, std::function<bool(const Node&)> filter);
     // Gossips a message on a topic to all other members, without confirmation of delivery. Does not
     // block. Beyond the cluster's capacity (docs/guide/messages.md), broadcasts wait, and the log
     // warns. C++ nodes, and Go nodes with our package (interop/go), pass it on and deliver it once.
@@ -426,6 +437,10 @@ public:
     // Starts request_owner(), as start_request() starts request().
     OpId start_request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
                              Duration timeout, Completion<Bytes> done, OpId id = {});
+    // The same with a filter.
+    OpId start_request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                             Duration timeout, std::function<bool(const Node&)> filter,
+                             Completion<Bytes> done, OpId id = {});
     // Calls `done` on the node's thread after `delay`. The delay is measured on the node's clock,
     // which may be virtual (testing.hpp). Errors:
     // - `invalid_argument`: `delay` is negative or longer than a year.

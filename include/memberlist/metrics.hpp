@@ -95,7 +95,7 @@ struct MetricLabelView {
 using MetricLabels = std::span<const MetricLabelView>;
 
 // Receives measurements. Called on the node's thread, sometimes several times for a datagram, and
-// by Memberlist::create() before that thread runs. Must not block or throw. `labels` are the
+// by Memberlist::create() before that thread runs. Must not block. `labels` are the
 // configured ones, followed by the metric's own, if any. `name` and `labels` are valid only during
 // the call.
 class MEMBERLIST_API MetricsSink {

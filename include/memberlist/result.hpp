@@ -8,6 +8,9 @@
 //   program with that message.
 // - Using `*` or `->` on a failure, or error() on a success, is a bug in the caller. It terminates
 //   the program with a message, in release builds too; std::expected has undefined behavior there.
+//
+// `for (const auto& x : *call())` dangles, because `*` refers into a Result that is gone before the
+// loop begins. Write `call().value()`, which moves the value out, or keep the Result in a variable.
 #pragma once
 
 #include <cassert>  // for programs that rely on it

@@ -124,7 +124,7 @@ private:
 /// status().
 class MEMBERLIST_API Table {
 public:
-    /// Called on the node's thread, like Config::on_event. May call the table. Must not throw.
+    /// Called on the node's thread, like Config::on_event. May call the table.
     /// Calls come in slices, between the node's other work, so snapshot() may be ahead of them.
     using Handler = std::function<void(const TableChange&)>;
 

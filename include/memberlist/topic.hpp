@@ -93,7 +93,7 @@ struct TopicMessage {
 
 /// Handles the messages of a topic. Takes `const TopicMessage&`, or `Memberlist&` and `const
 /// TopicMessage&` (callback.hpp). Called on the node's thread, like Config::on_event. May call the
-/// Memberlist. Must not throw. Messages wait for their handlers in a queue, so a message may be
+/// Memberlist. Messages wait for their handlers in a queue, so a message may be
 /// handled after the event of its sender's leave.
 using MessageHandler = NodeCallback<TopicMessage>;
 
@@ -121,8 +121,8 @@ struct TopicRequest : TopicMessage {
     std::function<std::optional<Duration>()> timer{};
 };
 
-/// Handles the requests of a topic, under the rules for a MessageHandler. It may throw, however:
-/// the node then logs the exception, and the caller gets `remote_error`.
+/// Handles the requests of a topic, under the rules for a MessageHandler. If it throws,
+/// the node logs the exception, and the caller gets `remote_error`.
 using RequestHandler = NodeCallback<TopicRequest>;
 
 /// Learns that a member has restarted so quickly that no NodeLeft reported it, under the rules for

@@ -36,7 +36,7 @@ struct MEMBERLIST_API Config {
     Tags tags;
     /// Receives every event, on the node's thread. Takes `const Event&`, or `Serf&` and `const
     /// Event&`. The node waits while it runs. May call the Serf, but not its blocking functions.
-    /// Must not throw. Released by shutdown().
+    /// Released by shutdown().
     NodeCallback<Event, Serf> on_event;
 
     /// The version of Serf's protocol: 4 or 5. Consul speaks 4, Serf's agents 5. They understand

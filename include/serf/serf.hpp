@@ -67,6 +67,7 @@ public:
     // afterwards. Errors:
     // - `shutting_down`: the node was shut down in the meantime.
     // - `operation_canceled`: join() was called before the node had left.
+    // - `timed_out`: no thread has run the node (Memberlist::create_on()).
     //
     // Go: Leave.
     Result<void> leave();
@@ -104,6 +105,7 @@ public:
     // - `message_too_large`: see Config::query_bytes_max. Nothing was sent.
     // - `invalid_argument`: the name begins with "_serf_", which is for Serf itself, a direct
     //   query names no nodes, or a filter is not a regular expression.
+    // - `timed_out`: no thread has run the node (Memberlist::create_on()).
     //
     // Go: Query.
     Result<QueryReplies> query(std::string_view name, BytesView payload = {},

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/call_back.hpp"
 #include "base/fork.hpp"
 #include "core/state/broadcast_queue.hpp"
 #include "frame/packet_budget.hpp"
@@ -83,7 +84,7 @@ private:
     // Callbacks to run after the lock is released, because they may call the queue.
     using Ended = std::vector<std::pair<BroadcastFinished, BroadcastEnd>>;
     static void tell(const Ended& ended) {
-        for (const auto& [on_finished, end] : ended) on_finished(end);
+        for (const auto& broadcast : ended) call_back([&] { broadcast.first(broadcast.second); });
     }
 
     void note_ended(BroadcastEnd end, Ended& ended);

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/call_back.hpp"
 #include "base/overloaded.hpp"
 
 namespace memberlist::api {
@@ -16,10 +17,12 @@ constexpr Duration as_good_as_forever = std::chrono::hours(24 * 365);
 
 }  // namespace
 
-EventQueue::EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread, CheckProcess check_process)
+EventQueue::EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread, CheckProcess check_process,
+                       Warn warn_of_plain_handler)
     : limits_{.events = std::max<std::size_t>(limits.events, 1), .bytes = limits.bytes},
       is_nodes_thread_(std::move(is_nodes_thread)),
-      check_process_(std::move(check_process)) {}
+      check_process_(std::move(check_process)),
+      warn_of_plain_handler_(std::move(warn_of_plain_handler)) {}
 
 std::size_t EventQueue::push(const Record& record) {
     const auto keep_alive = shared_from_this();
@@ -43,6 +46,19 @@ void EventQueue::end() {
     is_ended_ = true;
     changed_.notify_all();
     serve(lock);
+}
+
+void EventQueue::abandon() {
+    const auto keep_alive = shared_from_this();
+    Lock lock(mutex_);
+    is_ended_ = true;
+    changed_.notify_all();
+    while (!readers_.empty()) {
+        std::optional<Reader> reader = take_reader(readers_.begin());
+        lock.unlock();
+        reader.reset();
+        lock.lock();
+    }
 }
 
 // In the child of a fork, the node's thread calls neither end() nor the rest of serve().
@@ -128,6 +144,12 @@ void EventQueue::start(ReadId id, Done done) {
 void EventQueue::serve(Lock& lock) {
     if (is_serving_) return;
     is_serving_ = true;
+    // A completion that start_next() calls at once may throw to the caller of start_next().
+    const auto end_serving = [&lock](EventQueue* queue) {
+        if (!lock.owns_lock()) lock.lock();
+        queue->is_serving_ = false;
+    };
+    const std::unique_ptr<EventQueue, decltype(end_serving)> at_end(this, end_serving);
     while (!readers_.empty() && is_ready()) {
         Reader reader = take_reader(readers_.begin());
         const bool is_over = waiting_.empty();
@@ -142,7 +164,6 @@ void EventQueue::serve(Lock& lock) {
         }
         lock.lock();
     }
-    is_serving_ = false;
 }
 
 void EventQueue::tell(Reader& reader, std::error_code error, const Record& record) {
@@ -154,9 +175,9 @@ void EventQueue::tell(Reader& reader, std::error_code error, const Record& recor
                        } catch (const std::bad_alloc&) {
                            error = Errc::limit_exceeded;
                        }
-                       done(error, std::move(copy));
+                       call_back([&] { done(error, std::move(copy)); });
                    },
-                   [&](Completion<>& ready) { ready(error); },
+                   [&](Completion<>& ready) { call_back([&] { ready(error); }); },
                },
                reader.done);
 }
@@ -180,6 +201,8 @@ std::uint64_t EventQueue::dropped() const {
 }  // namespace memberlist::api
 
 namespace memberlist {
+
+void detail::warn_of_plain_handler(const EventStream& events) { events.queue_->warn_of_plain_handler(); }
 
 Result<EventRecord> EventStream::next(Duration timeout) { return queue_->next(timeout); }
 std::optional<EventRecord> EventStream::try_next() { return queue_->try_next(); }

@@ -22,13 +22,21 @@ public:
     using IsNodesThread = std::function<bool()>;
     // RunningNode::check_process(). Null for a queue without a node.
     using CheckProcess = std::function<Result<void>()>;
+    // RunningNode::warn_of_plain_handler().
+    using Warn = std::function<void()>;
 
-    EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread, CheckProcess check_process = nullptr);
+    EventQueue(EventStreamLimits limits, IsNodesThread is_nodes_thread, CheckProcess check_process = nullptr,
+               Warn warn_of_plain_handler = nullptr);
 
     // Returns how many older events were dropped to make room.
     std::size_t push(const Record& record);
     // Marks the end: no events follow, and readers get `shutting_down` once the queue is empty.
     void end();
+    // The same, but destroys the completions of waiting readers without calling them.
+    void abandon();
+    void warn_of_plain_handler() const {
+        if (warn_of_plain_handler_) warn_of_plain_handler_();
+    }
 
     // Same as in EventStream.
     Result<EventRecord> next(Duration timeout);
@@ -61,6 +69,7 @@ private:
     const EventStreamLimits limits_;
     const IsNodesThread is_nodes_thread_;
     const CheckProcess check_process_;
+    const Warn warn_of_plain_handler_;
     mutable Mutex mutex_;  // guards the members below
     Condition changed_;
     std::deque<Record> waiting_;

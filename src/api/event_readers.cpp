@@ -27,7 +27,7 @@ std::uint64_t EventReaders::push(const EventQueue::Record& record) {
     return dropped;
 }
 
-void EventReaders::end() {
+void EventReaders::end_each(void (EventQueue::*end_queue)()) {
     std::vector<std::weak_ptr<EventQueue>> queues;
     {
         const std::lock_guard lock(mutex_);
@@ -35,7 +35,7 @@ void EventReaders::end() {
         queues.swap(queues_);
     }
     for (const auto& weak : queues) {
-        if (const auto queue = weak.lock()) queue->end();
+        if (const auto queue = weak.lock()) std::invoke(end_queue, *queue);
     }
 }
 

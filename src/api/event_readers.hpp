@@ -16,9 +16,13 @@ public:
     // Returns how many events the queues have dropped to make room.
     std::uint64_t push(const EventQueue::Record& record);
     // The node has stopped.
-    void end();
+    void end() { end_each(&EventQueue::end); }
+    // See EngineListener::on_abandoned().
+    void abandon() { end_each(&EventQueue::abandon); }
 
 private:
+    void end_each(void (EventQueue::*end_queue)());
+
     Mutex mutex_;  // guards the members below
     std::vector<std::weak_ptr<EventQueue>> queues_;
     bool has_ended_ = false;

@@ -1,7 +1,6 @@
 #include "memberlist/memberlist.hpp"
 
-#include <future>
-
+#include "api/blocking_calls.hpp"
 #include "api/running_node.hpp"
 #include "base/lasting.hpp"
 #include "net/refusals.hpp"
@@ -12,44 +11,18 @@ namespace {
 
 using endpoint::Finish;
 
-// `would_deadlock` on an engine's thread, which would wait for itself or for a thread that waits
-// for it.
-Result<void> check_may_wait(const api::RunningNode& node, const std::string& alternative) {
-    if (auto here = node.check_process(); !here) return here;
-    if (!node.engine().must_not_wait() && !net::Refusals::are_queued()) return {};
-    return Error{Errc::would_deadlock,
-                 "a blocking call from a callback might never return; use " + alternative};
-}
-
-// Calls `start` with a completion and waits until that is called.
-template <class Start>
-Result<Finish> wait_for(api::RunningNode& node, const Start& start) {
-    std::promise<Finish> promise;
-    auto result = promise.get_future();
-    start([promise = std::move(promise)](std::error_code, Finish finish) mutable {
-        promise.set_value(std::move(finish));
-    });
-    node.engine().run_until(
-        [&] { return result.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
-    Finish finish = result.get();
-    if (finish.error.code) return std::move(finish.error);
-    return finish;
-}
-
-Result<Finish> run(api::RunningNode& node, endpoint::Operation operation) {
-    if (auto may = check_may_wait(node, endpoint::starter_of(operation)); !may) return may.error();
-    return wait_for(
-        node, [&](api::RunningNode::Done done) { node.begin({}, std::move(operation), std::move(done)); });
+template <class Operation>
+Result<Finish> run(api::RunningNode& node, Operation operation) {
+    return api::wait_for(node, Operation::starter,
+                         [&, timeout = operation.timeout](api::RunningNode::Done done) {
+                             node.begin({}, std::move(operation), std::move(done));
+                             return timeout;
+                         });
 }
 
 Result<void> without_value(const Result<Finish>& finish) {
     if (!finish) return finish.error();
     return {};
-}
-
-Result<JoinSummary> join_of(Result<Finish> finish) {
-    if (!finish) return std::move(finish.error());
-    return std::move(finish->join);
 }
 
 api::RunningNode::Done without_value(Completion<> done) {
@@ -148,6 +121,7 @@ api::RunningNode& Memberlist::node() const { return impl_ ? *impl_->node : stopp
 api::RunningNode& api::RunningNode::of(const Memberlist& node) { return node.node(); }
 
 void attach_layer(const Memberlist& node, LayerConfig config) {
+    api::RunningNode::of(node).on_abandoned_call(config.on_abandoned);
     net::Engine& engine = api::RunningNode::of(node).engine();
     engine.post([&engine, config = std::move(config)](std::error_code refused) {
         if (refused) return;
@@ -166,6 +140,19 @@ void report_metrics(const Memberlist& node, std::function<void(const Metrics&)> 
     running.engine().post([&running, report = std::move(report)](std::error_code refused) {
         if (!refused) report(running.metrics());
     });
+}
+
+Result<void> block_with_timeout(const Memberlist& node, FunctionRef<Duration(Completion<>)> start) {
+    const auto start_with_code = [&](api::RunningNode::Done done) {
+        return start([done = std::move(done)](std::error_code error) mutable {
+            done(error, {.operation = {}, .error = error});
+        });
+    };
+    return without_value(api::wait_for(api::RunningNode::of(node), api::any_start_function, start_with_code));
+}
+
+void detail::warn_of_plain_handler(const Memberlist& node) {
+    api::RunningNode::of(node).warn_of_plain_handler();
 }
 
 bool is_left_behind(const Memberlist& node) { return api::RunningNode::of(node).engine().is_left_behind(); }
@@ -193,21 +180,26 @@ Result<Memberlist> Memberlist::create_with(Config config, const api::EngineFacto
 // --- blocking ------------------------------------------------------------------------------------
 
 Result<JoinSummary> Memberlist::join(std::vector<std::string> seeds, Duration timeout) {
-    return join_of(run(node(), endpoint::Join{std::move(seeds), timeout}));
+    return api::wait_for_join(node(), endpoint::Join{std::move(seeds), timeout});
 }
 
 Result<JoinSummary> Memberlist::rejoin(Duration timeout) {
-    return join_of(run(node(), endpoint::Rejoin{timeout}));
+    return api::wait_for_join(node(), endpoint::Rejoin{timeout});
 }
 
 Result<void> Memberlist::wait_until_ready(Duration timeout) {
-    return without_value(run(node(), endpoint::WaitUntilReady{timeout}));
+    const bool was_ready = is_ready();
+    const auto finish = run(node(), endpoint::WaitUntilReady{timeout});
+    // A node stays ready, even if no thread runs it to say so.
+    if (was_ready && !finish && finish.error().code == Errc::timed_out) return {};
+    return without_value(finish);
 }
 
 Result<void> Memberlist::leave(Duration timeout) {
-    if (auto may = check_may_wait(node(), endpoint::Leave::starter); !may) return may;
-    return without_value(
-        wait_for(node(), [&](api::RunningNode::Done done) { node().leave({}, timeout, std::move(done)); }));
+    return without_value(api::wait_for(node(), endpoint::Leave::starter, [&](api::RunningNode::Done done) {
+        node().leave({}, timeout, std::move(done));
+        return timeout;
+    }));
 }
 
 Result<Duration> Memberlist::ping(const Node& target, Duration timeout, const PingPath& path) {
@@ -221,16 +213,18 @@ Result<void> Memberlist::update_metadata(Duration timeout) {
 }
 
 Result<void> Memberlist::set_metadata(Bytes metadata, Duration timeout) {
-    if (auto may = check_may_wait(node(), "start_set_metadata()"); !may) return may;
-    return without_value(wait_for(node(), [&](api::RunningNode::Done done) {
+    return without_value(api::wait_for(node(), "start_set_metadata()", [&](api::RunningNode::Done done) {
         node().set_metadata({}, std::move(metadata), timeout, std::move(done));
+        return timeout;
     }));
 }
 
 Result<void> Memberlist::remove_failed_node(std::string_view name) {
-    if (auto may = check_may_wait(node(), "start_remove_failed_node()"); !may) return may;
-    return without_value(wait_for(
-        node(), [&](api::RunningNode::Done done) { node().remove_failed_node({}, name, std::move(done)); }));
+    return without_value(
+        api::wait_for(node(), "start_remove_failed_node()", [&](api::RunningNode::Done done) {
+            node().remove_failed_node({}, name, std::move(done));
+            return no_timeout;
+        }));
 }
 
 Result<void> Memberlist::send_reliable(const Node& to, BytesView payload, Duration timeout) {
@@ -252,9 +246,9 @@ Result<void> Memberlist::send(std::string_view node_name, std::string_view topic
         messenger.post(std::move(*message));
         return {};
     }
-    if (auto may = check_may_wait(node(), "start_send()"); !may) return may;
-    return without_value(wait_for(node(), [&](api::RunningNode::Done done) {
+    return without_value(api::wait_for(node(), "start_send()", [&](api::RunningNode::Done done) {
         messenger.start({}, std::move(message), std::move(done));
+        return timeout;
     }));
 }
 
@@ -268,17 +262,23 @@ Result<void> Memberlist::post(std::string_view node_name, std::string_view topic
 
 Result<Bytes> Memberlist::request(std::string_view node_name, std::string_view topic, BytesOrText payload,
                                   Duration timeout, SendMode mode) {
-    if (auto may = check_may_wait(node(), "start_request()"); !may) return may.error();
-    return reply_of(wait_for(node(), [&](api::RunningNode::Done done) {
+    return reply_of(api::wait_for(node(), "start_request()", [&](api::RunningNode::Done done) {
         node().messenger().request({}, {node_name, topic, payload.bytes, mode, timeout}, std::move(done));
+        return timeout;
     }));
 }
 
 Result<Bytes> Memberlist::request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
                                         Duration timeout) {
-    if (auto may = check_may_wait(node(), "start_request_owner()"); !may) return may.error();
-    return reply_of(wait_for(node(), [&](api::RunningNode::Done done) {
-        node().owner_requests().start({}, {key, topic, payload.bytes, timeout}, std::move(done));
+    return request_owner(key, topic, payload, timeout, nullptr);
+}
+
+Result<Bytes> Memberlist::request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                                        Duration timeout, std::function<bool(const Node&)> filter) {
+    return reply_of(api::wait_for(node(), "start_request_owner()", [&](api::RunningNode::Done done) {
+        node().owner_requests().start({}, {key, topic, payload.bytes, timeout, std::move(filter)},
+                                      std::move(done));
+        return timeout;
     }));
 }
 
@@ -367,7 +367,13 @@ OpId Memberlist::start_request(std::string_view node_name, std::string_view topi
 
 OpId Memberlist::start_request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
                                      Duration timeout, Completion<Bytes> done, OpId id) {
-    return node().owner_requests().start(id, {key, topic, payload.bytes, timeout},
+    return start_request_owner(key, topic, payload, timeout, nullptr, std::move(done), id);
+}
+
+OpId Memberlist::start_request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
+                                     Duration timeout, std::function<bool(const Node&)> filter,
+                                     Completion<Bytes> done, OpId id) {
+    return node().owner_requests().start(id, {key, topic, payload.bytes, timeout, std::move(filter)},
                                          with_reply(std::move(done)));
 }
 
@@ -384,13 +390,10 @@ void Memberlist::defer(Completion<> task) { node().engine().post(std::move(task)
 void Memberlist::cancel(OpId id) { node().cancel(id); }
 
 Result<void> Memberlist::block_on(const std::function<void(Completion<>)>& start) {
-    if (auto may = check_may_wait(node(), "the start_ function of the same name, or another thread"); !may)
-        return may;
-    return without_value(wait_for(node(), [&](api::RunningNode::Done done) {
-        start([done = std::move(done)](std::error_code error) mutable {
-            done(error, {.operation = {}, .error = error});
-        });
-    }));
+    return block_with_timeout(*this, [&](Completion<> done) {
+        start(std::move(done));
+        return no_timeout;
+    });
 }
 
 // --- events and state ----------------------------------------------------------------------------

@@ -6,6 +6,7 @@
 
 #include "api/endpoint_wire.hpp"
 #include "api/open_request.hpp"
+#include "base/call_back.hpp"
 #include "base/deadline.hpp"
 #include "endpoint/node_names.hpp"
 #include "memberlist/memberlist.hpp"
@@ -292,11 +293,15 @@ void Messenger::on_finish(const endpoint::Finish& finish) {
     wake();
 }
 
-void Messenger::stop() try {
+void Messenger::abandon() {
     turns_->stop();
     message_handlers_.forget_all();
     request_handlers_.forget_all();
     restart_handlers_.forget_all();
+}
+
+void Messenger::stop() try {
+    abandon();
     core_.stop();
     while (!finished_.empty()) complete_next();
 } catch (const std::bad_alloc&) {  // the node ends the operations that are left
@@ -321,7 +326,7 @@ bool Messenger::handle_message(const TopicMessage& message) {
     const auto handler = message_handlers_.find(message.topic);
     if (handler == nullptr) return false;
     Memberlist node = node_.handle();
-    (*handler)(node, message);
+    call_back([&] { (*handler)(node, message); });
     return true;
 }
 
@@ -354,7 +359,7 @@ void Messenger::on_restart(std::string_view member) {
     const auto restarted = find_member(member);
     if (handler == nullptr || !restarted) return;
     Memberlist node = node_.handle();
-    (*handler)(node, restarted->to_node());
+    call_back([&] { (*handler)(node, restarted->to_node()); });
 }
 
 // One failure can end thousands of operations. Their completions keep their order.

@@ -89,6 +89,9 @@ public:
     void on_finish(const endpoint::Finish& finish);
     // Sends all that needs no waiting. Only from a posted command.
     void flush_packets();
+    // Takes no more turns, and releases the handlers.
+    void abandon();
+    // The same, and ends the open calls.
     void stop();
 
     messaging::Messaging& core() { return core_; }

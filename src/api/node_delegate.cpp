@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/engine_config.hpp"
+#include "base/call_back.hpp"
+
 namespace memberlist::api {
 
 using messaging::Relay;
@@ -10,6 +13,7 @@ using messaging::Relay;
 NodeDelegate::NodeDelegate(const Config& config, std::size_t gossip_bytes_max, messaging::Context& context,
                            messaging::Messaging& topics)
     : retransmit_mult_(config.retransmit_mult),
+      metadata_bytes_max_(metadata_bytes_max(config)),
       delegate_(config.delegate.get()),
       context_(context),
       topics_(topics),
@@ -36,35 +40,39 @@ void NodeDelegate::expire(TimePoint now) {
 }
 
 Result<void> NodeDelegate::set_metadata(Bytes metadata) {
-    if (is_metadata_delegated_)
+    if (metadata.size() > metadata_bytes_max_)
+        return Error{Errc::invalid_argument, "the metadata is " + std::to_string(metadata.size()) +
+                                                 " bytes long, must be at most " +
+                                                 std::to_string(metadata_bytes_max_) + " bytes long"};
+    if (!delegated_metadata_.empty())
         return Error{Errc::invalid_argument, "the delegate supplies the metadata; call update_metadata()"};
     metadata_ = std::move(metadata);
     return {};
 }
 
 Bytes NodeDelegate::node_meta(std::size_t limit) {
-    Bytes delegated = delegate_ != nullptr ? delegate_->node_meta(limit) : Bytes();
-    is_metadata_delegated_ = !delegated.empty();
-    if (delegated.empty()) return metadata_;
+    if (delegate_ != nullptr) call_back([&] { delegated_metadata_ = delegate_->node_meta(limit); });
+    if (delegated_metadata_.empty()) return metadata_;
     const bool is_replaced = !std::exchange(metadata_, {}).empty();
     if (is_replaced)
         context_.telemetry.log.warn("our metadata is dropped, because the delegate supplies its own");
-    return delegated;
+    return delegated_metadata_;
 }
 
 // Early messages need the steps of the gossip to expire in time.
 bool NodeDelegate::needs_gossip_rounds() {
     return topics_.broadcasts().needs_gossip_rounds() || relay_.size() > 0 ||
            topics_.receiver().has_early_messages() ||
-           (delegate_ != nullptr && delegate_->needs_gossip_rounds());
+           (delegate_ != nullptr && call_back_or(true, [&] { return delegate_->needs_gossip_rounds(); }));
 }
 
 Bytes NodeDelegate::local_state(bool join) {
-    return delegate_ == nullptr ? Bytes() : delegate_->local_state(join);
+    return delegate_ == nullptr ? Bytes()
+                                : call_back_or(Bytes(), [&] { return delegate_->local_state(join); });
 }
 
 void NodeDelegate::merge_remote_state(BytesView state, bool join) {
-    if (delegate_ != nullptr) delegate_->merge_remote_state(state, join);
+    if (delegate_ != nullptr) call_back([&] { delegate_->merge_remote_state(state, join); });
 }
 
 // Our queue, the delegate and the relay take turns at being asked first, so none starves another.
@@ -86,7 +94,9 @@ std::vector<Bytes> NodeDelegate::broadcasts(std::size_t overhead, std::size_t li
     is_our_turn_ = !is_our_turn_;
     if (is_our_turn_) take_ours();
     if (delegate_ != nullptr && left > overhead) {
-        for (Bytes& message : delegate_->broadcasts(overhead, left)) {
+        std::vector<Bytes> delegated;
+        call_back([&] { delegated = delegate_->broadcasts(overhead, left); });
+        for (Bytes& message : delegated) {
             left -= std::min(left, message.size() + overhead);
             taken.push_back(std::move(message));
         }

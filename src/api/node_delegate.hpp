@@ -19,7 +19,7 @@ public:
     bool relay(TimePoint now, BytesView message);
     // Call it after each step.
     void expire(TimePoint now);
-    // Replaces our metadata. `invalid_argument` if the delegate supplies some.
+    // Replaces our metadata. `invalid_argument` if it is too long, or the delegate supplies some.
     Result<void> set_metadata(Bytes metadata);
 
     Bytes node_meta(std::size_t limit) override;
@@ -30,6 +30,7 @@ public:
 
 private:
     const std::uint32_t retransmit_mult_;
+    const std::size_t metadata_bytes_max_;
     Delegate* const delegate_;
     messaging::Context& context_;
     messaging::Messaging& topics_;
@@ -37,7 +38,7 @@ private:
     bool is_our_turn_ = false;
     unsigned packets_ = 0;
     Bytes metadata_;
-    bool is_metadata_delegated_ = false;  // the delegate's last answer was not empty
+    Bytes delegated_metadata_;  // the delegate's last answer
 };
 
 }  // namespace memberlist::api

@@ -5,13 +5,14 @@
 #include <utility>
 
 #include "api/running_node.hpp"
+#include "base/call_back.hpp"
 
 namespace memberlist::api {
 
 OwnerRequests::OwnerRequests(RunningNode& node, const NodeLimits& limits)
     : node_(node), waiting_({.messages = limits.open_calls, .bytes = limits.held_bytes}) {}
 
-OpId OwnerRequests::start(OpId id, const Arguments& arguments, Messenger::Done done) {
+OpId OwnerRequests::start(OpId id, Arguments arguments, Messenger::Done done) {
     // A call that cannot succeed must not wait until the node is ready.
     const auto checked = node_.messenger().check_request(
         {.member = {}, .topic = arguments.topic, .payload = arguments.payload, .timeout = arguments.timeout});
@@ -22,7 +23,8 @@ OpId OwnerRequests::start(OpId id, const Arguments& arguments, Messenger::Done d
              .key = std::string(arguments.key),
              .topic = std::string(arguments.topic),
              .payload = to_bytes(arguments.payload),
-             .deadline = node_.engine().now() + std::min(arguments.timeout, longest_timer)});
+             .deadline = node_.engine().now() + std::min(arguments.timeout, longest_timer),
+             .filter = std::move(arguments.filter)});
     return node_.open(id, std::move(done), [this, call]() -> Result<void> {
         begin(call);
         return {};
@@ -72,6 +74,8 @@ Messenger::Done OwnerRequests::after_request(const SharedCall& call) {
         if (open == nullptr) return;
         const bool has_asked = open->asked.size() > asked_before;
         if (has_asked && error == Errc::unknown_node) return ask_next_owner(open);
+        if (error == Errc::unhandled_topic && !open->filter)
+            finish.error.detail += "; if only some members serve it, give request_owner() a filter";
         end(*open, std::move(finish));
     };
 }
@@ -87,16 +91,30 @@ Result<messaging::Outgoing> OwnerRequests::next_request(Call& call) const {
     if (!is_ready)
         return Error{Errc::limit_exceeded,
                      "too many requests wait for readiness; see limits.open_calls and limits.held_bytes"};
-    const auto is_unasked = [&](const Node& member) {
-        return std::ranges::find(call.asked, member.name) == call.asked.end();
-    };
-    const auto owner = node_.view().members().owner(call.key, is_unasked);
-    if (!owner) return Error{Errc::unknown_node, "all members are leaving, and none has handled the request"};
+    const auto owner = next_owner(call);
+    if (!owner) return owner.error();
     call.asked.push_back(owner->name);
     auto request = node_.messenger().prepare_request(
         {.member = owner->name, .topic = call.topic, .payload = call.payload, .timeout = timeout});
     if (request) request->is_redirected = call.asked.size() > 1;
     return request;
+}
+
+// Only before the call's deadline: a blocking caller may have returned soon after it, and the
+// filter may refer to that caller's stack.
+Result<Node> OwnerRequests::next_owner(const Call& call) const {
+    const auto is_candidate = [&](const Node& member) {
+        const bool is_unasked = std::ranges::find(call.asked, member.name) == call.asked.end();
+        return is_unasked && (!call.filter || call.filter(member));
+    };
+    std::optional<Node> owner;
+    if (!call_back([&] { owner = node_.view().members().owner(call.key, is_candidate); }))
+        return Error{Errc::invalid_argument, "the filter threw an exception"};
+    if (owner) return std::move(*owner);
+    if (!call.filter)
+        return Error{Errc::unknown_node, "all members are leaving, and none has handled the request"};
+    return Error{Errc::unknown_node, call.is_under_way() ? "all members that the filter accepts are leaving"
+                                                         : "the filter accepts no member"};
 }
 
 Duration OwnerRequests::time_left(const Call& call) const { return call.deadline - node_.engine().now(); }

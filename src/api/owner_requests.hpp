@@ -19,24 +19,28 @@ class RunningNode;
 
 class OwnerRequests {
 public:
+    using Filter = std::function<bool(const Node&)>;
     struct Arguments {
         std::string_view key;
         std::string_view topic;
         BytesView payload;
         Duration timeout;
+        Filter filter;  // null: all members
     };
 
     // `node` owns this object.
     OwnerRequests(RunningNode& node, const NodeLimits& limits);
 
     // For any thread. See RunningNode::begin() for `id` and `done`.
-    OpId start(OpId id, const Arguments& arguments, Messenger::Done done);
+    OpId start(OpId id, Arguments arguments, Messenger::Done done);
 
     // --- for the engine's thread ---
     // Returns false if `id` is not one of these calls.
     bool cancel(OpId id);
     // Ends the calls that wait until the node is ready. The others go on, and the leave waits.
     void on_leave();
+    // Forgets all calls; see EngineListener::on_abandoned().
+    void abandon() { open_.clear(); }
     // Whether a call has asked an owner, so that it may yet ask the next.
     bool has_any_under_way() const;
 
@@ -49,6 +53,7 @@ private:
         std::string topic;
         Bytes payload;
         TimePoint deadline;
+        Filter filter;
         std::vector<std::string> asked{};  // all but the last have refused
         OpId step{};
         std::optional<Errc> why_aborted{};
@@ -64,6 +69,7 @@ private:
     Messenger::Done after_request(const SharedCall& call);
     void send_request(Call& call);
     Result<messaging::Outgoing> next_request(Call& call) const;
+    Result<Node> next_owner(const Call& call) const;
     Duration time_left(const Call& call) const;
     void abort(Call& call, Errc why);
     void end(const Call& call, endpoint::Finish finish);

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "api/engine_config.hpp"
+#include "base/call_back.hpp"
 #include "base/table_rows.hpp"
 #include "memberlist/memberlist.hpp"
 #include "os/process.hpp"
@@ -57,8 +58,7 @@ Result<std::shared_ptr<RunningNode>> RunningNode::create(Config config, const En
 }
 
 RunningNode::RunningNode(const net::EngineConfig& engine_config, Config config)
-    : metadata_bytes_max_(metadata_bytes_max(config)),
-      uses_topics_(config.topics),
+    : uses_topics_(config.topics),
       log_(engine_config.log),
       metrics_(engine_config.metrics),
       keyring_(config.keyring),
@@ -100,9 +100,20 @@ Result<void> RunningNode::check_process() const {
     if (!engine_->is_left_behind()) return {};
     Error error = left_behind_by_fork();
     // Not through the sink: a thread that is gone may hold its lock, or that of the time zone.
-    if (log_.is_enabled(LogLevel::error) && !has_logged_fork_.exchange(true))
+    if (log_.is_enabled(LogLevel::error) && !has_logged_.fork.exchange(true))
         os::offer_to_standard_error("memberlist: " + error.detail + "\n");
     return error;
+}
+
+// Posted, because only the node's thread may call the sink.
+void RunningNode::warn_of_plain_handler() {
+    if (!engine_->is_on_executor() || has_logged_.plain_handler.exchange(true)) return;
+    engine_->post([this](std::error_code refused) {
+        if (refused) return;
+        log_.warn(
+            "the handler of an async_ function has no executor, so it runs on Asio's system threads, "
+            "not on your context; wrap it in bind_executor()");
+    });
 }
 
 Result<void> RunningNode::check_running() const {
@@ -144,7 +155,7 @@ OpId RunningNode::run(OpId id, Task task, Done done) {
 void RunningNode::complete(endpoint::Finish finish) {
     auto operation = operations_.extract(finish.operation);
     const std::error_code error = finish.error.code;
-    if (!operation.empty()) operation.mapped()(error, std::move(finish));
+    if (!operation.empty()) call_back([&] { operation.mapped()(error, std::move(finish)); });
 }
 
 // A leave that is canceled has left all the same.
@@ -169,10 +180,6 @@ OpId RunningNode::leave(OpId id, Duration timeout, Done done) {
 OpId RunningNode::set_metadata(OpId id, Bytes metadata, Duration timeout, Done done) {
     auto replace = [this, metadata = std::move(metadata), timeout]() mutable -> Result<void> {
         if (auto checked = endpoint::check_timeout(timeout); !checked) return checked;
-        if (metadata.size() > metadata_bytes_max_)
-            return Error{Errc::invalid_argument, "the metadata is " + std::to_string(metadata.size()) +
-                                                     " bytes long, must be at most " +
-                                                     std::to_string(metadata_bytes_max_) + " bytes long"};
         return delegate_.set_metadata(std::move(metadata));
     };
     return begin(id, endpoint::UpdateMetadata{timeout}, std::move(done), std::move(replace));
@@ -265,7 +272,7 @@ void RunningNode::poll_gauges(TimePoint now) {
 
 bool RunningNode::offer_to_relay(TimePoint now, BytesView message) {
     if (uses_topics_ && messaging::has_topic_envelope(message)) return false;
-    return application_.relay(message) && delegate_.relay(now, message);
+    return call_back_or(false, [&] { return application_.relay(message); }) && delegate_.relay(now, message);
 }
 
 // Streams receive the event before the callback, so their readers need not wait for it.
@@ -287,7 +294,7 @@ void RunningNode::on_event(Event event, const core::MemberTable& members) {
     tables_.on_event(shared->event);
     counters_.count<&Stats::events_dropped>(readers_.push(shared));
     Memberlist node = handle();  // after the view has changed, in case there is no memory left
-    if (application_.on_event) application_.on_event(node, *shared);
+    if (application_.on_event) call_back([&] { application_.on_event(node, *shared); });
     if (uses_topics_) tell_messaging(shared->event);
 }
 
@@ -309,7 +316,10 @@ std::shared_ptr<EventQueue> RunningNode::open_queue(EventStreamLimits limits) {
         const auto self = weak.lock();
         return self != nullptr ? self->check_process() : Result<void>();
     };
-    auto queue = std::make_shared<EventQueue>(limits, must_not_wait, check);
+    const auto warn = [weak = weak_from_this()] {
+        if (const auto self = weak.lock()) self->warn_of_plain_handler();
+    };
+    auto queue = std::make_shared<EventQueue>(limits, must_not_wait, check, warn);
     readers_.add(queue);
     return queue;
 }
@@ -336,6 +346,17 @@ void RunningNode::on_stopped() {
     tables_.stop();
     application_ = {};
     readers_.end();
+}
+
+void RunningNode::on_abandoned() {
+    is_shut_down_ = true;
+    messenger_.abandon();
+    operations_.clear();
+    owner_requests_.abandon();
+    tables_.stop();
+    if (abandon_layer_) abandon_layer_();
+    application_ = {};
+    readers_.abandon();
 }
 
 }  // namespace memberlist::api

@@ -80,6 +80,9 @@ public:
     Result<void> check_process() const;
     // The same, and fails with `shutting_down` after shutdown().
     Result<void> check_running() const;
+    void warn_of_plain_handler();
+    // See LayerConfig::on_abandoned.
+    void on_abandoned_call(std::function<void()> abandon_layer) { abandon_layer_ = std::move(abandon_layer); }
 
     const net::Engine& engine() const { return *engine_; }
     net::Engine& engine() { return *engine_; }
@@ -108,12 +111,18 @@ private:
     void on_kept(endpoint::KeptReport& report) override { messenger_.on_kept(report); }
     void on_transport_ended() override { shutdown(); }
     void on_stopped() override;
+    void on_abandoned() override;
     OpId await_readiness();
     void tell_messaging(const Event& event);
     void poll_gauges(TimePoint now);
     bool offer_to_relay(TimePoint now, BytesView message);
 
-    const std::size_t metadata_bytes_max_;
+    // Mistakes of the application that are logged once.
+    struct Mistakes {
+        std::atomic<bool> fork{false};
+        std::atomic<bool> plain_handler{false};
+    };
+
     const bool uses_topics_;
     const Logger log_;
     const Metrics metrics_;
@@ -133,11 +142,12 @@ private:
     TimePoint next_poll_ = TimePoint::min();  // engine's thread only
     bool is_gossip_asleep_ = false;           // engine's thread only
     EventReaders readers_;
+    std::function<void()> abandon_layer_;
     SharedCounters counters_{metrics_};
     std::atomic<std::uint64_t> last_operation_{0};
     std::atomic<bool> is_ready_{application_.seeds.empty()};
     std::atomic<bool> is_shut_down_{false};
-    mutable std::atomic<bool> has_logged_fork_{false};
+    mutable Mistakes has_logged_;
     std::unique_ptr<net::Engine> engine_;  // destroyed first: it refers to all of the above
 };
 

@@ -1,5 +1,6 @@
 #include "memberlist/table.hpp"
 
+#include "api/blocking_calls.hpp"
 #include "api/running_node.hpp"
 #include "base/lasting.hpp"
 #include "memberlist/memberlist.hpp"
@@ -98,16 +99,13 @@ TableWatch Table::watch_prefix(std::string_view prefix, Handler handler) {
 
 Result<void> Table::sync(Duration timeout) {
     if (auto open = status(); !open) return open;
-    Result<void> synced;  // with the detail, which a Completion lacks
-    const Result<void> waited = node().block_on([&](Completion<> done) {
-        auto keep = [&synced, done = std::move(done)](std::error_code error,
-                                                      endpoint::Finish finish) mutable {
-            if (error) synced = std::move(finish.error);
-            done({});
-        };
-        table_->start_sync(timeout, std::move(keep), {});
-    });
-    return waited ? synced : waited;
+    const auto finish =
+        api::wait_for(table_->node(), api::any_start_function, [&](api::RunningNode::Done done) {
+            table_->start_sync(timeout, std::move(done), {});
+            return timeout;
+        });
+    if (!finish) return finish.error();
+    return {};
 }
 
 OpId Table::start_sync(Duration timeout, Completion<> done, OpId id) {

@@ -1,5 +1,6 @@
 #include "api/table_watcher.hpp"
 
+#include "base/call_back.hpp"
 #include "net/engine_thread.hpp"
 
 namespace memberlist::api {
@@ -11,7 +12,7 @@ void TableWatcher::call(const TableChange& change) {
     call_origin_ = {};
     lock.unlock();
     try {
-        handler_(change);
+        call_back([&] { handler_(change); });
     } catch (const std::bad_alloc&) {
         end_call();
         throw;

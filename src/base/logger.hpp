@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/call_back.hpp"
 #include "memberlist/capabilities.hpp"
 #include "memberlist/log.hpp"
 
@@ -27,7 +28,8 @@ public:
 
     // For records whose fields or level are chosen at run time.
     void write(LogLevel level, std::string_view message, std::span<const LogField> fields) const {
-        if (is_enabled(level)) sink_(LogRecord{level, message, fields, origin_->node, origin_->now()});
+        if (is_enabled(level))
+            call_back([&] { sink_(LogRecord{level, message, fields, origin_->node, origin_->now()}); });
     }
 
     void trace(std::string_view message, std::initializer_list<LogField> fields = {}) const {

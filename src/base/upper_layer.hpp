@@ -12,8 +12,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/function_ref.hpp"
 #include "memberlist/address.hpp"
 #include "memberlist/bytes.hpp"
+#include "memberlist/completion.hpp"
 #include "memberlist/export.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
@@ -74,6 +76,9 @@ struct LayerConfig {
     bool has_seeds = false;
     /// With a key or a label, join whoever answers at a failed member's address.
     bool trusts_failed_addresses = false;
+    /// The node's context is being destroyed. The layer must release the application's functions
+    /// without calling them.
+    std::function<void()> on_abandoned{};
 };
 
 // Call it at most once. Does not block.
@@ -103,6 +108,12 @@ struct Turns {
 
 // The result must not be used after the last handle of `node` is gone.
 MEMBERLIST_API std::shared_ptr<Turns> schedule_turns(const Memberlist& node, TurnTaker taker);
+
+// Memberlist::block_on() for an operation with a timeout, which `start` returns. If no thread runs
+// the node, the call ends with `timed_out` (api/blocking_calls.hpp). The completion is then called
+// later or never, so the operation must not refer to the caller's stack.
+MEMBERLIST_API Result<void> block_with_timeout(const Memberlist& node,
+                                               FunctionRef<Duration(Completion<>)> start);
 
 // Whether a fork has left the node's thread in the parent.
 MEMBERLIST_API bool is_left_behind(const Memberlist& node);

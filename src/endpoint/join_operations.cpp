@@ -210,6 +210,7 @@ void JoinOperations::on_joined(const JoinAttempt& attempt) {
     join->targets[attempt.to].is_joined = !was_rejoin_futile_;
     note_proven(*join, attempt.to);
     if (join->plan.kind != JoinKind::requested) join->waiting.clear();
+    report_progress(*join);
 }
 
 // Whether the address leads to a node that already listed us. It may belong to a load balancer in
@@ -372,6 +373,13 @@ void JoinOperations::report_background(const Join& join, JoinSummary summary, Er
         log_.warn("cannot join any seed, and will try again: {error}", {{"error", error}});
     }
     out.push(Announce{SeedsTried{.summary = std::move(summary), .error = std::move(error)}});
+}
+
+void JoinOperations::report_progress(const Join& join) {
+    if (!join.plan.on_progress) return;
+    Join expired = join;
+    fail_open(expired, Errc::timed_out);
+    join.plan.on_progress(summary_of(expired));
 }
 
 JoinSummary JoinOperations::summary_of(const Join& join) {

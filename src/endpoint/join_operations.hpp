@@ -46,6 +46,8 @@ struct JoinPlan {
     bool had_company = false;  ///< For `requested`: whether we already were in a cluster.
     std::optional<TimePoint> deadline;
     std::uint64_t turn = 0;  ///< For `seed_rejoin`: selects the address to try; vary it.
+    /// After each address that was joined, it gets the summary that a timeout would give now.
+    std::function<void(JoinSummary)> on_progress{};
 };
 
 class JoinOperations {
@@ -163,6 +165,7 @@ private:
     SeedState* settle(JoinId id, std::size_t seed);
     static void fail_open(Join& join, const Error& error);
     static JoinSummary summary_of(const Join& join);
+    static void report_progress(const Join& join);
     std::size_t parallel_max(const Join& join) const;
     void report(JoinId id, Join& join, std::optional<Error> error, Actions& out);
     void report_background(const Join& join, JoinSummary summary, Error error, Actions& out);

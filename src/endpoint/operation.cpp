@@ -24,7 +24,7 @@ void begin_seed(OperationContext& context, JoinId join, std::size_t index, const
     context.out.push(ResolveSeed{join, index, std::move(*seed)});
 }
 
-void begin_join(OperationContext& context, JoinPlan plan, const std::vector<std::string>& seeds) {
+void begin_join(OperationContext& context, const JoinPlan& plan, const std::vector<std::string>& seeds) {
     const JoinId join = context.joins.start(plan, seeds);
     for (std::size_t i = 0; i < seeds.size(); ++i) begin_seed(context, join, i, seeds[i]);
 }
@@ -35,15 +35,18 @@ Result<void> Join::start(OperationContext& context, OpId id) const {
     const core::NodeContext& node = context.swim.state();
     const bool had_company = node.has_company() && !node.is_leaving;
     context.swim.return_from_leave(context.now, context.effects);
-    begin_join(
-        context,
-        {.operation = id, .had_company = had_company, .deadline = deadline_after(context.now, timeout)},
-        seeds);
+    begin_join(context,
+               {.operation = id,
+                .had_company = had_company,
+                .deadline = deadline_after(context.now, timeout),
+                .on_progress = on_progress},
+               seeds);
     return {};
 }
 
 Result<void> Rejoin::start(OperationContext& context, OpId id) const {
-    return Join{.seeds = context.seeds.texts(), .timeout = timeout}.start(context, id);
+    return Join{.seeds = context.seeds.texts(), .timeout = timeout, .on_progress = on_progress}.start(context,
+                                                                                                      id);
 }
 
 void join_in_background(OperationContext& context, JoinKind kind, const std::vector<std::string>& seeds,

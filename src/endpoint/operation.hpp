@@ -41,6 +41,7 @@ struct Join {
     static constexpr const char* starter = "start_join()";
     std::vector<std::string> seeds;
     Duration timeout{};
+    std::function<void(JoinSummary)> on_progress{};  ///< See JoinPlan.
 
     Result<void> start(OperationContext& context, OpId id) const;
 };
@@ -49,6 +50,7 @@ struct Join {
 struct Rejoin {
     static constexpr const char* starter = "start_rejoin()";
     Duration timeout{};
+    std::function<void(JoinSummary)> on_progress{};  ///< See JoinPlan.
 
     Result<void> start(OperationContext& context, OpId id) const;
 };
@@ -140,11 +142,6 @@ inline Duration timeout_of(const Operation& operation) {
 inline bool is_limited(const Operation& operation) {
     return !std::holds_alternative<Join>(operation) && !std::holds_alternative<Rejoin>(operation) &&
            !std::holds_alternative<Timer>(operation);
-}
-
-// The public function that starts the operation without blocking.
-inline const char* starter_of(const Operation& operation) {
-    return std::visit([](const auto& any) { return any.starter; }, operation);
 }
 
 }  // namespace memberlist::endpoint

@@ -5,8 +5,10 @@
 #include <new>
 #include <thread>
 
+#include "base/call_back.hpp"
 #include "base/start_thread.hpp"
 #include "net/advertise_address.hpp"
+#include "net/context_watch.hpp"
 #include "net/descriptor_limit.hpp"
 #include "net/engine.hpp"
 #include "net/engine_thread.hpp"
@@ -32,6 +34,7 @@ public:
     void shutdown() override;
     bool must_not_wait() const override;
     bool is_left_behind() const override;
+    bool is_on_executor() const override;
     bool runs_by_itself() const override { return true; }
     void run_until(FunctionRef<bool()>) override {}
     void step(Input input) override;
@@ -153,9 +156,11 @@ struct AsioEngine::Parts {
     endpoint::StreamLimits stream_limits;
     std::shared_ptr<const NodeClock> clock;
     std::shared_ptr<StepLoop> loop;
+    std::unique_ptr<Timer> context_watch;  // null with a thread of our own
 
     void stop() {
         loop->stop();
+        if (context_watch != nullptr) context_watch->cancel();
         if (context != nullptr) context->release();
     }
 };
@@ -210,14 +215,15 @@ Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
     if (parts_->context != nullptr) return start_thread(owner);
     owner_ = owner;
     parts_->loop->start();  // safe off the strand: nothing runs on it yet
-    parts_->loop->wait_until_open();
+    parts_->context_watch = watch_context(parts_->strand, [loop = parts_->loop, owner] { loop->abandon(); });
     try {
         parts_->strand.post({.command = [loop = parts_->loop, owner](std::error_code) {
+            const DeferredExceptions deferred(loop->given_executor());
             loop->open();
             loop->deliver();
         }});
     } catch (const std::bad_alloc&) {
-        parts_->loop->cancel_timer();  // or the context would never run out of work
+        parts_->context_watch->cancel();  // or the context would never run out of work
         throw;
     }
     return {};
@@ -247,6 +253,7 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
 void AsioEngine::post(Completion<> command) {
     const auto run = [](void* target, Completion<>& posted) {
         StepLoop& loop = *static_cast<StepLoop*>(target);
+        const DeferredExceptions deferred(loop.given_executor());
         if (loop.is_stopped()) return loop.refusals().refuse(std::move(posted));
         const EngineThread::Work at_work;
         posted({});
@@ -276,6 +283,8 @@ bool AsioEngine::must_not_wait() const { return is_current_thread() || EngineThr
 bool AsioEngine::is_current_thread() const {
     return parts_->context != nullptr ? current_engine == this : parts_->strand.is_running_in_this_thread();
 }
+
+bool AsioEngine::is_on_executor() const { return parts_->context == nullptr; }
 
 bool AsioEngine::is_left_behind() const { return parts_->mailbox->is_left_behind(); }
 

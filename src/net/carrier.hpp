@@ -10,6 +10,7 @@
 #include <system_error>
 #include <vector>
 
+#include "base/call_back.hpp"
 #include "base/function_ref.hpp"
 #include "base/strong_id.hpp"
 #include "endpoint/streams/back_pressure.hpp"
@@ -43,6 +44,9 @@ public:
         // See the functions of Endpoint. If a stream has to wait, a call of resume() follows soon.
         virtual endpoint::Admission admission(const IpAddress& from) = 0;
         virtual bool may_read(StreamId id) = 0;
+
+        // For DeferredExceptions, where the carrier calls a sink between two reports.
+        virtual const Executor* given_executor() const { return nullptr; }
     };
 
     Carrier() = default;

@@ -52,8 +52,12 @@ struct EngineListener {
     virtual void on_kept(endpoint::KeptReport& /*report*/) {}
     // The transport can never work again, so the node should shut down.
     virtual void on_transport_ended() {}
-    // The last call.
+    // The last call, except for the next.
     virtual void on_stopped() = 0;
+    // The application's context is being destroyed before the engine has done its last work. This
+    // call replaces or follows on_stopped(). The listener must release the application's functions,
+    // which may own the node, and call none: what they refer to may be gone.
+    virtual void on_abandoned() {}
 };
 
 class Engine {
@@ -77,8 +81,8 @@ public:
     // The current time on the clock of all the node's TimePoints.
     virtual TimePoint now() const = 0;
 
-    // Starts the thread, which keeps `owner` alive until it ends; on an executor, posted work keeps
-    // `owner` alive. Returns after the node's first step; its events are reported later. Fails only
+    // Starts the thread, which keeps `owner` alive until it ends; on an executor, the context
+    // does. Returns after the node's first step; its events are reported later. Fails only
     // if the system cannot create a thread.
     virtual Result<void> start(const std::shared_ptr<void>& owner) = 0;
 
@@ -97,6 +101,9 @@ public:
     // Whether a fork has left the engine's thread in the parent. The engine then refuses every
     // command, and makes no more reports, not even on_stopped().
     virtual bool is_left_behind() const { return false; }
+
+    // Whether the engine runs only while the application runs a context.
+    virtual bool is_on_executor() const { return false; }
 
     // Whether the engine makes progress while the calling thread waits. If not, the waiting thread
     // must drive it with run_until().

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/call_back.hpp"
 #include "base/overloaded.hpp"
 #include "base/transport_end.hpp"
 #include "net/engine_thread.hpp"
@@ -29,6 +30,7 @@ std::chrono::steady_clock::time_point to_steady(TimePoint time) {
 
 StepLoop::StepLoop(Machine machine, EngineConfig config, EngineListener& listener)
     : listener_(listener),
+      executor_(config.executor),
       log_(config.log),
       metrics_(config.metrics),
       entropy_(config.entropy ? config.entropy : std::make_shared<security::SystemEntropy>()),
@@ -52,13 +54,8 @@ void StepLoop::start() {
     run_step([](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.start(now, out); });
 }
 
-void StepLoop::wait_until_open() {
-    timer_->wait_until(to_steady(NodeClock::end), {shared_from_this(), [](void*, int) {}}, nullptr);
-}
-
 void StepLoop::open() {
     if (is_stopped_) return;
-    cancel_timer();
     is_open_ = true;
     arm_timer();
     carrier_->start();
@@ -83,9 +80,19 @@ void StepLoop::stop() {
     listener_.on_stopped();
 }
 
+void StepLoop::abandon() {
+    if (!std::exchange(is_stopped_, true)) {
+        mailbox_->close();
+        carrier_->stop_accepting();
+        carrier_->close();
+    }
+    listener_.on_abandoned();
+}
+
 // --- steps ---------------------------------------------------------------------------------------
 
 void StepLoop::step(Engine::Input input) {
+    const DeferredExceptions deferred(given_executor());
     run_step(input);
     deliver();
     follow_up();
@@ -344,12 +351,14 @@ void StepLoop::on_dropped(const SocketAddress& peer, const Error& why) {
 // --- streams that wait unread --------------------------------------------------------------------
 
 endpoint::Admission StepLoop::admission(const IpAddress& from) {
+    const DeferredExceptions deferred(given_executor());
     const endpoint::Admission verdict = endpoint_.admission(clock_->now(), from);
     if (verdict != endpoint::Admission::open) resume_soon();
     return verdict;
 }
 
 bool StepLoop::may_read(StreamId id) {
+    const DeferredExceptions deferred(given_executor());
     bool is_readable = true;
     shortage_.attempt([&] { is_readable = endpoint_.may_read(clock_->now(), id); });
     if (!is_readable) resume_soon();

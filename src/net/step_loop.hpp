@@ -73,13 +73,6 @@ public:
     // Performs the first step. May be called on any thread, because nothing runs on the strand yet.
     // The caller then calls open() on the strand, and deliver() to report this step.
     void start();
-    // For a strand that may never run; call it like start(). If the strand's context is destroyed
-    // before open(), the loop outlasts the context's reactor, as it does while it waits for
-    // packets. Otherwise, closing its sockets would remove them from the epoll instance, which
-    // another process shares after a fork.
-    void wait_until_open();
-    // Ends that wait.
-    void cancel_timer() { timer_->cancel(); }
     // Starts the carrier's reports and the timer.
     void open();
     void deliver();
@@ -89,6 +82,9 @@ public:
     // Stops, in this order: accepting streams, all operations, the timer, the carrier; then
     // delivers the last reports. Idempotent.
     void stop();
+    // Stops without a step or a report; see EngineListener::on_abandoned().
+    void abandon();
+    const Executor* given_executor() const override { return executor_ ? &*executor_ : nullptr; }
     bool is_stopped() const { return is_stopped_; }
     Refusals& refusals() { return refusals_; }
 
@@ -126,6 +122,7 @@ private:
     void report_failed(endpoint::Action& action);
 
     EngineListener& listener_;
+    const std::optional<Executor> executor_;
     Logger log_;
     Metrics metrics_;
     std::shared_ptr<Entropy> entropy_;

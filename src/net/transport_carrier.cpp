@@ -120,6 +120,7 @@ bool TransportCarrier::note_dropped() {
 
 // Consecutive packets are handled in one step, like a batch from a socket.
 void TransportCarrier::on_items(std::deque<TransportInbox::Item> items) {
+    const DeferredExceptions deferred(observer().given_executor());
     // An empty step, to publish the counters.
     if (note_dropped() && items.empty()) observer().on_datagrams({});
     std::vector<TransportInbox::Packet> packets;

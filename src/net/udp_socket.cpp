@@ -60,28 +60,30 @@ void UdpSocket::wait_for_datagrams() {
 }
 
 void UdpSocket::on_ready(std::error_code error) {
-    if (!socket_.is_open()) return;
-    if (error) {
-        if (error == std::errc::operation_canceled) return;
-        log_.error("Error waiting for UDP packets: {error}", {{"error", error}});
-    }
-    take_turn();
+    if (!socket_.is_open() || error == std::errc::operation_canceled) return;
+    const std::error_code read_error = take_turn();
     if (socket_.is_open()) wait_for_datagrams();
+    // Last, because the application's sink may throw.
+    if (error) log_.error("Error waiting for UDP packets: {error}", {{"error", error}});
+    if (read_error) log_.error("Error reading UDP packet: {error}", {{"error", read_error}});
 }
 
-void UdpSocket::take_turn() {
+// Returns the last error of a read, if any.
+std::error_code UdpSocket::take_turn() {
+    std::error_code last_error;
     for (int i = 0; i < batches_per_turn && socket_.is_open(); ++i) {
         std::error_code error;
         const auto datagrams = batch_.receive(socket_.handle(), error);
         if (queues_errors_ && (datagrams.empty() || i + 1 == batches_per_turn)) take_errors();
-        if (!socket_.is_open()) return;
+        if (!socket_.is_open()) break;
         if (error && queues_errors_) continue;
-        if (error) log_.error("Error reading UDP packet: {error}", {{"error", error}});
-        if (datagrams.empty()) return;
+        if (error) last_error = error;
+        if (datagrams.empty()) break;
         observer_.on_datagrams(datagrams);
         // The socket was empty. A new wait also ends for what has arrived since.
-        if (datagrams.size() < ReceiveBatch::datagrams_max) return;
+        if (datagrams.size() < ReceiveBatch::datagrams_max) break;
     }
+    return last_error;
 }
 
 // A queued error ends each wait, so we need not look for one with every datagram.

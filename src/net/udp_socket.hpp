@@ -48,7 +48,7 @@ private:
     void grow_receive_buffer();
     void wait_for_datagrams();
     void on_ready(std::error_code error);
-    void take_turn();
+    std::error_code take_turn();
     void take_errors();
     SendResult send_some(std::span<const OutboundDatagram> datagrams);
     void warn_of_other_family(const SocketAddress& to, const std::error_code& error);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/call_back.hpp"
 #include "memberlist/completion.hpp"
 #include "serf/core/outputs.hpp"
 
@@ -50,9 +51,10 @@ public:
     bool is_closed() const { return is_closed_; }
     // Ends each leave with `shutting_down`, and each query with its last reply.
     void abort() {
-        for (Completion<>& done : take_own_leaves()) done(Errc::shutting_down);
-        for (auto& [time, done] : std::exchange(intents_, {})) done(Errc::shutting_down);
-        for (auto& [query, on_reply] : std::exchange(replies_, {})) (*on_reply)(query, {});
+        for (Completion<>& done : take_own_leaves()) call_back([&] { done(Errc::shutting_down); });
+        for (auto& intent : std::exchange(intents_, {}))
+            call_back([&] { intent.second(Errc::shutting_down); });
+        for (auto& query : std::exchange(replies_, {})) call_back([&] { (*query.second)(query.first, {}); });
     }
 
 private:

@@ -4,6 +4,7 @@
 #include <random>
 #include <utility>
 
+#include "base/call_back.hpp"
 #include "base/overloaded.hpp"
 #include "serf/consul_admission.hpp"
 #include "serf/core/counter_rows.hpp"
@@ -97,7 +98,7 @@ void RunningSerf::attach(const Memberlist& node) {
             return self != nullptr ? self->take_turn() : no_turn;
         };
         const auto on_stopped = [weak = weak_from_this()] {
-            if (const auto self = weak.lock()) self->release();
+            if (const auto self = weak.lock()) self->release().abort();
         };
         turns_ = schedule_turns(node, {take_turn, on_stopped});
         node_.emplace(node);
@@ -116,6 +117,9 @@ void RunningSerf::start_reconnector(const std::vector<SnapshotMember>& previous)
                       .previous = {},
                       .has_seeds = has_seeds_,
                       .trusts_failed_addresses = !config().shares_key_or_label};
+    layer.on_abandoned = [weak = weak_from_this()] {
+        if (const auto self = weak.lock()) self->release();
+    };
     std::vector<std::string> hosts;
     for (const SnapshotMember& member : previous) {
         if (const auto address = SocketAddress::parse(member.address)) {
@@ -328,7 +332,8 @@ void RunningSerf::report_counters() {
 
 void RunningSerf::deliver(const Event& event) {
     const auto callbacks = look([this](const Core&) { return callbacks_; });
-    if (callbacks != nullptr && callbacks->on_event) callbacks->on_event(callbacks->handle, event);
+    if (callbacks != nullptr && callbacks->on_event)
+        call_back([&] { callbacks->on_event(callbacks->handle, event); });
     if (std::holds_alternative<NameLost>(event)) {
         log_.error("most members know another node by our name; stopping");
         node_->shutdown();
@@ -339,13 +344,14 @@ void RunningSerf::deliver(const DeliverReply& reply) {
     std::unique_lock lock(mutex_);
     const auto handler = pending_.handler_of(reply);
     lock.unlock();
-    if (handler != nullptr) (*handler)(reply.query, reply.reply);
+    if (handler != nullptr) call_back([&] { (*handler)(reply.query, reply.reply); });
 }
 
 void RunningSerf::save_keys(const SaveKeys& change) {
     const auto callbacks = look([this](const Core&) { return callbacks_; });
     if (callbacks == nullptr) return;
-    const auto saved = callbacks->save_keys(config().keyring->keys());
+    Result<void> saved = Error{Errc::remote_error, "save_keys threw an exception"};
+    call_back([&] { saved = callbacks->save_keys(config().keyring->keys()); });
     with_core([&](Core& core, TimePoint now) { core.on_keys_saved(now, change, saved); });
 }
 
@@ -442,7 +448,7 @@ void RunningSerf::end_leave(Errc outcome) {
         // If another leave has begun meanwhile, its end stands for both.
         return core.is_leave_running() ? std::vector<Completion<>>() : pending_.take_own_leaves();
     });
-    for (Completion<>& done : leaves) done(outcome);
+    for (Completion<>& done : leaves) call_back([&] { done(outcome); });
 }
 
 void RunningSerf::start_force_leave(const std::string& name, bool prune, Completion<> done) {
@@ -459,7 +465,7 @@ void RunningSerf::on_intent_sent(const IntentSent& intent) {
         core.on_intent_sent(now, intent.intent);
         return pending_.take(intent.intent);
     });
-    done(intent.is_complete ? Errc::ok : Errc::timed_out);
+    call_back([&] { done(intent.is_complete ? Errc::ok : Errc::timed_out); });
 }
 
 // --- tags and queries ----------------------------------------------------------------------------
@@ -502,14 +508,14 @@ void RunningSerf::shutdown() {
     node_->shutdown();
 }
 
-// The node has stopped. Ends what is open, and releases the application's functions, which may hold
-// a Serf.
-void RunningSerf::release() {
+// The node has stopped. Releases the application's functions, which may hold a Serf, and returns
+// the calls that are still open.
+PendingCalls RunningSerf::release() {
     std::unique_lock lock(mutex_);
     PendingCalls open = pending_.close();
     const auto callbacks = std::exchange(callbacks_, nullptr);
     lock.unlock();
-    open.abort();
+    return open;
 }
 
 }  // namespace memberlist::serf

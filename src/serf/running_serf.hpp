@@ -77,6 +77,7 @@ public:
         return look(core_);
     }
     Memberlist& node() { return *node_; }
+    const CoreConfig& config() const { return core_.context().config; }  // needs no lock
 
 private:
     RunningSerf(const Config& config, OpenSnapshot& snapshot);
@@ -96,7 +97,6 @@ private:
     std::optional<bool> has_state_to_hand_over() override;
     void handle(const ::memberlist::Event& event);
 
-    const CoreConfig& config() const { return core_.context().config; }   // needs no lock
     TimePoint now() const { return node_ ? node_->now() : TimePoint(); }  // with the lock
     void attach(const Memberlist& node);
     void schedule();
@@ -119,7 +119,7 @@ private:
     void start_reconnector(const std::vector<SnapshotMember>& previous);
     void leave_node();
     void end_leave(Errc outcome);
-    void release();
+    PendingCalls release();
 
     const bool has_seeds_;
     const bool requires_node_names_;

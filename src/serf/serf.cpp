@@ -35,16 +35,17 @@ Result<void> check_query_name(std::string_view name) {
 }
 
 // Blocks until a query has ended. `start` starts the query and makes sure that the function it
-// receives is called at the end.
+// receives is called at the end. The query may outlive the call; see block_with_timeout().
 template <class Start>
 Result<void> await_query(RunningSerf& serf, const Start& start) {
     Error refused = Errc::ok;
-    auto ended = serf.node().block_on([&](Completion<> done) {
+    auto ended = block_with_timeout(serf.node(), [&](Completion<> done) {
         const auto shared = std::make_shared<Completion<>>(std::move(done));
         const auto started = start([shared] { (*shared)(Errc::ok); });
-        if (started) return;
+        if (started) return std::max(started->deadline - serf.node().now(), Duration(1));
         refused = started.error();
         (*shared)(refused.code);
+        return no_timeout;
     });
     if (refused.code) return refused;
     return ended ? serf.check_running() : ended;
@@ -71,28 +72,26 @@ void add_key_reply(const QueryReply& reply, KeyReport& report) {
 // Asks all members to change or list the cluster's keys (Go: keymanager.go). `query`: one of the
 // names in core/internal_queries.hpp. `key`: empty for a list. `on_report` is called once, when all
 // members have answered or the time is over. Errors are those of a query.
-Result<void> start_key_query(const std::shared_ptr<RunningSerf>& serf, std::string_view query, BytesView key,
-                             std::function<void(KeyReport)> on_report) {
+Result<StartedQuery> start_key_query(const std::shared_ptr<RunningSerf>& serf, std::string_view query,
+                                     BytesView key, std::function<void(KeyReport)> on_report) {
     const auto report = std::make_shared<KeyReport>();
     report->members = serf->node().member_count();
     // A list has a request as well, with an empty key.
     const Bytes request = encode_message(MessageType::key_request, KeyRequest{.key = key});
     // All members have to answer, and in a large cluster, some packets are lost.
     const QueryOptions options{.nodes = {}, .tags = {}, .relay_factor = 2};
-    const auto started =
-        serf->start_query(query, request, options,
-                          [report, on_report = std::move(on_report), weak = std::weak_ptr(serf)](
-                              QueryId id, const QueryReply& reply) {
-                              if (reply.kind == QueryReply::Kind::end) return on_report(std::move(*report));
-                              if (reply.kind == QueryReply::Kind::ack) return;
-                              add_key_reply(reply, *report);
-                              if (report->answers < report->members) return;
-                              // Everybody has answered.
-                              if (const auto running = weak.lock())
-                                  running->with_core([&](Core& core, TimePoint) { core.cancel(id); });
-                          });
-    if (!started) return started.error();
-    return {};
+    return serf->start_query(query, request, options,
+                             [report, on_report = std::move(on_report), weak = std::weak_ptr(serf)](
+                                 QueryId id, const QueryReply& reply) {
+                                 if (reply.kind == QueryReply::Kind::end)
+                                     return on_report(std::move(*report));
+                                 if (reply.kind == QueryReply::Kind::ack) return;
+                                 add_key_reply(reply, *report);
+                                 if (report->answers < report->members) return;
+                                 // Everybody has answered.
+                                 if (const auto running = weak.lock())
+                                     running->with_core([&](Core& core, TimePoint) { core.cancel(id); });
+                             });
 }
 
 }  // namespace
@@ -126,17 +125,24 @@ Result<void> Serf::wait_until_ready(Duration timeout) {
 }
 
 Result<void> Serf::leave() {
-    return impl_->running->node().block_on([&](Completion<> done) { start_leave(std::move(done)); });
+    return block_with_timeout(memberlist(), [&](Completion<> done) {
+        start_leave(std::move(done));
+        return Leave::longest(impl_->running->config());
+    });
 }
 
 Result<void> Serf::remove_failed_node(std::string_view name, bool prune) {
-    return impl_->running->node().block_on(
-        [&](Completion<> done) { start_remove_failed_node(name, prune, std::move(done)); });
+    return block_with_timeout(memberlist(), [&](Completion<> done) {
+        start_remove_failed_node(name, prune, std::move(done));
+        return impl_->running->config().broadcast_timeout;
+    });
 }
 
 Result<void> Serf::set_tags(Tags tags) {
-    return impl_->running->node().block_on(
-        [&](Completion<> done) { start_set_tags(std::move(tags), std::move(done)); });
+    return block_with_timeout(memberlist(), [&](Completion<> done) {
+        start_set_tags(std::move(tags), std::move(done));
+        return impl_->running->config().broadcast_timeout;
+    });
 }
 
 Result<QueryReplies> Serf::query(std::string_view name, BytesView payload, const QueryOptions& options) {
@@ -146,19 +152,26 @@ Result<QueryReplies> Serf::query(std::string_view name, BytesView payload, const
 
 Result<QueryReplies> Serf::ask(std::string_view name, BytesView payload, const QueryOptions& options) {
     if (auto valid = check_expressions(options); !valid) return valid.error();
-    QueryReplies replies;
+    struct Collected {
+        Mutex mutex;
+        QueryReplies replies;
+    };
+    const auto collected = std::make_shared<Collected>();
     const auto ended = await_query(*impl_->running, [&](const std::function<void()>& end) {
-        const auto on_reply = [&replies, end](QueryId, const QueryReply& reply) {
-            switch (reply.kind) {
-                case QueryReply::Kind::ack: replies.acks.push_back(reply.from); break;
-                case QueryReply::Kind::answer: replies.answers.emplace(reply.from, reply.payload); break;
-                case QueryReply::Kind::end: end(); break;
-            }
+        const auto on_reply = [collected, end](QueryId, const QueryReply& reply) {
+            if (reply.kind == QueryReply::Kind::end) return end();
+            const std::lock_guard lock(collected->mutex);
+            if (reply.kind == QueryReply::Kind::ack) return collected->replies.acks.push_back(reply.from);
+            collected->replies.answers.emplace(reply.from, reply.payload);
         };
         return impl_->running->start_query(name, payload, options, on_reply);
     });
-    if (!ended) return ended.error();
-    return replies;
+    const std::lock_guard lock(collected->mutex);
+    QueryReplies replies = std::exchange(collected->replies, {});
+    // Without any reply, a node that has missed the deadline may not even have asked.
+    const bool has_replies = !replies.acks.empty() || !replies.answers.empty();
+    if (ended || (ended.error().code == Errc::timed_out && has_replies)) return replies;
+    return ended.error();
 }
 
 Result<Recognition> Serf::recognition(const QueryOptions& options) {
@@ -209,15 +222,15 @@ Result<KeyReport> Serf::remove_key(BytesView key) { return ask_about_keys(query_
 Result<KeyReport> Serf::list_keys() { return ask_about_keys(query_list_keys, {}); }
 
 Result<KeyReport> Serf::ask_about_keys(std::string_view query, BytesView key) {
-    KeyReport report;
+    const auto report = std::make_shared<KeyReport>();
     const auto ended = await_query(*impl_->running, [&](const std::function<void()>& end) {
-        return start_key_query(impl_->running, query, key, [&report, end](KeyReport complete) {
-            report = std::move(complete);
+        return start_key_query(impl_->running, query, key, [report, end](KeyReport complete) {
+            *report = std::move(complete);
             end();
         });
     });
     if (!ended) return ended.error();
-    return report;
+    return std::move(*report);
 }
 
 // --- asynchronous --------------------------------------------------------------------------------

@@ -30,7 +30,7 @@ example_test("no call of hello_service fails while the key rotates and the membe
 example(consul memberlist::serf_shared)
 example(consul_service memberlist::consul)
 
-foreach(name coroutine requests)
+foreach(name coroutine requests server_shutdown)
     example(${name} memberlist::shared memberlist_public_asio)
     example_test(${name} example_${name})
 endforeach()

@@ -48,6 +48,8 @@ void use_async_functions_of_0_5_0(const Memberlist& node) {
         async_request(node, "a", "topic", payload, 1s, Handler<Bytes>());
         async_request(node, "a", "topic", payload, 1s, SendMode::stream, Handler<Bytes>());
         async_request_owner(node, "key", "topic", payload, 1s, Handler<Bytes>());
+        async_request_owner(
+            node, "key", "topic", payload, 1s, [](const Node&) { return true; }, Handler<Bytes>());
     };
     with(Bytes());
     with("text");

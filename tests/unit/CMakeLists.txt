@@ -34,6 +34,10 @@ if(TARGET memberlist_serf)
         MEMBERLIST_GO_METRICS="${CMAKE_CURRENT_SOURCE_DIR}/serf/go_metrics.txt")
 endif()
 
+unit_tests(executor loopback)
+target_link_libraries(unit_executor PRIVATE memberlist::serf memberlist_public_asio)
+target_compile_options(unit_executor PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+
 unit_tests(transports loopback)
 target_link_libraries(unit_transports PRIVATE memberlist::transports OpenSSL::SSL memberlist_private_asio memberlist_private_json)
 target_compile_definitions(unit_transports PRIVATE

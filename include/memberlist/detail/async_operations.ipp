@@ -3,12 +3,9 @@
 // The file is included as asio_reactor.ipp is. The namespace also has to_asio(), which turns a
 // std::error_code into an ErrorCode.
 
-namespace memberlist::detail::MEMBERLIST_ASIO {
+#include "memberlist/detail/pending_handler.ipp"
 
-// Decayed because prefer() returns a reference to its argument if the executor cannot track work.
-template <class Handler>
-using TrackingExecutor = std::decay_t<decltype(io::prefer(
-    io::get_associated_executor(std::declval<const Handler&>()), io::execution::outstanding_work.tracked))>;
+namespace memberlist::detail::MEMBERLIST_ASIO {
 
 // How a handler learns the outcome of an operation with these values. This is Asio's usual way.
 template <class... Values>
@@ -59,85 +56,73 @@ auto initiate_with(Token&& token, Initiation initiation, Args... args) {
 template <class Handler, class Form, class... Args>
 class Handover : public TakesDetail {
 public:
-    Handover(Memberlist node, Handler handler)
-        : node_(std::move(node)),
-          executor_(
-              io::prefer(io::get_associated_executor(handler), io::execution::outstanding_work.tracked)),
-          handler_(std::move(handler)) {}
+    Handover(Memberlist node, OpId id, Handler handler)
+        : claim_(Held::create(std::move(node), std::move(handler),
+                              [id](Memberlist& kept) { kept.cancel(id); })) {}
 
     void operator()(Error error, Args... args) {
-        io::post(executor_, [node = std::move(node_), handler = std::move(handler_), error = std::move(error),
-                             ... args = std::move(args)]() mutable {
-            io::get_associated_cancellation_slot(handler).clear();
-            { const Memberlist released = std::move(node); }
-            Form::call(std::move(handler), std::move(error), std::move(args)...);
+        claim_.redeem([error = std::move(error),
+                       ... args = std::move(args)](const std::shared_ptr<Held>& pending) mutable {
+            const auto parts = pending->take();
+            if (parts == nullptr) return;
+            io::get_associated_cancellation_slot(parts->handler).clear();
+            { const Memberlist released = std::move(parts->source); }
+            Form::call(std::move(parts->handler), std::move(error), std::move(args)...);
         });
     }
 
 private:
-    Memberlist node_;
-    TrackingExecutor<Handler> executor_;
-    Handler handler_;
+    using Held = Pending<Handler, Memberlist>;
+    Claim<Held> claim_;
 };
-
-template <class Handler, class Cancel>
-void on_cancellation(const Handler& handler, Cancel cancel) {
-    auto slot = io::get_associated_cancellation_slot(handler);
-    if (!slot.is_connected()) return;
-    slot.assign([cancel = std::move(cancel)](io::cancellation_type type) mutable {
-        if (type != io::cancellation_type::none) cancel();
-    });
-}
 
 // One async_next(): waits, without blocking a thread, until an event is queued, then takes it on
 // the handler's executor.
 template <class Handler, class Form>
-class NextEvent : public std::enable_shared_from_this<NextEvent<Handler, Form>> {
+class NextEvent {
 public:
-    NextEvent(EventStream events, Handler handler)
-        : events_(std::move(events)),
-          id_(events_.reserve()),
-          executor_(
-              io::prefer(io::get_associated_executor(handler), io::execution::outstanding_work.tracked)),
-          handler_(std::move(handler)) {}
-
-    void start() {
-        // Weak, because the slot may belong to something that the handler owns.
-        on_cancellation(handler_, [weak = this->weak_from_this()] {
-            const auto self = weak.lock();
-            if (self == nullptr) return;
-            self->is_canceled_ = true;
-            self->events_.cancel_next(self->id_);
-        });
-        wait();
+    static void start(EventStream events, Handler handler) {
+        const auto cancel = [](const std::shared_ptr<Read>& read) {
+            read->is_canceled = true;
+            read->events.cancel_next(read->id);
+        };
+        wait(Held::create(std::make_shared<Read>(std::move(events)), std::move(handler), cancel));
     }
 
 private:
-    void wait() {
-        events_.start_wait(id_, [self = this->shared_from_this()](std::error_code error) {
-            io::post(self->executor_, [self, error] { self->take(error); });
+    struct Read {
+        explicit Read(EventStream stream) : events(std::move(stream)) {}
+
+        EventStream events;
+        const ReadId id = events.reserve();
+        std::atomic<bool> is_canceled{false};
+    };
+    using Held = Pending<Handler, std::shared_ptr<Read>>;
+
+    static void wait(const std::shared_ptr<Held>& pending) {
+        const auto read = pending->source().value_or(nullptr);
+        if (read == nullptr) return;
+        read->events.start_wait(read->id, [claim = Claim<Held>(pending)](std::error_code error) mutable {
+            claim.redeem([error](const std::shared_ptr<Held>& ready) { take(ready, error); });
         });
     }
 
-    void take(std::error_code error) {
-        if (is_canceled_) return complete(Errc::operation_canceled, {});
-        if (error) return complete(error, {});
-        auto record = events_.try_next();
-        if (!record) return wait();  // another reader took it
-        complete({}, std::move(*record));
+    static void take(const std::shared_ptr<Held>& pending, std::error_code error) {
+        const auto read = pending->source().value_or(nullptr);
+        if (read == nullptr) return;
+        if (read->is_canceled) return complete(*pending, Errc::operation_canceled, {});
+        if (error) return complete(*pending, error, {});
+        auto record = read->events.try_next();
+        if (!record) return wait(pending);  // another reader took it
+        complete(*pending, {}, std::move(*record));
     }
 
-    void complete(std::error_code error, EventRecord record) {
-        io::get_associated_cancellation_slot(handler_).clear();
-        const auto keep_alive = this->shared_from_this();
-        Form::call(std::move(handler_), error, std::move(record));
+    static void complete(Held& pending, std::error_code error, EventRecord record) {
+        const auto parts = pending.take();
+        if (parts == nullptr) return;
+        io::get_associated_cancellation_slot(parts->handler).clear();
+        Form::call(std::move(parts->handler), error, std::move(record));
     }
-
-    EventStream events_;
-    const ReadId id_;
-    TrackingExecutor<Handler> executor_;
-    Handler handler_;
-    std::atomic<bool> is_canceled_{false};
 };
 
 // Calls `start` with the node, these arguments, a completion and an id. Reserves the id and arms
@@ -148,8 +133,8 @@ auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) 
         std::forward<Token>(token),
         [start](auto handler, auto form, Memberlist node, Args... given) {
             const OpId id = node.reserve();
-            on_cancellation(handler, [node, id]() mutable { node.cancel(id); });
-            Handover<decltype(handler), decltype(form), Results...> done(node, std::move(handler));
+            if constexpr (is_plain_handler<decltype(handler)>) warn_of_plain_handler(node);
+            Handover<decltype(handler), decltype(form), Results...> done(node, id, std::move(handler));
             start(node, std::move(given)..., std::move(done), id);
         },
         list, std::move(args)...);
@@ -160,9 +145,8 @@ auto initiate_next(const EventStream& stream, Token&& token) {
     return initiate_with<EventRecord>(
         std::forward<Token>(token),
         [](auto handler, auto form, EventStream events) {
-            std::make_shared<NextEvent<decltype(handler), decltype(form)>>(std::move(events),
-                                                                           std::move(handler))
-                ->start();
+            if constexpr (is_plain_handler<decltype(handler)>) warn_of_plain_handler(events);
+            NextEvent<decltype(handler), decltype(form)>::start(std::move(events), std::move(handler));
         },
         stream);
 }

@@ -1,5 +1,6 @@
 #include "core/probing/ping_service.hpp"
 
+#include "base/call_back.hpp"
 #include "core/probing/witnesses.hpp"
 #include "core/state/alive_message.hpp"
 #include "core/state/answer_address.hpp"
@@ -22,7 +23,8 @@ void PingService::on_ping(TimePoint now, const SocketAddress& from, const wire::
     if (!may_answer(from)) return;
     if (!ping.node.empty()) context_.own_name.on_ping(now);
     Bytes payload;
-    if (context_.questions.ping != nullptr) payload = context_.questions.ping->ack_payload();
+    if (context_.questions.ping != nullptr)
+        call_back([&] { payload = context_.questions.ping->ack_payload(); });
     const SocketAddress to = answer_address(ping.source, from);
     const wire::Ack ack{.seq_no = ping.seq_no,
                         .payload = payload.empty() ? wire::NilableBytes{} : wire::NilableBytes{payload}};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/call_back.hpp"
 #include "core/state/answer_address.hpp"
 #include "core/state/versions.hpp"
 
@@ -270,8 +271,10 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
         context_.answers.on_late_answer(round_->target);
     }
     if (round_->phase == Phase::direct && context_.questions.ping != nullptr) {
-        context_.questions.ping->on_ping_complete(context_.members[round_->target].to_node(), round_trip,
-                                                  ack.payload.bytes);
+        call_back([&] {
+            context_.questions.ping->on_ping_complete(context_.members[round_->target].to_node(), round_trip,
+                                                      ack.payload.bytes);
+        });
     }
     finish_round(now, round_->health_delta, out);
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/call_back.hpp"
 #include "base/counters.hpp"
 #include "base/deadline_index.hpp"
 #include "base/disputed_members.hpp"
@@ -173,7 +174,8 @@ struct NodeContext {
     const Member& self_member() const { return members[self]; }
     bool may_ping_over_stream(std::string_view name) const {
         const auto* const disables = questions.disables_stream_pings;
-        return !config.disable_tcp_pings && (disables == nullptr || !(*disables)(name));
+        return !config.disable_tcp_pings &&
+               (disables == nullptr || !call_back_or(false, [&] { return (*disables)(name); }));
     }
     bool takes_stream_pings(const Member& member) const {
         return member.versions().protocol_max >= protocol_with_stream_ping &&

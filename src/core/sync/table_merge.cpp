@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/call_back.hpp"
 #include "core/state/versions.hpp"
 #include "memberlist/text.hpp"
 
@@ -151,7 +152,8 @@ Result<void> TableMerger::judge(TableMerge& merge) const {
     if (merge.peer_bytes_ > context_.config.limits.members_bytes)
         return Error{Errc::limit_exceeded, "merge refused: the peer lists more members than we could hold"};
     const std::vector<Node> peers = std::move(merge.peers_);
-    if (const std::error_code refusal = context_.questions.admission->on_merge(peers))
+    const auto ask_policy = [&] { return context_.questions.admission->on_merge(peers); };
+    if (const std::error_code refusal = call_back_or(make_error_code(Errc::refused_by_policy), ask_policy))
         return Error{Errc::refused_by_policy,
                      "merge refused by this node's own admission policy: " + refusal.message()};
     return {};

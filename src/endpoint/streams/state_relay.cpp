@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/call_back.hpp"
 #include "endpoint/streams/driver.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
 
@@ -46,7 +47,7 @@ private:
 bool StateRelay::is_needed_for(const wire::PushPull& request) const {
     const auto* const is_wanted = swim_.state().questions.relays_state;
     return request.join && (request.nodes.size() <= 1 || request.user_state.empty()) &&
-           is_wanted != nullptr && swim_.lacks_state_of_peers() && (*is_wanted)();
+           is_wanted != nullptr && swim_.lacks_state_of_peers() && call_back_or(false, *is_wanted);
 }
 
 void StateRelay::add_joiner(TimePoint now, StreamId stream, const wire::PushPull& request) {

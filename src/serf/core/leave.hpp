@@ -13,6 +13,11 @@ public:
     // `context` and `membership` outlive this object.
     Leave(Context& context, Membership& membership) : context_(context), membership_(membership) {}
 
+    // The sum of the time limits of all phases.
+    static Duration longest(const CoreConfig& config) {
+        return 2 * config.broadcast_timeout + settling_time + config.leave_propagate_delay;
+    }
+
     // LeaveOver follows, once for all calls until then. `is_silent`: see Membership::leave().
     void start(TimePoint now, bool is_silent) {
         if (is_running()) return;
@@ -22,7 +27,7 @@ public:
     void on_intent_sent(TimePoint now, LamportTime intent) {
         if (phase_ != Phase::announcing || intent != intent_) return;
         phase_ = Phase::settling;
-        deadline_ = now + std::chrono::milliseconds(membership_.is_cluster_small() ? 0 : 500);
+        deadline_ = now + (membership_.is_cluster_small() ? Duration::zero() : settling_time);
     }
     // LeaveNode has ended.
     void on_node_left(TimePoint now) {
@@ -46,6 +51,8 @@ public:
     TimePoint deadline() const { return deadline_; }
 
 private:
+    static constexpr Duration settling_time = std::chrono::milliseconds(500);
+
     enum class Phase : std::uint8_t {
         idle,
         announcing,    // we gossip the intent

@@ -1,4 +1,5 @@
 // A program that runs its node on Boost.Asio, and drives it with a coroutine.
+#include <boost/asio/any_completion_handler.hpp>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -6,6 +7,9 @@
 
 #include "memberlist/boost_asio.hpp"
 #include "visit.hpp"
+
+namespace io = boost::asio;
+#include "erased_handlers.hpp"
 
 namespace {
 
@@ -47,4 +51,5 @@ int main() {
     });
     context.run();
     host::require(has_finished, "the context runs until the coroutine has finished");
+    host::check_erased_handlers<boost::system::error_code>();
 }

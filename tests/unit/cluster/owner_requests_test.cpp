@@ -67,6 +67,29 @@ Config joining(const std::string& name, const std::string& seed) {
     return config;
 }
 
+TEST_CASE("a filter keeps request_owner() from a member without a handler") {
+    Service service;
+    Memberlist& caller = service.nodes[0];
+    service.nodes[1].on_request("who", nullptr);
+    const std::string key = service.key_of("n1", "n2");
+    const Error unfiltered = caller.request_owner(key, "who", "", 1s).error();
+    CHECK(unfiltered.code == Errc::unhandled_topic);
+    CHECK(unfiltered.detail.ends_with("a filter"));
+
+    const auto serves = [](const Node& member) { return member.name != "n1"; };
+    CHECK(as_text(caller.request_owner(key, "who", "", 1s, serves).value()) == "n2");
+    CHECK_FALSE(caller.request_owner(key, "other", "", 1s, serves).error().detail.ends_with("a filter"));
+    const Error nobody = caller.request_owner(key, "who", "", 1s, [](const Node&) { return false; }).error();
+    CHECK(nobody.code == Errc::unknown_node);
+    CHECK(nobody.detail == "the filter accepts no member");
+
+    service.begin_leave(2);
+    Outcome inherited;
+    caller.start_request_owner(key, "who", "", 1s, serves, inherited.completion());
+    service.network.run_for(1s);
+    CHECK(inherited.reply == "n0");
+}
+
 TEST_CASE("request_owner() asks the owner of the key, which may be the caller") {
     Service service;
     std::set<std::string> repliers;

@@ -1,0 +1,81 @@
+// Not for applications: where a completion handler runs, and to which context it belongs.
+//
+// The file is included as asio_reactor.ipp is.
+
+namespace memberlist::detail::MEMBERLIST_ASIO {
+
+template <class Handler>
+inline constexpr bool is_detached = std::same_as<Handler, io::detail::detached_handler>;
+template <template <class...> class Wrapper, class... Inner>
+inline constexpr bool is_detached<Wrapper<Inner...>> = (is_detached<Inner> || ...);
+
+// Whether code of the application would run on the system's pool without having asked for it. Only
+// a handler without an executor takes whichever one it is offered.
+template <class Handler>
+inline constexpr bool is_plain_handler =
+    std::same_as<io::associated_executor_t<Handler, io::system_executor>, io::system_executor>&&
+        std::same_as<io::associated_executor_t<Handler, io::any_io_executor>, io::any_io_executor> &&
+    !is_detached<Handler>;
+
+// The executor of an any_completion_handler can neither post nor name its context.
+template <class Given>
+concept IsErased = io::execution::is_executor<Given>::value &&
+    !io::can_require<Given, io::execution::blocking_t::never_t>::value;
+
+// Returns what `erased` holds if that is a `Held`.
+template <class Held, class Erased>
+const Held* held_by([[maybe_unused]] const Erased& erased) {
+#if defined(__cpp_rtti) || defined(_CPPRTTI)
+    // Some versions of target() do not check the type.
+    if constexpr (requires { erased.target_type() == typeid(Held); }) {
+        if (erased.target_type() == typeid(Held)) return erased.template target<Held>();
+    }
+#endif
+    return nullptr;
+}
+
+// Returns what `erased` holds if that is one of these types or a strand of one, or else null.
+template <class First, class... Others, class Erased>
+io::any_io_executor recover_among(const Erased& erased) {
+    if (const auto* plain = held_by<First>(erased)) return *plain;
+    if (const auto* strand = held_by<io::strand<First>>(erased)) return *strand;
+    if constexpr (sizeof...(Others) > 0) return recover_among<Others...>(erased);
+    return {};
+}
+
+template <IsErased Erased>
+io::any_io_executor recover(const Erased& erased) {
+    return recover_among<io::any_io_executor, io::io_context::executor_type, io::thread_pool::executor_type>(
+        erased);
+}
+
+// Null if the executor does not name its context.
+template <class Given>
+io::execution_context* context_of(const Given& executor) {
+    if constexpr (std::same_as<Given, io::system_executor>) {
+        return nullptr;  // asking would start its threads, and it lasts until the exit
+    } else if constexpr (IsErased<Given>) {
+        const io::any_io_executor held = recover(executor);
+        return held ? context_of(held) : nullptr;
+    } else if constexpr (!io::execution::is_executor<Given>::value) {
+        return &executor.context();  // an older kind, such as io_context::strand
+    } else if constexpr (io::can_query<Given, io::execution::context_as_t<io::execution_context&>>::value) {
+        return &io::query(executor, io::execution::context_as_t<io::execution_context&>());
+    } else {
+        return nullptr;
+    }
+}
+
+// Never calls `function` before it returns.
+template <class Given, class Function>
+void post_to(const Given& executor, Function function) {
+    if constexpr (!IsErased<Given>) {
+        io::post(executor, std::move(function));
+    } else if (const io::any_io_executor held = recover(executor)) {
+        io::post(held, std::move(function));
+    } else {
+        io::post(io::system_executor(), io::bind_executor(executor, std::move(function)));
+    }
+}
+
+}  // namespace memberlist::detail::MEMBERLIST_ASIO

@@ -1,0 +1,43 @@
+#include "base/call_back.hpp"
+
+#include <exception>
+#include <new>
+
+#include "memberlist/executor.hpp"
+
+namespace memberlist {
+
+namespace {
+
+thread_local const Executor* executor_for_exceptions = nullptr;
+
+}  // namespace
+
+DeferredExceptions::DeferredExceptions(const Executor* executor)
+    : outer_(std::exchange(executor_for_exceptions, executor)) {}
+
+DeferredExceptions::~DeferredExceptions() { executor_for_exceptions = outer_; }
+
+bool call_back(FunctionRef<void()> callback) {
+    const Executor* const executor = executor_for_exceptions;
+    if (executor == nullptr) {
+        callback();
+        return true;
+    }
+    std::exception_ptr thrown;
+    try {
+        callback();
+        return true;
+    } catch (const std::bad_alloc&) {
+        throw;
+    } catch (...) {
+        thrown = std::current_exception();
+        if (thrown == nullptr) throw;  // the thread is being canceled
+    }
+    // This thread keeps no reference: ThreadSanitizer cannot see how the runtime counts them.
+    auto rethrow = [kept = std::move(thrown)](std::error_code) { std::rethrow_exception(kept); };
+    executor->scheduler().post({.command = std::move(rethrow)});
+    return false;
+}
+
+}  // namespace memberlist

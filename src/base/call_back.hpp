@@ -1,0 +1,43 @@
+// call_back(): how a node calls the application's handlers, delegates, sinks and completions.
+//
+// Asio's programs catch around run() and go on. If an exception unwound a node's step, the node
+// would lose the rest of that step, such as its next wait for packets. So on the application's
+// executor, the exception is caught here, and a task of its own throws it again. Elsewhere nothing
+// is caught: a core dump then shows the thrower, and a failed assertion ends its test.
+//
+// A std::bad_alloc always passes, because the node has its own way to go on (net/step_loop.hpp).
+#pragma once
+
+#include <utility>
+
+#include "base/function_ref.hpp"
+#include "memberlist/export.hpp"
+
+namespace memberlist {
+
+class Executor;
+
+// While it exists, the callbacks that this thread calls throw out of the run() of `executor`.
+class DeferredExceptions {
+public:
+    // `executor` is null for a node with a thread of its own.
+    explicit DeferredExceptions(const Executor* executor);
+    ~DeferredExceptions();
+    DeferredExceptions(const DeferredExceptions&) = delete;
+    DeferredExceptions& operator=(const DeferredExceptions&) = delete;
+
+private:
+    const Executor* const outer_;
+};
+
+// Returns false if `callback` has thrown. Exported only because Serf is a library of its own.
+MEMBERLIST_API bool call_back(FunctionRef<void()> callback);
+
+// Returns the answer of `callback`, or `fallback` if it has thrown.
+template <class Answer, class Callback>
+Answer call_back_or(Answer fallback, const Callback& callback) {
+    call_back([&] { fallback = callback(); });
+    return fallback;
+}
+
+}  // namespace memberlist
