@@ -5,7 +5,6 @@
 // A step is left out only if a setting rules it out. A failure prints the settings that differ from
 // the defaults.
 #include <algorithm>
-#include <array>
 #include <iostream>
 #include <set>
 
@@ -44,6 +43,10 @@ public:
         const bool has_rounds =
             config.gossip_nodes > 0 && config.gossip_interval > 0s && config.gossip_interval < patience;
         return has_rounds || config.probe_interval < patience;
+    }
+    // With fewer transmissions, all of them may go to the same member.
+    bool allow_broadcast() const {
+        return allow_gossip() && config.retransmit_mult >= Config().retransmit_mult;
     }
 
     Config config;
@@ -108,7 +111,7 @@ public:
         if (settings_.config.topics) {
             request(20);
             request(200'000);
-            if (settings_.allow_gossip()) broadcast();
+            if (settings_.allow_broadcast()) broadcast();
             sync();
         }
         if (settings_.allow_gossip()) leave();
@@ -160,7 +163,8 @@ private:
     }
 
     void leave() {
-        require(nodes_[1].leave(patience), "leave");
+        // Each transmission of the leave may have to wait for a probe.
+        require(nodes_[1].leave(patience * settings_.config.retransmit_mult), "leave");
         require(network_.run_until([&] { return !nodes_[0].find_node("n1") && !nodes_[2].find_node("n1"); },
                                    patience),
                 "the leave is lost");
