@@ -1,5 +1,5 @@
 // The cache as a service: an HTTP server, and keys that SIGHUP replaces. serve.cpp and
-// serve_async.cpp run it, and docs/guide/hash-ring.md shows how to use it.
+// serve_async.cpp run it, and examples/README.md shows how to use it.
 #pragma once
 
 #include <httplib.h>

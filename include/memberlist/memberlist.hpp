@@ -326,7 +326,7 @@ public:
     Result<Bytes> request_owner(std::string_view key, std::string_view topic, BytesOrText payload,
                                 Duration timeout, std::function<bool(const Node&)> filter);
     // Gossips a message on a topic to all other members, without confirmation of delivery. Does not
-    // block. Beyond the cluster's capacity (docs/guide/messages.md), broadcasts wait, and the log
+    // block. Beyond the cluster's capacity (docs/guide/requests.md), broadcasts wait, and the log
     // warns. C++ nodes, and Go nodes with our package (interop/go), pass it on and deliver it once.
     // Other Go nodes receive every copy and do not pass it on.
     //

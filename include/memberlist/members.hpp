@@ -113,7 +113,7 @@ public:
     // Returns the member that owns `key`, among those that `filter` accepts (null: all); nullopt if
     // there is none. All nodes with the same members get the same owner, and when a member comes or
     // goes, only its own keys move. Takes O(size); `filter` is not asked about every member. This
-    // is rendezvous hashing, and docs/guide/hash-ring.md specifies it for other languages.
+    // is rendezvous hashing, and docs/internals/topics.md specifies it for other languages.
     std::optional<Node> owner(std::string_view key,
                               const std::function<bool(const Node&)>& filter = nullptr) const;
     // Returns `count` members for the replicas of `key`, or all if there are fewer. The first is

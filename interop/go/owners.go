@@ -23,7 +23,7 @@ func Owners(members []*memberlist.Node, key string, count int) []*memberlist.Nod
 	return slices.SortedFunc(slices.Values(members), byRank(key))[:max(0, min(count, len(members)))]
 }
 
-// byRank is the rendezvous hashing of docs/guide/hash-ring.md.
+// byRank is the rendezvous hashing of docs/internals/topics.md.
 func byRank(key string) func(a, b *memberlist.Node) int {
 	ofKey := mix(fnv1a(key))
 	return func(a, b *memberlist.Node) int {

@@ -33,8 +33,6 @@ nav:
 - Building a service:
   - Events and threads: docs/threads.md
   - Requests: docs/guide/requests.md
-  - Messages: docs/guide/messages.md
-  - Dividing keys: docs/guide/hash-ring.md
   - Tables: docs/guide/sharing-state.md
   - Tables from other languages: docs/guide/other-languages.md
   - Your own merge: docs/guide/own-merge.md

@@ -136,7 +136,7 @@ TEST_CASE("the enumerators of Consul's services keep their numbers", "[numbers]"
     check_numbers({serf::ConsulFailover::verified, serf::ConsulFailover::any, serf::ConsulFailover::off});
 }
 
-// The owners were computed with the formula in docs/guide/hash-ring.md.
+// The owners were computed with the formula in docs/internals/topics.md.
 TEST_CASE("keys keep their owners, so that releases in one cluster agree", "[numbers]") {
     testing::Network network;
     Config config;

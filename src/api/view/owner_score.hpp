@@ -1,4 +1,4 @@
-// The score by which Members::owners() ranks members for a key. docs/guide/hash-ring.md specifies
+// The score by which Members::owners() ranks members for a key. docs/internals/topics.md specifies
 // it, so it must never change.
 #pragma once
 

@@ -1,11 +1,12 @@
 # The guide: the commands in its pages, the manifest for Kubernetes, the alert rules and the
 # dashboard. The commands mostly wait, so other pages run beside them.
-file(GLOB pages CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guide/*.md)
+file(GLOB pages CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guide/*.md ${here}/guide/transcripts/*.txt)
 foreach(page ${pages})
     file(STRINGS ${page} transcripts REGEX "^(```|<!-- )console$")
     if(transcripts)
         get_filename_component(name ${page} NAME_WE)
-        set(command ${here}/guide/transcripts.py --bin ${bin} ${name}.md)
+        get_filename_component(file ${page} NAME)
+        set(command ${here}/guide/transcripts.py --bin ${bin} ${file})
         if(name STREQUAL transports)
             list(PREPEND command sh -c [["$0" && exec "$@"]] ${PROJECT_SOURCE_DIR}/interop/dskit/build.sh)
         endif()

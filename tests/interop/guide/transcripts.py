@@ -25,6 +25,9 @@ within a factor of two of those in the page.
 After starting a node in the background, the next command waits until it listens. After `kill -TERM` or `kill -KILL`, it waits until
 the job has ended.
 
+Transcripts that the guide does not show are in transcripts/NAME.txt, in the same format. If the guide has a page NAME.md, each block of
+`text` there must also stand in that file.
+
 --write: write the output into the pages where it differs
 """
 import argparse
@@ -44,6 +47,8 @@ import processes
 
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
 GUIDE = PROJECT / "docs/guide"
+UNSHOWN = PROJECT / "tests/interop/guide/transcripts"
+QUOTED = re.compile(r"^```text\n.*?^```$", re.MULTILINE | re.DOTALL)
 SHOWN = re.compile(r"(?<=^```console\n).*?(?=^```$)", re.MULTILINE | re.DOTALL)
 HIDDEN = re.compile(r"(^<!-- console\n(.*?)-->\n```text\n)(.*?)(?=^```$)", re.MULTILINE | re.DOTALL)
 LOOKS = re.compile(r"(cat|grep|tail|curl -s|memberlist-agent (members|stats|keys|doctor|compare) |memberlist-debug-members|memberlist-debug-ping|serf members)")
@@ -177,6 +182,16 @@ class Page:
             self.shell.close()
 
 
+def count_untested_quotes(transcript: pathlib.Path) -> int:
+    """Prints and counts the output that the guide's page of the same name quotes, and that the transcript lacks."""
+    page = GUIDE / f"{transcript.stem}.md"
+    quotes = QUOTED.findall(page.read_text()) if page.exists() else []
+    untested = [quote for quote in quotes if quote not in transcript.read_text()]
+    for quote in untested:
+        print(f"{page.name} quotes output that is not in {transcript.name}:\n{quote}")
+    return len(untested)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, required=True)
@@ -185,7 +200,8 @@ def main():
     options = parser.parse_args()
     network.enter()
     wrong = commands = skipped = 0
-    for path in [GUIDE / name for name in options.pages] or sorted(GUIDE.glob("*.md")):
+    named = [(GUIDE if name.endswith(".md") else UNSHOWN) / name for name in options.pages]
+    for path in named or sorted([*GUIDE.glob("*.md"), *UNSHOWN.glob("*.txt")]):
         text = path.read_text()
         if not all((options.bin / name).exists() for name in re.findall(r"^\$ (serf|go-peer) ", text, re.MULTILINE)):
             print(f"\n*** SKIPPED: {path.name}: no Go programs. Install Go 1.26 or later and build again ***\n")
@@ -196,7 +212,7 @@ def main():
         print(f"{path.name}: {page.commands} commands, {page.wrong} with other output")
         if options.write:
             path.write_text(replayed)
-        wrong, commands = wrong + page.wrong, commands + page.commands
+        wrong, commands = wrong + page.wrong + count_untested_quotes(path), commands + page.commands
     return 77 if skipped and not commands else 1 if wrong or not commands else 0
 
 

@@ -117,7 +117,7 @@ TEST_CASE("a broadcast that waits for a first member is no overload", "[broadcas
     CHECK(all.warnings == 0);
 }
 
-// Prints the figures of docs/guide/messages.md.
+// Prints the figures of docs/internals/benchmarks.md.
 TEST_CASE("broadcasts are prompt at the rates that the guide gives", "[capacity][slow]") {
     const auto [members, bytes, rate, minutes] =
         GENERATE(table<std::size_t, std::size_t, int, int>({{10, 200, 20, 60},

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 using test::named;
 using testing::Network;
 
-// The owners are those that the Python of docs/guide/hash-ring.md computes.
+// The owners are those that the Python of docs/internals/topics.md computes.
 TEST_CASE("the owner of a key is the one that the guide specifies") {
     Network network;
     std::vector<Memberlist> nodes;
