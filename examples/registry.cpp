@@ -16,6 +16,7 @@ int main() try {
     config.seeds = {alice.bound_address().to_string()};
     Memberlist bob = Memberlist::create(config).value();
 
+    // --- publishing and reading ---
     alice.table("services").set("web", "10.0.0.7:8080").value();
 
     Table services = bob.table("services");
@@ -23,6 +24,7 @@ int main() try {
     for (const TableEntry& entry : services.snapshot().entries("web"))
         std::cout << entry.member << " serves at " << entry.value << '\n';
 
+    // --- watching ---
     const TableWatch watch = services.watch("web", [](const TableChange& change) {
         if (!change.value) std::cout << change.member << " no longer serves\n";
     });

@@ -34,8 +34,6 @@ nav:
   - Events and threads: docs/threads.md
   - Requests: docs/guide/requests.md
   - Tables: docs/guide/sharing-state.md
-  - Tables from other languages: docs/guide/other-languages.md
-  - Your own merge: docs/guide/own-merge.md
   - Testing: docs/guide/testing.md
   - Examples and API: docs/guide/README.md
   - The example programs: examples/README.md

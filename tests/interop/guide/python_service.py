@@ -70,8 +70,8 @@ def services_follow_each_other(folder):
 
 
 if __name__ == "__main__":
-    guide = ROOT / "docs/guide/other-languages.md"
-    assert SERVICE.read_text() in guide.read_text(), f"{guide} differs from registry.py"
+    guide = ROOT / "docs/guide/sharing-state.md"
+    assert f"(../../examples/{SERVICE.name})" in guide.read_text(), f"{guide} does not link to registry.py"
     network.enter()
     with tempfile.TemporaryDirectory() as temporary:
         services_follow_each_other(pathlib.Path(temporary))
