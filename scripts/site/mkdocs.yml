@@ -40,9 +40,6 @@ nav:
 - Joining others:
   - Someone else's cluster: docs/guide/joining.md
   - Consul: docs/consul.md
-  - Serf: docs/guide/serf-and-consul.md
-  - Migrating from Go: docs/guide/migrating.md
-  - dskit and TLS: docs/guide/transports.md
 - Operating:
   - A cluster of agents: docs/guide/agents.md
   - Keys: docs/guide/keys.md
