@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; docs/guide/monitoring.md shows how to load them. They expect
+# Alert rules for Prometheus; docs/guide/operating.md shows how to load them. They expect
 # that all members of a cluster are scraped under one job.
 groups:
 - name: memberlist

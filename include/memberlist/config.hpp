@@ -408,7 +408,7 @@ struct MEMBERLIST_API Config {
     /// functions. Released by shutdown(). Go has no counterpart.
     std::function<bool()> relay_state{};
 
-    // --- quick detection of crashes; see docs/guide/sizing.md ---
+    // --- quick detection of crashes; see docs/guide/operating.md ---
     /// Declares a member dead without a suspicion if its port is closed, as after a crash of its
     /// process. The member's host must refuse both our packets and our streams. It must also refuse
     /// a helper (`indirect_checks`) that has this setting, and no helper may reach the member.

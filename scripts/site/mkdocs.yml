@@ -41,11 +41,8 @@ nav:
   - Someone else's cluster: docs/guide/joining.md
   - Consul: docs/consul.md
 - Operating:
-  - A cluster of agents: docs/guide/agents.md
-  - Keys: docs/guide/keys.md
+  - Operating a cluster: docs/guide/operating.md
   - Kubernetes: docs/guide/kubernetes.md
-  - Monitoring: docs/guide/monitoring.md
-  - Tuning: docs/guide/sizing.md
   - Troubleshooting: docs/guide/troubleshooting.md
   - Upgrading: docs/guide/upgrading.md
 - Explanation:
