@@ -11,7 +11,7 @@
 //       reply.set_content(prometheus_text(list, metrics.get()), "text/plain");
 //   });
 //
-// Thread-safe; never waits for the node. docs/status.md lists the fields and the metrics.
+// Thread-safe; never waits for the node. docs/openapi.json lists the fields of the JSON.
 #pragma once
 
 #include <memory>

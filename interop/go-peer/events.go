@@ -1,4 +1,4 @@
-// Events on standard output, one per line. docs/events.md defines the format, which
+// Events on standard output, one per line. docs/agent.md defines the format, which
 // memberlist-agent shares.
 package main
 

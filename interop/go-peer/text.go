@@ -1,4 +1,4 @@
-// Text from the network in events: cut, and still distinct. docs/events.md describes the fields.
+// Text from the network in events: cut, and still distinct. docs/agent.md describes the fields.
 package main
 
 import (

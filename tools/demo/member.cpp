@@ -2,7 +2,7 @@
 // prints what it sees, sends messages if asked to, and leaves on SIGTERM or SIGINT.
 //
 // It takes those flags of memberlist-agent that the demo passes, and prints the events and fields
-// of docs/events.md that the demo reads. One script can thus run this program, the agent and
+// of docs/agent.md that the demo reads. One script can thus run this program, the agent and
 // go-peer. The main thread sends the messages, and the node's thread prints the events.
 #include <signal.h>
 

@@ -1,7 +1,7 @@
 # Turns one line of `--events json` into a row of tab-separated text:
 #   seconds since $start, who saw it, what, about whom, how many members it lists then, detail
 # A line that is of no interest, or still being written, gives no row. Run with --raw-input over
-# files named NAME.events. The events are documented in docs/events.md.
+# files named NAME.events. The events are documented in docs/agent.md.
 (input_filename | sub(".*/"; "") | rtrimstr(".events")) as $seer
 | fromjson?
 | ((.time[0:19] + "Z" | fromdate) + (.time[20:23] | tonumber) / 1000 - $start) as $when

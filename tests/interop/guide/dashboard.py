@@ -79,7 +79,7 @@ def check_with_promtool(metrics):
     done = subprocess.run(["promtool", "test", "rules", HERE / "alerts_test.yml"], text=True, capture_output=True)
     report("promtool test rules", "" if done.returncode == 0 else done.stdout + done.stderr)
     # Exit code 3 means that promtool objects to something. Objections to Go's metric names are
-    # expected (docs/status.md).
+    # expected (docs/agent.md).
     done = subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, capture_output=True)
     objections = [line for line in (done.stdout + done.stderr).splitlines() if not line.endswith(GO_NAMES)]
     report("promtool check metrics", "\n".join(objections) or ("" if done.returncode in (0, 3) else f"exit code {done.returncode}"))

@@ -1,4 +1,4 @@
-// The lines that report events, as text or JSON. docs/events.md defines the format, which
+// The lines that report events, as text or JSON. docs/agent.md defines the format, which
 // go-peer shares. Thread-safe.
 #pragma once
 
