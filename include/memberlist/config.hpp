@@ -134,7 +134,7 @@ struct MEMBERLIST_API Config {
     /// results. Without seeds, the application calls Memberlist::join(). Go has no counterpart.
     ///
     /// Once the member at a seed's IP address has gone, the node makes sure that joining there
-    /// merges no other cluster with its own, unless it `has_own_key` (docs/internals/rejoining.md).
+    /// merges no other cluster with its own, unless it `has_own_key` (docs/guarantees.md).
     std::vector<std::string> seeds;
     /// Time between lookups of `seeds` by a node that already has other members; up to a year. If
     /// some of the addresses lead to nodes that it does not list as members, it joins one of them.
@@ -420,7 +420,7 @@ struct MEMBERLIST_API Config {
     // --- for a cluster of your own; own_cluster() sets them ---
     /// Your word that no other cluster has our key, or none with our label. Healing and seeds then
     /// join any node that answers, instead of guessing from its members whether it is ours
-    /// (docs/internals/rejoining.md). It needs a key, and has no effect unless both `gossip_verify`
+    /// (docs/guarantees.md). It needs a key, and has no effect unless both `gossip_verify`
     /// settings are on. A running cluster can get it one member at a time.
     bool has_own_key = false;
     /// Makes validate() refuse an empty `label`.

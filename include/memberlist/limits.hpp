@@ -34,7 +34,7 @@ struct NodeLimits {
     std::size_t relays = 4'096;
     /// Accepted streams open at a time; 1 to 65535. At the limit, a new stream replaces the oldest
     /// idle one if that has been open for a second. Otherwise it waits unread, within the bounds
-    /// that docs/security.md states, or is refused. The default grows with a cluster of over 128
+    /// that docs/guarantees.md states, or is refused. The default grows with a cluster of over 128
     /// members. Without a Config::transport, the limit is capped at half of
     /// the soft limit on open file descriptors (RLIMIT_NOFILE) when the node is created. If that
     /// lowers it, the next two limits shrink in proportion. Go limits only push/pulls.

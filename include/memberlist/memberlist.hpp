@@ -71,8 +71,8 @@ class Executor;  // executor.hpp
 //   `PingPath{}` and `SendMode::automatic`.
 // - `done` is called exactly once, on the node's thread. If the node has already
 //   stopped, it is called on the caller's thread, before the start_ function returns. Do not retry
-//   after `shutting_down`: if completions keep starting operations on a stopped node, it eventually
-//   destroys them without calling them (docs/threads.md).
+//   after `shutting_down`: if completions keep starting operations on a stopped node, it calls
+//   100,000 of them in a loop, and destroys further ones without calling them.
 // - On success, `done` receives Errc::ok. As a std::error_code, it converts to false but does not
 //   equal std::error_code{}, so test it with `if (error)`.
 // - `id`: usually left out. To know the id before the call, get one from reserve() and pass it. If
@@ -146,7 +146,7 @@ public:
     //   joined by one, or is in the list of one. For a moment, it also waits for its other seeds.
     // - A node that is among its own seeds founds the cluster, and is ready, once it has tried all
     //   the others in vain.
-    // - Seeds that refuse the node or hang up may keep it waiting; see docs/readiness.md.
+    // - Seeds that refuse the node or hang up may keep it waiting; see docs/guarantees.md.
     //
     // It then stays ready, even if it loses all other members or leaves. Errors:
     // - `timed_out`: the node keeps trying. SeedsTried and the log say what is wrong with the

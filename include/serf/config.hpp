@@ -99,7 +99,7 @@ struct MEMBERLIST_API Config {
     std::size_t query_response_bytes_max = 1024;
     /// Set it if another cluster that could take over our addresses has the same key and label. The
     /// node then checks whose cluster it finds at a failed member's address, as it always does
-    /// without a key or a label (docs/internals/rejoining.md). Otherwise, it joins whoever answers
+    /// without a key or a label (docs/guarantees.md). Otherwise, it joins whoever answers
     /// there, as Go does. It contradicts `node.has_own_key`.
     bool shares_key_or_label = false;
 

@@ -52,9 +52,7 @@ nav:
 - Reference:
   - API: api/index.html
   - Guarantees: docs/guarantees.md
-  - Limits: docs/limits.md
   - Differences from Go: docs/differences-from-go.md
-  - Readiness: docs/readiness.md
   - Errors: docs/errors.md
   - Your process: docs/process.md
   - The agent: docs/agent.md
@@ -69,7 +67,6 @@ nav:
   - Design: docs/internals/design.md
   - The wire format of topics: docs/internals/topics.md
   - The wire format of tables: docs/internals/tables.md
-  - Rejoining: docs/internals/rejoining.md
   - Packet loss: docs/internals/packet-loss.md
   - What a guest costs: docs/internals/guest-cost.md
   - More benchmarks: docs/internals/benchmarks.md

@@ -1,7 +1,7 @@
 // decide_join(): whether we may join the node at an address, although nobody has asked us to.
 //
 // The address may have passed to another cluster, and a wrong merge destroys data, so we stay apart
-// when in doubt. docs/internals/rejoining.md has the same rules for users. Go's Serf joins whoever
+// when in doubt. docs/guarantees.md has the same rules for users. Go's Serf joins whoever
 // is at a failed member's address (serf.go reconnect), and Go's memberlist joins nobody unasked.
 #pragma once
 

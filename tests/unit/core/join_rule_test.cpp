@@ -1,4 +1,4 @@
-// The rows of docs/internals/rejoining.md.
+// The rows of "Rejoining" in docs/guarantees.md.
 #include "core/sync/join_rule.hpp"
 
 #include "support/catch.hpp"
