@@ -22,8 +22,8 @@
 // functions or those of asio.hpp. docs/threads.md has more.
 //
 // In the child of a fork, an inherited node with a thread of its own acts as one that was shut
-// down. docs/process.md says what else concerns the process: threads, signals, descriptors and the
-// exit.
+// down. docs/platforms.md says what else concerns the process: threads, signals, descriptors and
+// the exit.
 //
 // Every blocking or asynchronous operation ends with `shutting_down` when its node is shut down. A
 // timeout too large for the clock means no limit.

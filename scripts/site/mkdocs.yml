@@ -54,7 +54,6 @@ nav:
   - Guarantees: docs/guarantees.md
   - Differences from Go: docs/differences-from-go.md
   - Errors: docs/errors.md
-  - Your process: docs/process.md
   - The agent: docs/agent.md
   - The agent's options: docs/configuration.md
   - The doctor: docs/doctor.md

@@ -249,7 +249,8 @@ GROUPS = {
     ], arguments=bounds.ARGUMENTS),
     # With 30 s per stream, the bound makes room and not the timeout, even on a slow machine.
     "places": Group([
-        # malloc may keep freed memory (docs/process.md), so the bound is held_bytes plus some room.
+        # malloc may keep freed memory (docs/platforms.md), so the bound is held_bytes plus some
+        # room.
         Attack("messages that never end", streams.half_messages, {"limit_exceeded": 3}, peak_mib=110, kept_mib=110),
         Attack("push/pulls that only begin", bounds.begun_push_pulls, {"limit_exceeded": 120}),
         # The last one, because its members stay.
