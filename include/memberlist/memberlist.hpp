@@ -293,8 +293,7 @@ public:
                       SendMode mode = SendMode::automatic, Duration timeout = no_timeout);
     // Sends a request to the member `node`, and waits for the reply of its handler (on_request()).
     // The request and the reply may each have nearly 20 MiB. The handler runs at most once. A lost
-    // packet is repeated on a connection, except to Go nodes and releases up to 0.2. Errors besides
-    // those of send():
+    // packet is repeated on a connection, except to Go nodes. Errors besides those of send():
     // - `invalid_argument`: `timeout` is not positive.
     // - `limit_exceeded`: too many requests are open (Config::limits.open_calls), or the member
     //   is overloaded. The request was not handled.

@@ -60,7 +60,7 @@ enum class SendMode : std::uint8_t {
     /// including all headers.
     packet,
     /// Over a stream, up to 20 MiB. A C++ member gets all such messages on one connection, once and
-    /// in order, and confirms them. Go nodes and releases up to 0.2 get a stream per message.
+    /// in order, and confirms them. Go nodes get a stream per message.
     stream,
     /// As a packet if it fits into Config::udp_buffer_size, so that the network need not fragment
     /// it; otherwise over a stream. Small messages take the connection, too, during a burst, behind
@@ -109,8 +109,8 @@ struct TopicRequest : TopicMessage {
     /// `text` as its detail. Errors: `invalid_argument` after an answer, and `shutting_down`.
     Result<void> fail(std::string_view text) const { return failer(text); }
     /// Returns how much longer the caller waits. At zero, an answer succeeds but is not sent.
-    /// Returns nullopt if the caller has not said. Releases up to 0.3 never say it. Later ones do
-    /// once they have connected to us, and the Go package from 0.5 for requests that fit a packet.
+    /// Returns nullopt if the caller has not said. A C++ caller says it once it has connected to
+    /// us, and the Go package does so for requests that fit a packet.
     std::optional<Duration> time_left() const { return timer ? timer() : std::nullopt; }
 
     /// What reply() calls. A test of a handler may set it.

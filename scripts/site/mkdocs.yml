@@ -44,7 +44,6 @@ nav:
   - Operating a cluster: docs/guide/operating.md
   - Kubernetes: docs/guide/kubernetes.md
   - Troubleshooting: docs/guide/troubleshooting.md
-  - Upgrading: docs/guide/upgrading.md
 - Explanation:
   - Concepts and glossary: docs/guide/concepts.md
   - Security: docs/security.md
