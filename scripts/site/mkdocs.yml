@@ -66,7 +66,6 @@ nav:
   - The wire format of topics: docs/internals/topics.md
   - The wire format of tables: docs/internals/tables.md
   - Packet loss: docs/internals/packet-loss.md
-  - What a guest costs: docs/internals/guest-cost.md
   - More benchmarks: docs/internals/benchmarks.md
   - Large clusters: docs/internals/scale.md
   - The papers, repeated: docs/internals/papers.md

@@ -1,4 +1,4 @@
-// Outcomes that users owe to the extensions of gossip (tests/EXTENSIONS.md).
+// Outcomes that users owe to the extensions of gossip (docs/differences-from-go.md).
 #include "core/state/timing_profiles.hpp"
 #include "sim/cluster/converged_start.hpp"
 #include "support/catch.hpp"

@@ -131,7 +131,7 @@ def details(runs):
 def pages(figures: dict) -> dict[pathlib.Path, str]:
     runs = figures["runs"]
     return {PAGE: TEXT.format(events=events_table(runs), details=details(runs)),
-            files.PERFORMANCE: files.performance_with({"sizing": sizing_table(figures["sizing"])})}
+            files.PERFORMANCE: files.page_with(files.PERFORMANCE, {"sizing": sizing_table(figures["sizing"])})}
 
 
 def plot(figures):

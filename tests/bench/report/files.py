@@ -9,6 +9,7 @@ import subprocess
 
 DOCS = pathlib.Path(__file__).parents[3] / "docs"
 PERFORMANCE = DOCS / "performance.md"
+BENCHMARKS = DOCS / "internals/benchmarks.md"
 
 
 def load(name):
@@ -38,9 +39,9 @@ def described(circumstances):
     return ", ".join([circumstances["machine"], *circumstances["versions"]])
 
 
-def performance_with(parts: dict[str, str]) -> str:
-    """Returns docs/performance.md with new text between `<!-- NAME -->` and `<!-- end of NAME -->`, for each of the parts."""
-    page = PERFORMANCE.read_text()
+def page_with(path: pathlib.Path, parts: dict[str, str]) -> str:
+    """Returns the page with new text between `<!-- NAME -->` and `<!-- end of NAME -->`, for each of the parts."""
+    page = path.read_text()
     for name, text in parts.items():
         start, end = f"<!-- {name} -->\n", f"<!-- end of {name} -->\n"
         page = f"{page[:page.index(start)]}{start}{text.strip()}\n\n{page[page.index(end):]}"

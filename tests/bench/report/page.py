@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""page.py [--check]: writes docs/internals/benchmarks.md, and speed and memory in docs/performance.md, from the figures in docs/, which
+"""page.py [--check]: writes its parts of docs/internals/benchmarks.md and docs/performance.md, from the figures in docs/, which
 scripts/bench and scripts/bench --live measure.
 
 --check only compares.
@@ -12,8 +12,6 @@ import files  # noqa: E402
 import running_nodes  # noqa: E402
 import single_operations  # noqa: E402
 
-PAGE = files.DOCS / "internals/benchmarks.md"
-TITLE = "# More benchmarks\n\n[Performance](../performance.md) has the main figures, the method and the machine.\n"
 PARTS = {"benchmarks": single_operations, "benchmarks-live": running_nodes}
 
 
@@ -25,8 +23,9 @@ def pages() -> dict[pathlib.Path, str]:
                         "`scripts/bench`, and name the commit of each."}
     for part, results in measured:
         parts |= part.summary(results)
-    return {files.PERFORMANCE: files.performance_with(parts),
-            PAGE: "\n".join([TITLE, *(part.reference(results) for part, results in measured)])}
+    reference = "\n".join(part.reference(results) for part, results in measured)
+    return {files.PERFORMANCE: files.page_with(files.PERFORMANCE, parts),
+            files.BENCHMARKS: files.page_with(files.BENCHMARKS, {"benchmarks": reference})}
 
 
 def write(name, results):

@@ -1,4 +1,4 @@
-// The intended differences, one row each, as listed in src/wire, src/frame and src/core/README.md.
+// The intended differences, one row each, as listed in docs/differences-from-go.md.
 #pragma once
 
 #include "evidence.hpp"

@@ -36,8 +36,8 @@ Json read(const GoldenVector& vector, std::size_t piece_bytes) {
 }
 
 // True for go-msgpack's own error text, which names the position and an internal function and
-// differs between versions. Ours is a fixed sentence (src/wire/README.md). The tests still compare
-// that there is an error reply, and all its layers.
+// differs between versions. Ours is a fixed sentence (docs/differences-from-go.md). The tests still
+// compare that there is an error reply, and all its layers.
 bool is_decoder_text(const std::string& text) { return text.rfind("msgpack decode error", 0) == 0; }
 
 }  // namespace
