@@ -198,15 +198,15 @@ struct MEMBERLIST_API Config {
     /// asked to help.
     Duration probe_timeout = std::chrono::milliseconds(500);
     /// Maximum pings per probe while no packets are being lost; 1 to 10. After losses, a probe may
-    /// send up to ten. With 1, it repeats none, as in Go (docs/internals/packet-loss.md).
+    /// send up to ten. With 1, it repeats none, as in Go (docs/differences-from-go.md).
     std::uint32_t pings_per_probe = 2;
     /// Members asked to probe on our behalf when a direct probe fails; 0 to 255.
     std::uint32_t indirect_checks = 3;
     /// Picks these helpers among the members that answered this node's latest probes at once. If
-    /// false, picks them among all members, as in Go. See docs/internals/packet-loss.md.
+    /// false, picks them among all members, as in Go. See docs/internals/benchmarks.md.
     bool prefer_responsive_helpers = false;
     /// Disables the fallback ping over a stream, sent when packet pings get no answer, and the look
-    /// at a suspect (docs/internals/packet-loss.md).
+    /// at a suspect (docs/differences-from-go.md).
     bool disable_tcp_pings = false;
     /// Returns true to skip the stream ping to the member with this name. Null: skip none. Called
     /// on the node's thread, as Delegate functions are (delegate.hpp).
@@ -221,7 +221,7 @@ struct MEMBERLIST_API Config {
     /// from the start.
     std::uint32_t suspicion_max_timeout_mult = 6;
     /// Makes suspicions last up to twice as long while this node's pings get lost. Fewer live
-    /// members are then declared dead, but crashes are found later (docs/internals/packet-loss.md).
+    /// members are then declared dead, but crashes are found later (docs/internals/benchmarks.md).
     bool extend_suspicions_on_loss = false;
     /// Makes a member unreachable (NodeUnreachable) instead of dead when the suspicion against it
     /// expires. It becomes dead when the application calls Memberlist::confirm_dead() or when

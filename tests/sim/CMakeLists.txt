@@ -32,7 +32,7 @@ memberlist_test(sim "sim: twenty seeds run twice have equal effects"
 memberlist_test(sim "sim: a verdict is recognized although the same step revives the member"
     sim-run --seed 20818328 --nodes 52 --hostile --no-minimize)
 
-# Small variants of the runs of docs/internals/scale.md; each has to keep its bound.
+# Small variants of the runs of docs/internals/benchmarks.md; each has to keep its bound.
 foreach(run start quiet churn crashes split restart long-split replace crash-loop accuser keys)
     memberlist_test(sim "sim: large ${run}" sim-run --measure ${measured_nodes} --run ${run})
 endforeach()

@@ -1,4 +1,4 @@
-// The cluster that the runs of docs/internals/scale.md disturb.
+// The cluster that the runs of docs/internals/benchmarks.md disturb.
 #include "sim/experiments/large_cluster.hpp"
 
 #include <set>

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""scale_page.py [--check]: writes docs/internals/scale.md, and the table of sizes in docs/performance.md, from docs/scale.json, which
+"""scale_page.py [--check]: writes its parts of docs/internals/benchmarks.md and docs/performance.md, from docs/scale.json, which
 scripts/sim scale measures. --check only compares."""
 import json
 import pathlib
@@ -8,13 +8,13 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "bench" / "report"))
 import files  # noqa: E402
 
-FIGURES, PAGE = files.DOCS / "scale.json", files.DOCS / "internals/scale.md"
+FIGURES = files.DOCS / "scale.json"
 ORDER = ("quiet", "churn", "crashes", "split", "start", "restart", "long-split", "replace", "crash-loop", "accuser", "keys")
 PROFILES = {"lan": "LAN", "wan": "WAN", "local": "Local"}
 
-TEXT = """# How large clusters recover from faults
+TEXT = """## Large clusters
 
-`scripts/sim scale` [simulates](../../tools/sim/README.md) large clusters, disturbs them, and writes this page. The nodes have LAN settings, the
+`scripts/sim scale` [simulates](../../tools/sim/README.md) large clusters, and disturbs them. The nodes have LAN settings, the
 network has a delay of a millisecond, and each node has three of the first sixteen nodes as its seeds.
 [Performance](../performance.md#scale) has the figures for quiet clusters. These are the disturbances:
 
@@ -26,7 +26,7 @@ declared a running member dead, as it must in a partition. A figure in bold is a
 
 {events}
 
-## Limits
+### Limits of these runs
 
 - **No simulated cluster has more than 10,000 nodes.** The simulator holds the member list of every node, so its memory grows with the square
   of their number. The largest run starts only if 17 GB are free; `--run NAME --nodes N` makes a single run of any size.
@@ -130,7 +130,8 @@ def details(runs):
 
 def pages(figures: dict) -> dict[pathlib.Path, str]:
     runs = figures["runs"]
-    return {PAGE: TEXT.format(events=events_table(runs), details=details(runs)),
+    section = TEXT.format(events=events_table(runs), details=details(runs))
+    return {files.BENCHMARKS: files.page_with(files.BENCHMARKS, {"large clusters": section}),
             files.PERFORMANCE: files.page_with(files.PERFORMANCE, {"sizing": sizing_table(figures["sizing"])})}
 
 

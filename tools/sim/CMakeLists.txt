@@ -10,7 +10,7 @@ set_property(TARGET memberlist_sim PROPERTY COMPILE_OPTIONS ${library_options})
 add_executable(sim-run band.cpp main.cpp measure.cpp progress.cpp)
 # papers-run: repeats the experiments of the papers. scripts/papers calls it.
 add_executable(papers-run papers.cpp)
-# sim-false-deaths: prints the tables of docs/internals/packet-loss.md.
+# sim-false-deaths: prints the tables of docs/internals/benchmarks.md.
 add_executable(sim-false-deaths false_deaths.cpp)
 foreach(program sim-run papers-run sim-false-deaths)
     target_include_directories(${program} PRIVATE ${PROJECT_SOURCE_DIR}/src)

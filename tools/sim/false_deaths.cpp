@@ -1,5 +1,5 @@
 // sim-false-deaths: counts how often living members are declared dead in simulated clusters, and
-// prints a Markdown table per disturbance. docs/internals/packet-loss.md explains the columns.
+// prints a Markdown table per disturbance. docs/internals/benchmarks.md explains the columns.
 #include <algorithm>
 #include <iomanip>
 #include <iostream>

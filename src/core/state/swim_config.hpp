@@ -44,7 +44,7 @@ struct SwimConfig : Config {
     /// If timers fire late, waits once more for an ack, and probes more slowly during a backlog.
     bool adapts_to_overload = true;
 
-    // For experiments with the papers on SWIM and Lifeguard (docs/internals/papers.md). The
+    // For experiments with the papers on SWIM and Lifeguard (docs/internals/benchmarks.md). The
     // defaults do what Go does.
     /// Confirmations that shorten a suspicion to its minimum. Absent: confirmations_wanted(), as in
     /// Go. Lifeguard's paper: 3.
@@ -63,7 +63,7 @@ struct SwimConfig : Config {
     std::size_t version_vector_bytes_max = 64;
     std::size_t lost_members_max = 4'096;
     /// The work of one step on a push/pull. More members or entries take further steps, and the
-    /// node answers packets in between. endpoint/streams/driver.hpp says how long a step takes.
+    /// node answers packets in between. docs/internals/benchmarks.md says how long a step takes.
     std::size_t members_encoded_per_step = 4'096;
     std::size_t merge_entries_per_step = 1'024;
     std::size_t merge_effects_per_step = 64;
@@ -97,7 +97,7 @@ struct LocalNode {
 // Go's limit for a sender. The metadata of other members may be longer.
 inline constexpr std::size_t meta_bytes_max = 512;
 
-// Switches off the measures against false deaths (docs/internals/packet-loss.md). The node then
+// Switches off the measures against false deaths (docs/differences-from-go.md). The node then
 // probes and refutes exactly as Go does.
 inline void drop_resilience(SwimConfig& config) {
     config.pings_per_probe = 1;

@@ -33,7 +33,7 @@ inline void use_local_timing(Config& config) {
     config.gossip_to_the_dead_time = 15s;
 }
 
-// Go would lose members at this pace. docs/internals/packet-loss.md says why we do not.
+// Go would lose members at this pace. docs/differences-from-go.md says why we do not.
 inline void use_fast_timing(Config& config) {
     using namespace std::chrono_literals;
     config.probe_interval = 200ms;

@@ -3,10 +3,8 @@
 // on it.
 //
 // Each side sends at most one message, except on a KeptStream. A large message is read, handled
-// and written in slices, so that the node answers packets in between (WorkQueue). While a table of
-// 100,000 members was merged and answered, half of the steps took less than 0.6 ms and 99 % less
-// than 2.5 ms. The longest took 6 ms, or 15 ms when the member table had to grow (release build, on
-// a shared core).
+// and written in slices, so that the node answers packets in between (WorkQueue).
+// docs/internals/benchmarks.md has the longest step with 100,000 members.
 //
 // Every session has a deadline, which only a kept stream can put off by making progress. Others
 // could hold their places that way, while a kept stream gives way to any newcomer.

@@ -8,10 +8,12 @@ COLUMNS = (*PROGRAMS, "mixed", "foca", "al8n", "echo", "chitchat")
 PEER_LINES = (
     ("10 idle nodes: CPU time per node and minute", "rest/cpu"),
     ("10 idle nodes: wake-ups per node and second", "rest/wake-ups"),
-    ("10 idle nodes: memory per node", "rest/memory"),
     ("CPU time per ping, one in flight", "lone ping"),
     ("CPU time per ping, 128 in flight", "ping"),
     ("the same with AES-256", "ping, AES-256"),
+)
+MEMORY_LINES = (
+    ("10 idle nodes on one host: PSS per node", "rest/memory"),
     ("private memory, 150 s after learning of 10,000 members", "table"),
 )
 MAIN_LINES = (
@@ -27,19 +29,18 @@ OTHER_LINES = (
     ("flood with 1,000 members: share received", "1,000 members/received"),
     ("flood with 1,000 members: CPU time per message", "1,000 members/cpu"),
     ("from the program's start until it has joined, median of 31 starts", "start"),
-    ("2,000 nodes that start together: time observed, less than 180 s if memory runs short", "many/seconds"),
-    ("2,000 nodes: memory of all by then", "many/memory"),
+    ("2,000 nodes that start together: length of the run", "many/seconds"),
+    ("2,000 nodes: memory of all at the end", "many/memory"),
     ("2,000 nodes: members that each lists, on average", "many/listed"),
-    ("2,000 nodes: nodes that list all others by then", "many/informed"),
-    ("2,000 nodes: false suspicions until then", "many/suspicions"),
+    ("2,000 nodes: nodes that list all others at the end", "many/informed"),
+    ("2,000 nodes: false suspicions during the run", "many/suspicions"),
     ("100,000 changing members: longest step", "step"),
 )
 SUMMARY = """\
-`scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's, and memory is
-the PSS unless it says private. foca and al8n's memberlist are Rust crates, in [minimal programs](../interop/README.md#rust-peers); the echo
-only answers packets. The idle clusters run at the same time, for five windows of 20 s, and the programs answer pings in turns. The last row
-is a single run, with 64 bytes of metadata and no compression. foca's program reads one packet per system call, and ours reads batches. The
-time per ping varies by up to a factor of two between turns.
+`scripts/bench --live` runs real processes on loopback, with LAN settings. These are medians; CPU time includes the kernel's. foca and
+al8n's memberlist are Rust crates, in [minimal programs](../interop/README.md#rust-peers); the echo only answers packets. The idle clusters
+run at the same time, for five windows of 20 s, and the programs answer pings in turns. foca's program reads one packet per system call, and
+ours reads batches. The time per ping varies by up to a factor of two between turns.
 
 {peers}
 
@@ -50,6 +51,16 @@ A mixed cluster is half Go:
 The times for 100 nodes are medians of four changes, and the bytes are from one run. [Crashes](internals/benchmarks.md#detection-time) have their own
 table. C++ nodes send up to four bytes more per ping and ack, because their numbers are unguessable. Go's count from 1, and become as long
 after 18 hours.
+"""
+MEMORY = """\
+
+The run with 2,000 nodes lasts three minutes, or less if memory runs short.
+
+[Performance](../performance.md#memory) gives the resident memory of one process. These two measures are lower: the proportional set size
+(PSS) divides shared program code among the processes, and private memory leaves it out. The last row is a single run, with 64 bytes of
+metadata and no compression.
+
+{table}
 """
 SIZES = """\
 
@@ -167,6 +178,7 @@ def summary(results: dict) -> dict[str, str]:
 def reference(results: dict) -> str:
     columns = by_column(results)
     text = f"## Running nodes\n\n{table(columns, OTHER_LINES)}\n"
+    text += MEMORY.format(table=table(columns, MEMORY_LINES))
     if measured_sizes(columns):
         # The harness's error, in parentheses, stays in the file of figures.
         stops = "".join(f"{name} was not measured with {columns[name]['stop'].partition(' (')[0]}.\n\n"

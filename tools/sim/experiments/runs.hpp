@@ -1,4 +1,4 @@
-// The runs of docs/internals/scale.md: each disturbs a large cluster, then waits until it has
+// The runs of docs/internals/benchmarks.md: each disturbs a large cluster, then waits until it has
 // settled.
 #pragma once
 
