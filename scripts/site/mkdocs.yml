@@ -26,47 +26,42 @@ validation:
 nav:
 - Home: README.md
 - Contents: docs/README.md
-- Tutorial:
+- Guide:
   - Installing: docs/install.md
   - A first cluster: docs/guide/first-cluster.md
   - To production: docs/guide/production.md
-- Building a service:
+  - Concepts: docs/guide/concepts.md
+  - Requests and messages: docs/guide/requests.md
+  - Sharing state: docs/guide/sharing-state.md
   - Events and threads: docs/threads.md
-  - Requests: docs/guide/requests.md
-  - Tables: docs/guide/sharing-state.md
   - Testing: docs/guide/testing.md
-  - Examples and API: docs/guide/README.md
-  - The example programs: examples/README.md
-- Joining others:
-  - Someone else's cluster: docs/guide/joining.md
   - Consul: docs/consul.md
-- Operating:
+  - Joining other clusters: docs/guide/joining.md
   - Operating a cluster: docs/guide/operating.md
   - Kubernetes: docs/guide/kubernetes.md
+  - The doctor: docs/doctor.md
   - Troubleshooting: docs/guide/troubleshooting.md
-- Explanation:
-  - Concepts and glossary: docs/guide/concepts.md
-  - Security: docs/security.md
-  - Performance: docs/performance.md
 - Reference:
   - API: api/index.html
-  - Guarantees: docs/guarantees.md
-  - Differences from Go: docs/differences-from-go.md
-  - Errors: docs/errors.md
+  - Headers and Go's settings: include/README.md
+  - The example programs: examples/README.md
+  - The Go package: interop/go/README.md
   - The agent: docs/agent.md
   - The agent's options: docs/configuration.md
-  - The doctor: docs/doctor.md
+  - Guarantees and limits: docs/guarantees.md
+  - Errors: docs/errors.md
   - Consul's options and rules: docs/consul-reference.md
-  - Platforms and packages: docs/platforms.md
-  - Compatibility: docs/compatibility.md
-  - Headers and Go's settings: include/README.md
-  - The Go package: interop/go/README.md
+  - Security: docs/security.md
+  - Platforms and your process: docs/platforms.md
+  - Performance: docs/performance.md
+  - Compatibility and upgrades: docs/compatibility.md
 - Internals:
   - Design: docs/internals/design.md
   - The wire format of topics: docs/internals/topics.md
   - The wire format of tables: docs/internals/tables.md
-  - More benchmarks: docs/internals/benchmarks.md
+  - Differences from Go: docs/differences-from-go.md
   - Tests with Go: docs/internals/interop.md
+  - More benchmarks: docs/internals/benchmarks.md
 - The project:
   - Reporting a vulnerability: SECURITY.md
   - Contributing: CONTRIBUTING.md

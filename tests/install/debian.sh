@@ -113,7 +113,7 @@ check_tools() {
     # The agent loads it with dlopen. systemd needs it, too, so a missing dependency does not show.
     chroot "$system" dpkg-query -W -f '${Depends}' memberlist-tools | grep -qw libssl3 || fail "memberlist-tools does not depend on libssl3"
     for documents in "$documents"/{memberlist,memberlist-tools}; do
-        [[ -s "$documents/docs/guide/README.md" ]] || fail "there is no guide in $documents"
+        [[ -s "$documents/docs/README.md" ]] || fail "there is no guide in $documents"
         "$here/../../scripts/checks/links" "$documents" >"$work/log" || fail "$(<"$work/log")"
     done
     ok "memberlist-tools depends on OpenSSL, and the documentation has no dead links"

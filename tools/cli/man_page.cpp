@@ -53,7 +53,7 @@ void append_see_also(std::string_view name, std::string& page) {
     append_roff(others +
                     "\n\n"
                     "The Debian package has the documentation in /usr/share/doc/memberlist-tools. "
-                    "Start with docs/guide/README.md.",
+                    "Start with docs/README.md.",
                 page);
 }
 
