@@ -1,5 +1,5 @@
 // Swim: one member of a cluster as a state machine. Messages and time go in, effects come out
-// (effects.hpp).
+// (effects.hpp). Go: memberlist.go, and net.go handleCommand.
 //
 // Swim itself only routes and schedules. Membership and FailureRules hold the rules of the member
 // table, Prober the failure detector, PingService the answers to others' probes, Gossip, PushPull

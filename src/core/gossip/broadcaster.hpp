@@ -1,4 +1,4 @@
-// Broadcaster: queues messages about members for gossip.
+// Broadcaster: queues messages about members for gossip. Go: broadcast.go.
 #pragma once
 
 #include <optional>

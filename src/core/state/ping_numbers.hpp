@@ -1,4 +1,4 @@
-// PingNumbers: the sequence numbers of our pings.
+// PingNumbers: the sequence numbers of our pings. Go: Memberlist.nextSeqNo.
 //
 // An ack is accepted if it repeats the number of a ping, so nobody else must be able to guess the
 // number that the receiver was sent. The numbers are a counter, encrypted by a Feistel network of
