@@ -66,8 +66,10 @@ public:
     /// watch began, that is one server's copy. Does not block. An error means that the instances
     /// are not known yet, and says why.
     virtual Result<ConsulInstances> instances() const = 0;
-    /// Waits for the first list that a leader confirms. `Duration::max()` means no limit, and
-    /// `no_timeout` that it does not wait. Errors:
+    /// Waits for the first list that a leader confirms. Without a leader, it also returns a
+    /// server's copy that is not empty, if Consul's `discovery_max_stale` allows that; the list's
+    /// `status` then fails. `Duration::max()` means no limit, and `no_timeout` that it does not
+    /// wait. Errors:
     /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
     virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
 };

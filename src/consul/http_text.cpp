@@ -36,7 +36,9 @@ HttpAnswer answer_of(const HttpHead& head, std::string body) {
             .is_filtered = head.field("x-consul-results-filtered-by-acls") == "true",
             .location = head.field("location"),
             .since_leader = std::chrono::milliseconds(contact_ms),
-            .is_compressed = in_lower_case(head.field("content-encoding")) == "gzip"};
+            .is_compressed = in_lower_case(head.field("content-encoding")) == "gzip",
+            .is_copy = head.field("x-consul-effective-consistency") == "stale",
+            .lacks_leader = head.field("x-consul-knownleader") == "false"};
 }
 
 // A head that Beast accepts, with only what tells it where the body and the connection end.

@@ -33,6 +33,8 @@ struct HttpAnswer {
     std::string location = {};   ///< Where a redirect leads.
     Duration since_leader{};     ///< The header X-Consul-LastContact.
     bool is_compressed = false;  ///< The body is gzip.
+    bool is_copy = false;        ///< X-Consul-Effective-Consistency is "stale".
+    bool lacks_leader = false;   ///< X-Consul-KnownLeader is "false".
 };
 
 // A server without a leader holds a request for a while, and then answers 500.

@@ -27,6 +27,14 @@ serf::Tags in_datacenter(serf::Tags tags, const std::string& datacenter) {
     return tags;
 }
 
+Listing listing_of(const HttpAnswer& answer, const InstanceList& list) {
+    // The index 0 would never block.
+    Listing listing{std::max<std::uint64_t>(answer.index.value_or(0), 1), list.offered.empty()};
+    if (answer.is_copy) listing.source = Listing::Source::copy;
+    if (answer.lacks_leader) listing.source = Listing::Source::copy_without_leader;
+    return listing;
+}
+
 }  // namespace
 
 Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
@@ -36,12 +44,17 @@ Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
       worst_offered_(query.only_passing ? serf::ConsulHealth::passing : serf::ConsulHealth::warning) {}
 
 HttpRequest Lookup::request() const {
-    if (query_.kind == Query::Kind::stale) return {.target = target_ + "&stale", .timeout = stale_timeout};
     // Without a leader, asking all servers can take a minute. A program that starts needs a list
     // sooner, so it first tries for a copy.
-    if (query_.kind == Query::Kind::to_leader)
-        return {.target = target_ + from_leader,
-                .seeks_leader = knowledge_ != Knowledge::none || has_asked_for_copy_};
+    const bool seeks_leader = knowledge_ != Knowledge::none || query_.has_missed_leader;
+    switch (query_.kind) {
+        case Query::Kind::plain: return {.target = target_, .seeks_leader = seeks_leader};
+        case Query::Kind::to_leader: return {.target = target_ + from_leader, .seeks_leader = seeks_leader};
+        case Query::Kind::consistent:
+            return {.target = target_ + "&consistent", .seeks_leader = seeks_leader};
+        case Query::Kind::stale: return {.target = target_ + "&stale", .timeout = stale_timeout};
+        case Query::Kind::blocking: break;
+    }
     return {.target = target_ + from_leader + "&index=" + std::to_string(query_.index) +
                       "&wait=" + std::to_string(query_wait.count()) + 's',
             .blocks_for = query_wait};
@@ -60,24 +73,30 @@ Result<InstanceList> Lookup::read(const Result<HttpAnswer>& answer) const {
 
 Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answer) {
     auto list = read(answer);
-    // The index 0 would never block.
-    const std::uint64_t index = list ? std::max<std::uint64_t>(answer->index.value_or(0), 1) : 0;
-    Outcome outcome{
-        judge(query_, list ? std::optional(Listing{index, list->offered.empty()}) : std::nullopt)};
+    const Listing listing = list ? listing_of(*answer, *list) : Listing{};
+    Outcome outcome{judge(query_, list ? std::optional(listing) : std::nullopt)};
     switch (outcome.judgment) {
         case Judgment::publish:
-            publish(std::move(*list), Knowledge::confirmed, outcome);
+            publish(std::move(*list), listing.index, Knowledge::confirmed, outcome);
             confirmed_ = now;
             status_ = {};
             failures_ = 0;
-            ask_soon(now, {Query::Kind::blocking, index});
+            ask_soon(now, Query::Kind::blocking);
+            break;
+        case Judgment::publish_allowed:
+            publish(std::move(*list), listing.index, Knowledge::allowed, outcome);
+            confirmed_ = now - answer->since_leader;
+            status_ = Error{Errc::remote_error,
+                            "no leader answers; the list is a server's copy, as discovery_max_stale allows"};
+            retry_leader(now);
             break;
         case Judgment::publish_unconfirmed:
-            publish(std::move(*list), Knowledge::unconfirmed, outcome);
+            publish(std::move(*list), listing.index, Knowledge::unconfirmed, outcome);
             confirmed_ = now - answer->since_leader;
             retry_leader(now);
             break;
-        case Judgment::ask_again: ask_soon(now, {Query::Kind::to_leader}); break;
+        case Judgment::ask_leader: ask_soon(now, Query::Kind::to_leader); break;
+        case Judgment::ask_consistent: ask_soon(now, Query::Kind::consistent); break;
         case Judgment::fail_over:
             // After a stale query, the status still says why the leader has not answered.
             query_.kind == Query::Kind::stale ? retry_leader(now) : on_failure(now, list.error());
@@ -85,18 +104,21 @@ Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answe
     return outcome;
 }
 
-void Lookup::publish(InstanceList list, Knowledge knowledge, Outcome& outcome) {
+void Lookup::publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome) {
     std::ranges::set_difference(list.skipped, skipped_, std::back_inserter(outcome.newly_skipped));
     skipped_ = std::move(list.skipped);
     has_seen_instance_ = has_seen_instance_ || !list.offered.empty();
-    outcome.is_news = knowledge != knowledge_ || list.offered != *published_.list;
+    // The first copy differs from what we have, because no copy is empty.
+    const bool is_first_confirmed = knowledge == Knowledge::confirmed && knowledge_ != Knowledge::confirmed;
+    outcome.is_news = is_first_confirmed || list.offered != *published_.list;
     knowledge_ = knowledge;
+    query_.index = index;
     if (outcome.is_news)
         published_.list = std::make_shared<const std::vector<serf::ConsulInstance>>(std::move(list.offered));
 }
 
-void Lookup::ask_soon(TimePoint now, Query query) {
-    query_ = query;
+void Lookup::ask_soon(TimePoint now, Query::Kind kind) {
+    query_.kind = kind;
     bucket_full_ = std::max(bucket_full_, now) + query_interval;
     due_ = bucket_full_ - query_burst * query_interval;
 }
@@ -105,14 +127,15 @@ void Lookup::ask_soon(TimePoint now, Query query) {
 void Lookup::on_failure(TimePoint now, const Error& error) {
     status_ = error;
     if (knowledge_ != Knowledge::none || !may_lack_leader(error)) return retry_leader(now);
-    query_ = {Query::Kind::stale};
-    has_asked_for_copy_ = true;
+    query_.kind = Query::Kind::stale;
+    query_.has_missed_leader = true;
     due_ = now;
 }
 
-// The query does not block, so we learn at once when the outage is over.
+// The query does not block, so we learn at once when the outage is over. A plain query may be
+// answered with a copy, which is of use only to a program that still waits for its list.
 void Lookup::retry_leader(TimePoint now) {
-    query_ = {Query::Kind::to_leader};
+    query_.kind = is_known() ? Query::Kind::to_leader : Query::Kind::plain;
     due_ = now + query_retries.after(++failures_);
 }
 

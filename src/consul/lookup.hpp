@@ -32,15 +32,21 @@ public:
     // An error until the first list has come.
     Result<serf::ConsulInstances> instances(TimePoint now) const;
     const Result<void>& status() const { return status_; }
-    // Whether a leader has ever vouched for a list.
-    bool is_confirmed() const { return knowledge_ == Knowledge::confirmed; }
+    // Whether a program may rely on the list, so that ConsulWatch::wait_until_known() returns.
+    bool is_known() const { return knowledge_ >= Knowledge::allowed; }
 
 private:
-    enum class Knowledge : std::uint8_t { none, unconfirmed, confirmed };
+    // What the published list is worth. It never goes down.
+    enum class Knowledge : std::uint8_t {
+        none,
+        unconfirmed,  // a server's copy that we have asked for
+        allowed,      // a server's copy within the operator's `discovery_max_stale`
+        confirmed,    // a leader has vouched for it
+    };
 
     Result<InstanceList> read(const Result<HttpAnswer>& answer) const;
-    void publish(InstanceList list, Knowledge knowledge, Outcome& outcome);
-    void ask_soon(TimePoint now, Query query);
+    void publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome);
+    void ask_soon(TimePoint now, Query::Kind kind);
     void on_failure(TimePoint now, const Error& error);
     void retry_leader(TimePoint now);
 
@@ -54,7 +60,6 @@ private:
     TimePoint confirmed_{};
     Result<void> status_ = Error{Errc::no_response, "Consul has not answered yet"};
     Query query_;
-    bool has_asked_for_copy_ = false;
     std::size_t failures_ = 0;
     TimePoint due_{};
     TimePoint bucket_full_{};  // when the rate limit allows a whole burst again

@@ -47,7 +47,7 @@ public:
 
     Result<ConsulInstances> wait_until_known(Duration timeout) const {
         std::unique_lock lock(mutex_);
-        if (changed_.wait_for(lock, consul::waitable(timeout), [this] { return lookup_.is_confirmed(); }))
+        if (changed_.wait_for(lock, consul::waitable(timeout), [this] { return lookup_.is_known(); }))
             return lookup_.instances(consul::now());
         return Error{Errc::timed_out, lookup_.status().error().message()};
     }

@@ -26,6 +26,14 @@ def answer_of(body, status=200, index=1):
     return f"HTTP/1.1 {status} X\r\nX-Consul-Index: {index}\r\nContent-Length: {len(body)}\r\n\r\n{body}"
 
 
+def list_of(*nodes, index=1):
+    return answer_of(json.dumps([{"Node": {"Node": node}, "Service": {"ID": "web"}, "Checks": []} for node in nodes]), index=index)
+
+
+def as_copy(answer, knows_leader):
+    return answer.replace("\r\n", f"\r\nX-Consul-Effective-Consistency: stale\r\nX-Consul-KnownLeader: {json.dumps(knows_leader)}\r\n", 1)
+
+
 def compressed(body):
     return answer_of(gzip.compress(body.encode()).decode("latin-1")).replace("\r\n", "\r\nContent-Encoding: gzip\r\n", 1)
 
@@ -66,6 +74,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             server.requests.append((self.path, self.headers))
             server.changed.wait_for(lambda: not (server.is_frozen or blocks_forever) and (server.fault or server.catalog.index > index))
             text = server.fault or answer_of(json.dumps(server.catalog.answer(url.path, body)), index=server.catalog.index)
+            if isinstance(text, dict):
+                text = text[next((mode for mode in text if mode in url.query.split("&")), "other")]
             self.close_connection = bool(server.fault)
             server.changed.notify_all()
         self.wfile.write(text.encode("latin-1"))
@@ -74,7 +84,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """While it has a `fault`, it sends that in place of each answer."""
+    """While it has a `fault`, it sends that in place of each answer. A dictionary has one for each consistency mode, or "other"."""
 
     allow_reuse_address = daemon_threads = True
     request_queue_size = 64
@@ -274,6 +284,32 @@ def a_bad_answer_changes_nothing_and_is_reported(bench):
     require("only the first list was reported", len(client.lines("web")) == 1)
 
 
+def a_leader_that_replays_its_log_changes_no_list(bench):
+    server = Server(bench, CONFIGURED, port := free_port())
+    server.set(list_of("a", "b", index=9))
+    client = bench.program("client", CONFIGURED, HTTP_ADDR=f"{CONFIGURED}:{port}")
+    client.must("watch web", "known web max")
+    for reason, past in (("nothing is loaded", list_of()), ("half is loaded", list_of("a", index=8))):
+        server.set({"consistent": answer_of(reason, 500), "other": past})
+        wait_until("the watch has judged the answer", lambda reason=reason: reason in client.log() or client.lines("web")[1:])
+        require(f"the list stays while {reason}", len(client.lines("web")) == 1)
+    server.set(list_of())
+    client.await_list("web", "[] ok")
+
+
+def discovery_max_stale_serves_only_in_place_of_a_leader(bench):
+    server = Server(bench, CONFIGURED, port := free_port())
+    server.set({"leader": list_of("new"), "other": as_copy(list_of("old"), knows_leader=True)})
+    client = bench.program("client", CONFIGURED, HTTP_ADDR=f"{CONFIGURED}:{port}")
+    client.must("watch web")
+    require("the first list is the leader's", wait_until("there is a list", lambda: client.lines("web"))[0].startswith("[new]"))
+    server.set({"leader": answer_of("No cluster leader", 500), "other": as_copy(list_of("old"), knows_leader=False)})
+    client.must("watch db", "known db max")
+    listed = client.ask("list db")
+    require("the copy has a failing status", listed.startswith("[old]") and not listed.endswith(" ok"))
+    require("the first answer was enough", server.count("&stale") == 0)
+
+
 def variables_mean_what_they_mean_to_consul(bench):
     plain = Server(bench, CONFIGURED, port := free_port())
     Server(bench, CONFIGURED, tls_port := free_port(), bench.certificate("server.dc1.consul"))
@@ -303,7 +339,8 @@ PARTS = {
                  the_configured_server_gets_another_turn_if_the_others_refuse,
                  a_blocked_query_begins_again_when_a_server_is_lost),
     "watches": (blocked_watches_let_health_and_the_end_through, wait_until_synced_waits_for_the_last_health,
-                a_bad_answer_changes_nothing_and_is_reported),
+                a_bad_answer_changes_nothing_and_is_reported, a_leader_that_replays_its_log_changes_no_list,
+                discovery_max_stale_serves_only_in_place_of_a_leader),
     "variables": (variables_mean_what_they_mean_to_consul,),
 }
 

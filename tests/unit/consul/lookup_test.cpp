@@ -20,12 +20,30 @@ HttpAnswer listing(const std::string& entries, std::uint64_t index = 5) {
     return {.status = 200, .body = '[' + entries + ']', .index = index};
 }
 
+// What a server with `discovery_max_stale` answers to a plain query.
+HttpAnswer allowed_copy(const std::string& entries, bool lacks_leader) {
+    HttpAnswer copy = listing(entries);
+    copy.since_leader = 1min;
+    copy.is_copy = true;
+    copy.lacks_leader = lacks_leader;
+    return copy;
+}
+
+// The parameters of the next query behind its datacenter. A plain query has none.
+std::string mode_of(const Lookup& lookup) {
+    const std::string target = lookup.request().target;
+    return target.substr(std::min(target.find('&'), target.size()));
+}
+
 TEST_CASE("a watch tells not known yet from none") {
     Lookup lookup({.name = "web"}, {});
     CHECK_FALSE(lookup.instances({}));
     CHECK_FALSE(lookup.on_answer({}, HttpAnswer{.status = 200, .body = "[]", .index = 1, .is_filtered = true})
                     .is_news);
     CHECK_THAT(lookup.instances({}).error().message(), Contains("service:read"));
+    lookup.on_answer({}, listing(""));
+    CHECK_FALSE(lookup.instances({}));
+    CHECK(mode_of(lookup) == "&consistent");
     CHECK(lookup.on_answer({}, listing("")).is_news);
     CHECK(lookup.instances({}).value().empty());
     CHECK_FALSE(lookup.on_answer({}, listing("", 6)).is_news);
@@ -35,6 +53,8 @@ TEST_CASE("a watch that has never seen an instance reports that the token hides 
     const HttpAnswer hidden{.status = 200, .body = "[]", .index = 6, .is_filtered = true};
     Lookup lookup({.name = "web"}, {});
     lookup.on_answer({}, listing(""));
+    lookup.on_answer({}, listing(""));
+    CHECK(lookup.status());
     lookup.on_answer({}, hidden);
     CHECK_FALSE(lookup.status());
     lookup.on_answer({}, listing(entry("a", "passing")));
@@ -79,7 +99,11 @@ TEST_CASE("a watch keeps its list through bad answers, and gives its age") {
 
 TEST_CASE("an answer is published only if a leader vouches for it, or nothing else can be had") {
     using enum Judgment;
-    constexpr Query leader{Query::Kind::to_leader};
+    using Source = Listing::Source;
+    constexpr Query plain{Query::Kind::plain};
+    constexpr Query plain_after_copy{Query::Kind::plain, 5, true};
+    constexpr Query leader{Query::Kind::to_leader, 5};
+    constexpr Query consistent{Query::Kind::consistent, 5};
     constexpr Query blocking{Query::Kind::blocking, 5};
     constexpr Query stale{Query::Kind::stale};
     struct Row {
@@ -89,15 +113,26 @@ TEST_CASE("an answer is published only if a leader vouches for it, or nothing el
         Judgment right;
     };
     for (const Row& row : std::initializer_list<Row>{
-             {"the leader lists instances", leader, Listing{1}, publish},
-             {"the leader says none", leader, Listing{1, true}, publish},
+             {"the leader answers a plain query", plain, Listing{1}, publish},
+             {"its first answer is none", plain, Listing{1, true}, ask_consistent},
+             {"it is behind our copy", plain_after_copy, Listing{4}, ask_consistent},
+             {"a follower answers", plain, Listing{5, false, Source::copy}, ask_leader},
+             {"its leader has failed us", plain_after_copy, Listing{5, false, Source::copy}, publish_allowed},
+             {"it has no leader", plain, Listing{5, false, Source::copy_without_leader}, publish_allowed},
+             {"its copy is empty", plain, Listing{5, true, Source::copy_without_leader}, ask_consistent},
+             {"the leader lists instances", leader, Listing{5}, publish},
+             {"the leader says none", leader, Listing{6, true}, ask_consistent},
+             {"the leader's index goes back", leader, Listing{4}, ask_consistent},
              {"there is no leader", leader, std::nullopt, fail_over},
+             {"the last instance has really gone", consistent, Listing{6, true}, publish},
+             {"the index has really gone back", consistent, Listing{4}, publish},
+             {"the leader still replays its log", consistent, std::nullopt, fail_over},
              {"the list has changed", blocking, Listing{6}, publish},
              {"the last instance has gone, or a stream is out of date", blocking, Listing{6, true},
-              ask_again},
-             {"nothing has changed, or our server is cut off", blocking, Listing{5}, ask_again},
-             {"the index goes back", blocking, Listing{4}, ask_again},
-             {"the index goes back, with an empty list", blocking, Listing{1, true}, ask_again},
+              ask_consistent},
+             {"nothing has changed, or our server is cut off", blocking, Listing{5}, ask_leader},
+             {"the index goes back", blocking, Listing{4}, ask_consistent},
+             {"the index goes back, with an empty list", blocking, Listing{1, true}, ask_consistent},
              {"a blocking query fails", blocking, std::nullopt, fail_over},
              {"a server without a leader has instances", stale, Listing{1}, publish_unconfirmed},
              {"a server without a leader has none", stale, Listing{1, true}, fail_over},
@@ -118,13 +153,13 @@ TEST_CASE("a watch's index is never zero, and the leader is asked unless it grow
     CHECK_THAT(target_after(9), Contains("index=9&"));
     CHECK_THAT(target_after(9), Catch::EndsWith("&leader"));
     CHECK_THAT(target_after(9), Contains("index=9&"));
-    CHECK_THAT(target_after(8), Catch::EndsWith("&leader"));
+    CHECK_THAT(target_after(8), Catch::EndsWith("&consistent"));
     CHECK_THAT(target_after(8), Contains("index=8&"));
 }
 
 TEST_CASE("a watch can ask about another datacenter") {
     const Lookup lookup({.name = "web", .datacenter = "West"}, {{"dc", "east"}});
-    CHECK(lookup.request().target == "/v1/health/service/web?dc=west&leader");
+    CHECK(lookup.request().target == "/v1/health/service/web?dc=west");
 }
 
 TEST_CASE("an answer that no leader vouches for changes neither the list nor its age") {
@@ -147,7 +182,7 @@ TEST_CASE("a watch that starts without a leader offers one server's copy, unless
         "no leader"};
     Lookup lookup({.name = "web"}, {});
     const auto ask_for_copy = [&](TimePoint now, const HttpAnswer& copy) {
-        CHECK_THAT(lookup.request().target, Catch::EndsWith("&leader"));
+        CHECK(mode_of(lookup).empty());
         lookup.on_answer(now, no_leader);
         CHECK_THAT(lookup.request().target, Catch::EndsWith("&stale"));
         CHECK(lookup.request().timeout == 3s);
@@ -168,12 +203,56 @@ TEST_CASE("a watch that starts without a leader offers one server's copy, unless
     CHECK(found.size() == 1);
     CHECK(found.age == 61s);
     CHECK(found.status.error().detail == no_leader.detail);
-    CHECK_FALSE(lookup.is_confirmed());
+    CHECK_FALSE(lookup.is_known());
 
-    CHECK_THAT(lookup.request().target, Catch::EndsWith("&leader"));
+    CHECK(mode_of(lookup).empty());
     CHECK(lookup.on_answer(TimePoint(20s), listing(entry("a", "passing"))).is_news);
-    CHECK(lookup.is_confirmed());
+    CHECK(lookup.is_known());
     CHECK(lookup.status());
+}
+
+TEST_CASE("a watch keeps its list while a new leader replays its log") {
+    const HttpAnswer present = listing(entry("a", "passing") + ',' + entry("b", "passing"), 9);
+    const HttpAnswer past = GENERATE(listing("", 1), listing(entry("a", "passing"), 8));
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer({}, present);
+    for (int round = 0; round < 3; ++round) {
+        lookup.on_answer({}, Errc::remote_error);
+        CHECK(mode_of(lookup) == "&leader");
+        CHECK_FALSE(lookup.on_answer({}, past).is_news);
+        CHECK_FALSE(lookup.status());
+        CHECK(mode_of(lookup) == "&consistent");
+    }
+    CHECK_FALSE(lookup.on_answer({}, present).is_news);
+    CHECK(lookup.status());
+}
+
+TEST_CASE("without a leader, a copy that the operator allows is known at once, with a failing status") {
+    Lookup lookup({.name = "web"}, {});
+    CHECK(mode_of(lookup).empty());
+    CHECK(lookup.on_answer({}, allowed_copy(entry("a", "passing"), true)).is_news);
+    CHECK(lookup.is_known());
+    CHECK(lookup.instances({}).value().age == 1min);
+    REQUIRE_FALSE(lookup.status());
+    CHECK_THAT(lookup.status().error().detail, Contains("discovery_max_stale"));
+    CHECK(mode_of(lookup) == "&leader");
+    CHECK(lookup.on_answer({}, listing(entry("a", "passing"))).is_news);
+    CHECK(lookup.status());
+}
+
+TEST_CASE("the copy of a server that names a leader is known only after that leader has failed") {
+    const HttpAnswer copy = allowed_copy(entry("a", "passing"), false);
+    Lookup lookup({.name = "web"}, {});
+    lookup.on_answer({}, copy);
+    CHECK_FALSE(lookup.instances({}));
+    CHECK(mode_of(lookup) == "&leader");
+    lookup.on_answer({}, Errc::remote_error);
+    CHECK(lookup.on_answer({}, copy).is_news);
+    CHECK_FALSE(lookup.is_known());
+    CHECK(mode_of(lookup).empty());
+    CHECK_FALSE(lookup.on_answer({}, copy).is_news);
+    CHECK(lookup.is_known());
+    CHECK_FALSE(lookup.status());
 }
 
 TEST_CASE("a watch takes no copy because a server was not reached") {
@@ -219,7 +298,7 @@ TEST_CASE("the pauses of a watch are short again in the next outage") {
         CHECK(lookup.due() == TimePoint(250ms));
         for (int i = 0; i < 9; ++i) lookup.on_answer({}, Errc::stream_closed);
         CHECK(lookup.due() == TimePoint(5s));
-        lookup.on_answer({}, listing(""));
+        lookup.on_answer({}, listing(entry("a", "passing")));
     }
 }
 
