@@ -92,6 +92,9 @@ struct ConsulApi {
 /// the node. Its end leaves the entries in the catalog; Serf::leave() removes them. The destructor
 /// waits up to six seconds for a registration that is under way.
 ///
+/// Destroying a registration also ends each `health_ttl`, because this object keeps that time, not
+/// Consul. The services then keep their last written health for as long as the node lives.
+///
 /// The node's MetricsSink receives the gauges serf.consul.services and serf.consul.registered,
 /// which is 1 while status() succeeds, and the counter serf.consul.failed_syncs.
 class ConsulRegistration {
@@ -107,7 +110,9 @@ public:
     /// Sets the health of the services with this name, or of the one with the id "NAME:PORT". A
     /// service without a check gets one. Consul shows the first 4,096 bytes of `note` as the
     /// check's output. It does not block: the last value is written in the background, if it is a
-    /// change. Each call renews the service's `health_ttl`. Thread-safe. Errors:
+    /// change. A change of the note alone is written at once, but then at most every 15 seconds,
+    /// unless you call wait_until_synced(). Each call renews the service's `health_ttl`.
+    /// Thread-safe. Errors:
     /// - `invalid_argument`: there is no such service.
     virtual Result<void> set_health([[maybe_unused]] std::string_view name,
                                     [[maybe_unused]] ConsulHealth health,

@@ -40,6 +40,11 @@ Result<void> Registrar::update(const serf::ConsulService& service) {
     return {};
 }
 
+void Registrar::hurry_notes(TimePoint now) {
+    for (WantedService& wanted : wanted_) wanted.next_note.hurry();
+    release_notes(now);
+}
+
 void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 
 // An entry that arrives after our leave would stay in DNS without a check, so we wait for it.
@@ -52,6 +57,7 @@ bool Registrar::gives_up(TimePoint now) const {
 
 Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
     expire_health(now);
+    release_notes(now);
     while (!gives_up(now)) {
         if (pass_) {
             if (auto call = next_call(node)) return std::move(*call);
@@ -73,6 +79,12 @@ void Registrar::expire_health(TimePoint now) {
         if (!expire(now, wanted)) continue;
         ++version_;
         reports_.emplace_back(HealthExpired{wanted});
+    }
+}
+
+void Registrar::release_notes(TimePoint now) {
+    for (WantedService& wanted : wanted_) {
+        if (release_note(now, wanted)) ++version_;
     }
 }
 
@@ -104,7 +116,8 @@ Owed Registrar::owed() const {
 TimePoint Registrar::next_deadline(TimePoint now, const NodeFacts& node) const {
     TimePoint deadline = now + node_look_interval;
     for (const WantedService& wanted : wanted_)
-        deadline = std::min(deadline, wanted.expires.value_or(deadline));
+        deadline = std::min({deadline, wanted.expires.value_or(deadline),
+                             wanted.next_note.next_deadline().value_or(deadline)});
     if (!node.self) return deadline;
     if (!node.is_alone) return std::min(deadline, schedule_.next_deadline(now, owed()));
     const bool expects_join = synced_version_ < version_ && now - last_with_peers_ <= join_time;

@@ -47,6 +47,8 @@ public:
     Result<void> set_health(TimePoint now, std::string_view name, serf::ConsulHealth health,
                             std::string_view note);
     Result<void> update(const serf::ConsulService& service);
+    // Somebody is about to wait for version(), so it must cover the notes that are held.
+    void hurry_notes(TimePoint now);
     void stop(TimePoint now);
 
     // A call must be followed by on_answer() or on_lack_of_resources().
@@ -61,7 +63,7 @@ public:
     const std::vector<WantedService>& services() const { return wanted_; }
     const Result<void>& status() const { return status_; }
     bool has_registered() const { return has_registered_; }
-    // Grows with each change of the wanted services or their health.
+    // Grows with each change of the wanted services or their health. A held note is none yet.
     std::uint64_t version() const { return version_; }
     bool has_synced(std::uint64_t version) const { return status_ && synced_version_ >= version; }
 
@@ -73,6 +75,7 @@ private:
     };
 
     void expire_health(TimePoint now);
+    void release_notes(TimePoint now);
     Owed owed() const;
     void begin_pass(SyncStep kind, const serf::Member& self);
     std::optional<CatalogCall> next_call(const NodeFacts& node);

@@ -83,8 +83,10 @@ public:
         return {};
     }
 
-    Result<void> wait_until_synced(Duration timeout) const {
+    Result<void> wait_until_synced(Duration timeout) {
         std::unique_lock lock(mutex_);
+        registrar_.hurry_notes(now());
+        changed_.notify_all();
         const auto is_synced = [this, version = registrar_.version()] {
             return registrar_.has_synced(version);
         };

@@ -49,6 +49,18 @@ std::optional<TimePoint> expiry_of(TimePoint now, const ConsulService& service) 
     return now + std::min<Duration>(*service.health_ttl, std::chrono::years(10));
 }
 
+// Returns whether there is news to write. Callers act on the health, so only a note can wait.
+bool report_health(TimePoint now, WantedService& wanted, serf::ConsulHealth health, const std::string& note) {
+    wanted.next_note.drop();
+    if (wanted.service.health != health) {
+        wanted.service.health = health;
+        wanted.note = note;
+        return true;
+    }
+    if (wanted.note != note) wanted.next_note.hold(note);
+    return release_note(now, wanted);
+}
+
 Error no_such_service(std::string_view name) {
     return {Errc::invalid_argument, "this node has no service " + in_quotes(name)};
 }
@@ -118,9 +130,7 @@ Result<bool> set_health(TimePoint now, std::span<WantedService> all, std::string
     for (WantedService& wanted : all) {
         if (wanted.service.name != name && id_of(wanted.service) != name) continue;
         is_known = true;
-        has_changed = has_changed || wanted.service.health != health || wanted.note != output;
-        wanted.service.health = health;
-        wanted.note = output;
+        has_changed |= report_health(now, wanted, health, output);
         wanted.expires = expiry_of(now, wanted.service);
     }
     if (!is_known) return no_such_service(name);
@@ -144,12 +154,21 @@ Result<bool> update_service(std::span<WantedService> all, const ConsulService& s
     return has_changed;
 }
 
+bool release_note(TimePoint now, WantedService& wanted) {
+    std::optional<std::string> note = wanted.next_note.take(now);
+    if (!note) return false;
+    wanted.note = std::move(*note);
+    return true;
+}
+
 bool expire(TimePoint now, WantedService& wanted) {
     if (!wanted.expires || now < *wanted.expires) return false;
     const auto ttl_ms = wanted.service.health_ttl.value_or(Duration::zero()) / std::chrono::milliseconds(1);
     wanted.note = "the program has not reported its health for " + std::to_string(ttl_ms) + " ms";
     wanted.service.health = serf::ConsulHealth::critical;
     wanted.expires.reset();
+    // An earlier note must not replace this reason, and the next report must end it at once.
+    wanted.next_note = {};
     return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include <span>
 
+#include "consul/sync_schedule.hpp"
 #include "serf/consul_services.hpp"
 
 namespace memberlist::consul {
@@ -15,6 +16,7 @@ struct WantedService {
     serf::ConsulService service;
     std::string note = {};                  ///< The output of its check.
     std::optional<TimePoint> expires = {};  ///< When its health ends, unless it is set again.
+    NoteSchedule next_note = {};            ///< Holds a later note, which no pass writes yet.
 };
 
 WantedService wanted_from(TimePoint now, serf::ConsulService service);
@@ -27,10 +29,12 @@ Result<void> check_services(std::span<const serf::ConsulService> services);
 // Whether a text can be an IP address or a host name at all.
 bool may_be_host(const std::string& text);
 
-// See ConsulRegistration::set_health() and update(). Both return whether anything has changed.
+// See ConsulRegistration::set_health() and update(). Both return whether there is news to write.
 Result<bool> set_health(TimePoint now, std::span<WantedService> all, std::string_view name,
                         serf::ConsulHealth health, std::string_view note);
 Result<bool> update_service(std::span<WantedService> all, const serf::ConsulService& service);
+// Gives the service its held note if that is due. Returns whether it was.
+bool release_note(TimePoint now, WantedService& wanted);
 // Makes the service critical if its health has expired. Returns whether it has.
 bool expire(TimePoint now, WantedService& wanted);
 

@@ -47,4 +47,15 @@ void SyncSchedule::on_synced(TimePoint now, bool has_succeeded) {
     }
 }
 
+void NoteSchedule::hurry() {
+    if (held_) pause_ends_.reset();
+}
+
+std::optional<std::string> NoteSchedule::take(TimePoint now) {
+    const bool is_paused = pause_ends_ && now < *pause_ends_;
+    if (!held_ || is_paused) return std::nullopt;
+    pause_ends_ = now + pause;
+    return std::exchange(held_, std::nullopt);
+}
+
 }  // namespace memberlist::consul

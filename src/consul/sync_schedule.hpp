@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "base/rate_limit.hpp"
 
@@ -42,6 +43,27 @@ private:
     bool needs_second_look_ = false;  // Consul may act on the old news after our first one
     // Each goes through the servers' Raft log.
     RateLimit writes_{4, std::chrono::milliseconds(500)};
+};
+
+// When a service's note becomes owed, if nothing else about its health has changed. A heartbeat may
+// have a new note each time, and each write goes through Raft and wakes all watches of the service.
+// Consul's agent defers such writes, too (agent/local/state.go UpdateCheck).
+class NoteSchedule {
+public:
+    static constexpr Duration pause = std::chrono::seconds(15);
+
+    // Replaces the note that is held.
+    void hold(std::string note) { held_ = std::move(note); }
+    void drop() { held_.reset(); }
+    // Makes the held note due, because somebody waits for it.
+    void hurry();
+    // The held note, if it is due. The first one is, and each one that is taken begins a pause.
+    std::optional<std::string> take(TimePoint now);
+    std::optional<TimePoint> next_deadline() const { return held_ ? pause_ends_ : std::nullopt; }
+
+private:
+    std::optional<std::string> held_;
+    std::optional<TimePoint> pause_ends_;
 };
 
 }  // namespace memberlist::consul

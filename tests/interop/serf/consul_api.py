@@ -262,6 +262,8 @@ def wait_until_synced_waits_for_the_last_health(bench):
     server.set()
     client.must("synced 100")
     require("a refused value is written later", server.catalog.checks[0]["Status"] == "passing")
+    client.must("note web first", "note web second", "synced 100")
+    require("a held note is written, too", server.catalog.checks[0]["Output"] == "second")
 
 
 def a_bad_answer_changes_nothing_and_is_reported(bench):

@@ -73,6 +73,7 @@ public:
         if (verb == "failover") return set_failover(name);
         if (verb == "register") return add(name, health_of(value));
         if (verb == "health") return outcome_of(services_->set_health(name, health_of(value)));
+        if (verb == "note") return outcome_of(services_->set_health(name, health_of("passing"), value));
         if (verb == "ttl") return set_ttl(std::stoi(name) * 1s);
         if (verb == "tag")
             return outcome_of(services_->update({.name = name, .port = service_port, .tags = {value}}));

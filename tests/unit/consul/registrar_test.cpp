@@ -46,6 +46,10 @@ struct Registration {
         return call;
     }
     void set(serf::ConsulHealth health) { REQUIRE(registrar.set_health(now, "web", health, "")); }
+    void report(serf::ConsulHealth health, const std::string& note, const char* service = "web") {
+        REQUIRE(registrar.set_health(now, service, health, note));
+        run_for(0s);
+    }
     bool is_synced() const { return registrar.has_synced(registrar.version()); }
     bool is_finished() { return std::holds_alternative<Registrar::Finished>(registrar.next(now, node)); }
     template <class Kind>
@@ -142,6 +146,70 @@ TEST_CASE("the last of many quick changes of health is written as soon as the ra
     run.set(critical);
     run.run_for(520ms);
     CHECK(run.is_synced());
+}
+
+TEST_CASE("a note that changes with each heartbeat is written at once, and then every 15 seconds") {
+    Registration run({web(passing, 10s)});
+    run.run_for(7s);  // so that the sync of each minute falls into a pause
+    run.consul.writes.clear();
+    for (int second = 0; second < 82; ++second) {
+        run.report(passing, std::to_string(second));
+        run.run_for(1s);
+        CHECK(run.consul.writes.size() == static_cast<std::size_t>(1 + (second + 1) / 15));
+    }
+    CHECK(run.consul.web_check("Output") == "74");
+}
+
+TEST_CASE("a held note is written unless something later replaces it") {
+    Registration run({web(passing), {.name = "db", .port = 1, .health = passing}});
+    run.run_for(1s);
+    run.report(passing, "first");
+    run.run_for(500ms);
+    run.report(passing, "held");
+    CHECK(run.consul.web_check("Output") == "first");
+    std::string last = "held";
+    SECTION("the pause ends") { run.run_for(14'500ms); }
+    SECTION("somebody waits for it") {
+        run.registrar.hurry_notes(run.now);
+        CHECK_FALSE(run.is_synced());
+        run.run_for(0s);
+    }
+    SECTION("a new health comes") {
+        last = "slow";
+        run.report(warning, last);
+    }
+    SECTION("the written note returns") {
+        last = "first";
+        run.report(passing, last);
+    }
+    SECTION("another service has a pause of its own") {
+        run.report(passing, "other", "db");
+        CHECK(text_field(run.consul.checks.at("memberlist:db:1"), "Output") == "other");
+        CHECK(run.consul.web_check("Output") == "first");
+        run.run_for(15s);
+    }
+    CHECK(run.is_synced());
+    CHECK(run.consul.web_check("Output") == last);
+    run.run_for(1min);
+    CHECK(run.consul.web_check("Output") == last);
+}
+
+TEST_CASE("a wait that finds no held note does not end the pause") {
+    Registration run({web(passing)});
+    run.report(passing, "first");
+    run.registrar.hurry_notes(run.now);
+    run.report(passing, "held");
+    CHECK(run.consul.web_check("Output") == "first");
+}
+
+TEST_CASE("only a later report replaces the note of an expired health") {
+    Registration run({web(critical, 5s)});
+    run.report(critical, "first");
+    run.report(critical, "held");
+    run.run_for(GENERATE(5s, 20s));
+    CHECK_THAT(run.consul.web_check("Output"), Contains("not reported"));
+    run.report(critical, "back");
+    CHECK(run.consul.web_check("Output") == "back");
 }
 
 TEST_CASE("the entries of others are reported once") {
