@@ -101,6 +101,7 @@ public:
     //   with its result so far. A call without a timeout waits until the context runs.
     // - If a callback throws, run() throws that exception once, and the node goes on. An
     //   AdmissionPolicy that throws has refused, and any other delegate has supplied nothing new.
+    //   A Transport and the functions of capabilities.hpp must still not throw.
     // - shutdown() only asks the node to stop; it stops when the context next runs. If the
     //   context is destroyed first, so are the callbacks and completions, without being called.
     MEMBERLIST_LAYOUT static Result<Memberlist> create_on(const Executor& executor, Config config);

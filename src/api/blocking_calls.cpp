@@ -29,6 +29,15 @@ bool ends_in_time(const std::future<endpoint::Finish>& result, const net::Engine
     return ends_within(grace_after_timeout);
 }
 
+Result<endpoint::Finish> outcome_of(std::future<endpoint::Finish>& result) try {
+    endpoint::Finish finish = result.get();
+    if (finish.error.code) return std::move(finish.error);
+    return finish;
+} catch (const std::future_error&) {
+    return Error{Errc::shutting_down,
+                 "the operation was destroyed before it ended, as happens with its context"};
+}
+
 // What the node and the caller of a join tell each other before it ends.
 struct SharedJoin {
     Mutex mutex;  // guards the others
@@ -84,9 +93,7 @@ Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternativ
         return Error{
             Errc::timed_out,
             "no thread has run the node's context in time; a blocking call needs another thread in run()"};
-    endpoint::Finish finish = result.get();
-    if (finish.error.code) return std::move(finish.error);
-    return finish;
+    return outcome_of(result);
 }
 
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Join join) {

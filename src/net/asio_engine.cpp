@@ -145,11 +145,11 @@ struct AsioEngine::Parts {
         : context(given ? nullptr : std::make_unique<OwnContext>()),
           strand(given ? Strand(given->scheduler().make_reactor(), Strand::Thread::applications)
                        : Strand(context->make_reactor(), Strand::Thread::ours)),
-          mailbox(
-              std::make_shared<Mailbox>(strand, given ? std::nullopt : std::optional(context->executor()))) {}
+          mailbox(std::make_shared<Mailbox>(*strand,
+                                            given ? std::nullopt : std::optional(context->executor()))) {}
 
     const std::unique_ptr<OwnContext> context;  // null on the application's executor
-    const Strand strand;
+    std::optional<Strand> strand;               // absent after leave_context()
     const std::shared_ptr<Mailbox> mailbox;
     std::string node_name;
     SocketAddress bound;
@@ -163,11 +163,20 @@ struct AsioEngine::Parts {
         if (context_watch != nullptr) context_watch->cancel();
         if (context != nullptr) context->release();
     }
+
+    // Destroys all that belongs to the application's context. The engine may outlive that context,
+    // because a table, a request or a handler on another executor may hold the last reference.
+    void leave_context(WatchEnd end) {
+        if (end == WatchEnd::context_destroyed) loop->abandon();
+        loop->release_machine();
+        context_watch.reset();
+        strand.reset();
+    }
 };
 
 Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineListener& listener) {
     auto parts = std::make_unique<Parts>(config.executor);
-    auto carrier = bind_carrier(parts->strand, parts->mailbox, config);
+    auto carrier = bind_carrier(*parts->strand, parts->mailbox, config);
     if (!carrier) return carrier.error();
     const auto advertised = advertise_address(config.advertise, carrier->bound, config.log);
     if (!advertised) return advertised.error();
@@ -185,7 +194,7 @@ Result<std::unique_ptr<Engine>> AsioEngine::create(EngineConfig config, EngineLi
     warn_about_family(config, carrier->bound, *advertised);
     parts->clock = std::make_shared<const NodeClock>(std::move(config.clock));
     parts->loop = std::make_shared<StepLoop>(
-        StepLoop::Machine{parts->strand, parts->mailbox, parts->clock, std::move(carrier->carrier)},
+        StepLoop::Machine{*parts->strand, parts->mailbox, parts->clock, std::move(carrier->carrier)},
         std::move(config), listener);
     return std::unique_ptr<Engine>(new AsioEngine(std::move(parts)));
 }
@@ -215,9 +224,10 @@ Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
     if (parts_->context != nullptr) return start_thread(owner);
     owner_ = owner;
     parts_->loop->start();  // safe off the strand: nothing runs on it yet
-    parts_->context_watch = watch_context(parts_->strand, [loop = parts_->loop, owner] { loop->abandon(); });
+    parts_->context_watch =
+        watch_context(*parts_->strand, [this, owner](WatchEnd end) { parts_->leave_context(end); });
     try {
-        parts_->strand.post({.command = [loop = parts_->loop, owner](std::error_code) {
+        parts_->mailbox->post({.command = [loop = parts_->loop, owner](std::error_code) {
             const DeferredExceptions deferred(loop->given_executor());
             loop->open();
             loop->deliver();
@@ -281,7 +291,7 @@ void AsioEngine::shutdown() {
 bool AsioEngine::must_not_wait() const { return is_current_thread() || EngineThread::is_current(); }
 
 bool AsioEngine::is_current_thread() const {
-    return parts_->context != nullptr ? current_engine == this : parts_->strand.is_running_in_this_thread();
+    return parts_->context != nullptr ? current_engine == this : parts_->mailbox->is_running_in_this_thread();
 }
 
 bool AsioEngine::is_on_executor() const { return parts_->context == nullptr; }

@@ -14,22 +14,24 @@
 
 namespace memberlist::net {
 
-// Calls `on_destroyed`, unless the result was canceled and the strand has run since. The watch
-// counts as work of the context.
-inline std::unique_ptr<Timer> watch_context(const Strand& strand, std::function<void()> on_destroyed) {
+enum class WatchEnd : std::uint8_t { canceled, context_destroyed };
+
+// Calls `on_end` once: on the strand after the result was canceled, or else when the context is
+// destroyed. Until then, the watch counts as work of the context.
+inline std::unique_ptr<Timer> watch_context(const Strand& strand, std::function<void(WatchEnd)> on_end) {
     struct Watch {
         ~Watch() {
-            if (on_destroyed) on_destroyed();
+            if (on_end) on_end(WatchEnd::context_destroyed);
         }
-        void on_canceled(std::error_code) { on_destroyed = nullptr; }
+        void on_canceled(std::error_code) { std::exchange(on_end, nullptr)(WatchEnd::canceled); }
 
-        std::function<void()> on_destroyed;
+        std::function<void(WatchEnd)> on_end;
     };
     auto timer = strand.make_timer();
     const auto watch = std::make_shared<Watch>();
     timer->wait_until(std::chrono::steady_clock::time_point::max(), calling<&Watch::on_canceled>(watch),
                       nullptr);
-    watch->on_destroyed = std::move(on_destroyed);
+    watch->on_end = std::move(on_end);
     return timer;
 }
 

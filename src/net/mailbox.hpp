@@ -25,10 +25,19 @@ public:
     // Moves from `task` and returns true. If the mailbox is closed, returns false and leaves `task`
     // alone.
     bool post(Task&& task) {
+        if (is_posting_on_this_thread()) return false;
         const std::lock_guard lock(mutex_);
         if (!strand_ || is_left_behind()) return false;
+        const Posting posting(this);
         strand_->post(std::move(task));
         return true;
+    }
+
+    // Whether the strand runs on this thread. False when closed.
+    bool is_running_in_this_thread() {
+        if (is_posting_on_this_thread()) return false;
+        const std::lock_guard lock(mutex_);
+        return strand_ && strand_->is_running_in_this_thread();
     }
 
     // Absent when closed.
@@ -44,6 +53,17 @@ public:
     }
 
 private:
+    // A strand whose context is being destroyed destroys a task at once, under our lock. The
+    // destructors of what the task owns may call the node, and must find the mailbox closed.
+    struct Posting {
+        explicit Posting(const Mailbox* mailbox) : outer(std::exchange(current, mailbox)) {}
+        ~Posting() { current = outer; }
+
+        static inline thread_local const Mailbox* current = nullptr;
+        const Mailbox* const outer;
+    };
+    bool is_posting_on_this_thread() const { return Posting::current == this; }
+
     Mutex mutex_;                   // guards the next two
     std::optional<Strand> strand_;  // absent when closed
     std::optional<Executor> own_executor_;

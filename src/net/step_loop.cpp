@@ -89,6 +89,13 @@ void StepLoop::abandon() {
     listener_.on_abandoned();
 }
 
+void StepLoop::release_machine() {
+    carrier_.reset();
+    timer_.reset();
+    resume_timer_.reset();
+    executor_.reset();
+}
+
 // --- steps ---------------------------------------------------------------------------------------
 
 void StepLoop::step(Engine::Input input) {

@@ -84,6 +84,8 @@ public:
     void stop();
     // Stops without a step or a report; see EngineListener::on_abandoned().
     void abandon();
+    // Destroys the carrier and the timers of a loop that has stopped. Not from inside a report.
+    void release_machine();
     const Executor* given_executor() const override { return executor_ ? &*executor_ : nullptr; }
     bool is_stopped() const { return is_stopped_; }
     Refusals& refusals() { return refusals_; }
@@ -122,7 +124,7 @@ private:
     void report_failed(endpoint::Action& action);
 
     EngineListener& listener_;
-    const std::optional<Executor> executor_;
+    std::optional<Executor> executor_;
     Logger log_;
     Metrics metrics_;
     std::shared_ptr<Entropy> entropy_;

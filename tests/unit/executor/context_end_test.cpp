@@ -3,6 +3,7 @@
 #include <asio/cancellation_signal.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/io_context_strand.hpp>
+#include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
 #include <asio/use_future.hpp>
 
@@ -109,6 +110,51 @@ TEST_CASE("a context releases a node that its own callbacks own, and calls none 
     CHECK(is_port_free(port));
     REQUIRE(ready.wait_for(0s) == std::future_status::ready);
     CHECK_THROWS_AS(ready.get(), std::future_error);
+}
+
+// AddressSanitizer sees it if the node still has a timer or a strand then.
+TEST_CASE("a table, a request and another context's handler may outlive the node's context") {
+    const bool stops_in_order = GENERATE(true, false);
+    const Witness witness;
+    asio::io_context other;
+    std::optional<Table> table;
+    std::optional<TopicRequest> request;
+    {
+        Server server;
+        Memberlist node = Memberlist::create_on(asio::make_strand(server.context), quick_config("a")).value();
+        table = node.table("t");
+        node.on_request("slow", [&](const TopicRequest& open) { request = open; });
+        node.start_request_owner("key", "slow", "", 1h, [](const auto&...) {});
+        async_wait_until_ready(node, no_timeout, asio::bind_executor(other, witness.owning()));
+        REQUIRE(server.run_until([&] { return request.has_value(); }));
+        node.shutdown();
+        if (stops_in_order) server.context.run();
+    }
+    CHECK(request->reply("late").error().code == Errc::shutting_down);
+    CHECK(table->set("key", "value").error().code == Errc::shutting_down);
+    CHECK(table->node().leave().error().code == Errc::shutting_down);
+    other.run();
+    CHECK(witness.calls() == 1);
+}
+
+TEST_CASE("a destructor that a dying context runs may call the node") {
+    const auto at_destruction = [](std::function<void()> action) {
+        const std::shared_ptr<void> guard(nullptr, [run = std::move(action)](void*) { run(); });
+        return [guard](const auto&...) {};
+    };
+    std::vector<std::error_code> outcomes;
+    {
+        Server server;
+        const asio::steady_timer first(server.context);  // so Asio ends strands before timers
+        Memberlist node = server.create(quick_config("a"));
+        server.poll();
+        auto leave = [node, &outcomes]() mutable { outcomes.push_back(node.leave().error().code); };
+        node.defer(at_destruction([=]() mutable {
+            leave();
+            node.start_leave(no_timeout, at_destruction(leave));
+        }));
+    }
+    CHECK(outcomes == std::vector<std::error_code>(2, Errc::shutting_down));
 }
 
 TEST_CASE("a context releases a Serf node") {
