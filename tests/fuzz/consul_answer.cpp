@@ -12,8 +12,9 @@ constexpr std::size_t text_bytes_max = 100'000;
 
 void give_to_watch(const consul::HttpAnswer& answer) {
     consul::Lookup lookup({.name = "web"}, {});
+    // An empty list is published once a second answer confirms it.
     lookup.on_answer({}, consul::HttpAnswer{.status = 200, .body = "[]", .index = 1});
-    lookup.on_answer({}, consul::HttpAnswer{.status = 200, .body = "[]", .index = 1});  // confirms it
+    lookup.on_answer({}, consul::HttpAnswer{.status = 200, .body = "[]", .index = 1});
     const auto before = lookup.instances({})->list;
     lookup.on_answer({}, answer);
     const auto after = lookup.instances({})->list;
