@@ -207,6 +207,11 @@ TEST_CASE("a fork waits for the holder of a Mutex") {
     }
 }
 
+// Otherwise each would wait the second after which a fork passes the one before it.
+TEST_CASE("a fork that has ended does not hold up the next") {
+    CHECK(eventually([forks = 0]() mutable { return Child([] {}).succeeds() && ++forks == 150; }));
+}
+
 // If the forks overlapped, each lock would take the second after which a thread stops waiting.
 TEST_CASE("a thread gets its locks between the forks of many others") {
     constexpr int forkers = 32;

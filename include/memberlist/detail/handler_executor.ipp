@@ -49,12 +49,13 @@ io::any_io_executor recover(const Erased& erased) {
         erased);
 }
 
+// Asking for the system's context would start its threads, and it lasts until the exit.
+inline io::execution_context* context_of(const io::system_executor&) { return nullptr; }
+
 // Null if the executor does not name its context.
 template <class Given>
 io::execution_context* context_of(const Given& executor) {
-    if constexpr (std::same_as<Given, io::system_executor>) {
-        return nullptr;  // asking would start its threads, and it lasts until the exit
-    } else if constexpr (IsErased<Given>) {
+    if constexpr (IsErased<Given>) {
         const io::any_io_executor held = recover(executor);
         return held ? context_of(held) : nullptr;
     } else if constexpr (!io::execution::is_executor<Given>::value) {

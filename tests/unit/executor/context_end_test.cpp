@@ -137,10 +137,21 @@ TEST_CASE("a table, a request and another context's handler may outlive the node
     CHECK(witness.calls() == 1);
 }
 
+TEST_CASE("a node that has stopped keeps no copy of its executor") {
+    Server server;
+    const auto counting_as_work = [&] {
+        return asio::prefer(server.context.get_executor(), asio::execution::outstanding_work.tracked);
+    };
+    Memberlist node = Memberlist::create_on(counting_as_work(), quick_config("a")).value();
+    node.shutdown();
+    server.poll();
+    CHECK(server.context.stopped());
+}
+
 TEST_CASE("a destructor that a dying context runs may call the node") {
     const auto at_destruction = [](std::function<void()> action) {
-        const std::shared_ptr<void> guard(nullptr, [run = std::move(action)](void*) { run(); });
-        return [guard](const auto&...) {};
+        std::shared_ptr<void> guard(nullptr, [run = std::move(action)](void*) { run(); });
+        return [kept = std::move(guard)](const auto&...) {};
     };
     std::vector<std::error_code> outcomes;
     {

@@ -103,6 +103,15 @@ TEST_CASE("run() throws once for each callback that throws, and the node is whol
     CHECK(server.caught == thrower->thrown());
 }
 
+TEST_CASE("the node's first event is reported once, although its callback throws") {
+    Server server;
+    Config config = quick_config("a");
+    config.on_event = [](const Event&) { throw Mishap(); };
+    Memberlist node = server.create(config);
+    CHECK_FALSE(outcome_of(server, [&](auto done) { node.start_timer(1ms, done); }));
+    CHECK(server.caught == 1);
+}
+
 TEST_CASE("an admission policy that throws has refused") {
     struct Policy final : AdmissionPolicy {
         std::error_code on_alive(const Node& peer) override {

@@ -38,6 +38,14 @@ TEST_CASE("each call with a timeout ends although no thread runs the node, which
     CHECK_FALSE(was_filter_called);
 }
 
+TEST_CASE("a caller does not give up before its timeout") {
+    Server server;
+    Memberlist node = server.create(quick_config("a"));
+    const TimePoint began = node.now();
+    CHECK(blames_context(node.leave(1500ms)));
+    CHECK(node.now() - began >= 1500ms);
+}
+
 TEST_CASE("a node with seeds is not ready before its context has run") {
     const SilentListener seed;
     Server server;
