@@ -212,21 +212,15 @@ TEST_CASE("a fork that has ended does not hold up the next") {
     CHECK(eventually([forks = 0]() mutable { return Child([] {}).succeeds() && ++forks == 150; }));
 }
 
-// If the forks overlapped, each lock would take the second after which a thread stops waiting.
-TEST_CASE("a thread gets its locks between the forks of many others") {
-    constexpr int forkers = 32;
-    const Bytes memory(64 << 20, 1);  // makes each fork take a while
-    std::atomic<int> forks = 0;
-    std::vector<std::jthread> threads(forkers);
-    for (std::jthread& thread : threads)
-        thread = keep_doing([&] { forks += Child([] {}).succeeds() ? 1 : 0; });
-    REQUIRE(eventually([&] { return forks > forkers; }));
+// Forks that overlap leave a node no time for its locks. Here, each waits a second for the holder.
+TEST_CASE("the forks of several threads take turns") {
     Mutex mutex;
-    CHECK(eventually([&, locks = 0]() mutable {
-        const std::lock_guard lock(mutex);
-        return ++locks == 300;
-    }));
-    for (std::jthread& thread : threads) thread.request_stop();
+    const std::lock_guard lock(mutex);
+    const auto began = std::chrono::steady_clock::now();
+    std::array<std::future<bool>, 3> forks;
+    for (auto& fork : forks) fork = std::async(std::launch::async, [] { return Child([] {}).succeeds(); });
+    for (auto& fork : forks) CHECK(fork.get());
+    CHECK(std::chrono::steady_clock::now() - began >= 2s);
 }
 
 TEST_CASE("a fork does not wait forever for the holder of a Mutex") {
