@@ -249,6 +249,20 @@ TEST_CASE_METHOD(Pair, "a message that its sender's leave has overtaken is accep
     CHECK(received == numbers(1));
 }
 
+TEST_CASE_METHOD(Pair, "a reply that its sender's leave has overtaken is accepted") {
+    ask("keep", 1min, 10'000);  // on a connection, so that it is not repeated
+    network.run_for(3s);
+    network.set_quality("n1", "n0", {.delay = 300ms});
+    REQUIRE(kept.at(0).reply(Bytes(10'000)));
+    network.run_for(2ms);
+    network.heal();
+    b.start_leave(20ms, [](std::error_code) {});
+    REQUIRE(network.run_until([&] { return a.member_count() == 1; }, 250ms));
+    CHECK(ended.empty());
+    network.run_for(1s);
+    CHECK(ended[Errc::ok] == 1);
+}
+
 TEST_CASE_METHOD(Pair, "a quick restart is reported, and ends open calls") {
     std::vector<std::string> restarted;
     a.on_restart([&](const Node& member) { restarted.push_back(member.name); });
