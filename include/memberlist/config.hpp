@@ -434,6 +434,15 @@ struct MEMBERLIST_API Config {
     /// come without warning, and a verdict does not say how it came about.
     bool doubt_early_verdicts = false;
 
+    // --- founding a cluster ---
+    /// How long the other `seeds` must have failed before this node founds a cluster; up to 1 h.
+    /// The node tries them once more at the end of this time. A join ends the wait, and a node that
+    /// is its own only seed does not wait. Zero: it founds one after its first attempt.
+    ///
+    /// Set it if the network may come up after the process, as behind a sidecar. Otherwise, the
+    /// node would be ready alone beside the running cluster (Memberlist::wait_until_ready()).
+    Duration founding_delay = Duration::zero();
+
 #ifndef DOXYGEN
     // Not a setting: the `first_incarnation` that production() has read from the system's clock.
     // testing::Network replaces only that one, and keeps one that the application has chosen.

@@ -146,7 +146,7 @@ public:
     // - A node with seeds is ready once it has a member's list: it has joined a member, has been
     //   joined by one, or is in the list of one. For a moment, it also waits for its other seeds.
     // - A node that is among its own seeds founds the cluster, and is ready, once it has tried all
-    //   the others in vain.
+    //   the others in vain; see Config::founding_delay.
     // - Seeds that refuse the node or hang up may keep it waiting; see docs/guarantees.md.
     //
     // It then stays ready, even if it loses all other members or leaves. Errors:

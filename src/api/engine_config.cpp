@@ -166,6 +166,7 @@ Result<net::EngineConfig> to_engine_config(const Config& config) {
     engine.endpoint.allowed_sources = config.allowed_sources;
     engine.endpoint.seeds = config.seeds;
     engine.endpoint.seed_rejoin_interval = config.seed_rejoin_interval;
+    engine.endpoint.founding_delay = config.founding_delay;
     engine.endpoint.require_node_names = config.require_node_names;
     engine.random_seed = secrets->seed;
     engine.entropy = config.entropy;

@@ -83,6 +83,9 @@ inline constexpr Setting<Config> of_node[] = {
 
     {"Joining and leaving", "seed_rejoin_interval", &Config::seed_rejoin_interval, {0ms, year},
      "Time between checks for seeds that are not members yet. 0 means never"},
+    {"Joining and leaving", "founding_delay", &Config::founding_delay, {0ms, 1h},
+     "How long a seed tries the other seeds before it founds a cluster. Unless it is 0, /readyz then "
+     "succeeds, too"},
     {"Joining and leaving", "heal_interval", &Config::heal_interval, {0ms, 1h},
      "Time between attempts to reach a failed member. 0 means never, as in Go", not_with_serf},
     {"Joining and leaving", "heal_retention", &Config::heal_retention, {0ms, year},

@@ -69,6 +69,8 @@ struct EndpointConfig {
     /// How often a node that has company checks its seeds for nodes that it does not list. Zero:
     /// never.
     Duration seed_rejoin_interval{};
+    /// See Config::founding_delay.
+    Duration founding_delay{};
     /// Whether the application has to name each node that it joins, pings or sends to (Go:
     /// RequireNodeNames).
     bool require_node_names = false;

@@ -20,6 +20,12 @@ bool leads_only_to_us(const JoinSummary& summary) {
                        [](const SeedFailure& failure) { return failure.error.code == Errc::own_address; });
 }
 
+bool finds_only_closed_ports(const JoinSummary& summary) {
+    return std::ranges::all_of(summary.failures(), [](const SeedFailure& failure) {
+        return failure.error.code == Errc::own_address || failure.error.code == std::errc::connection_refused;
+    });
+}
+
 }  // namespace
 
 // --- seeds ---------------------------------------------------------------------------------------
@@ -28,6 +34,7 @@ JoinId JoinOperations::start(const JoinPlan& plan, const std::vector<std::string
     const JoinId id{++last_id_};
     Join& join = joins_[id];
     join.plan = plan;
+    if (plan.delays_founding) last_delayed_ = id;
     was_rejoin_futile_ = false;
     join.unsettled = seeds.size();
     for (const std::string& text : seeds) join.seeds.emplace_back().text = text;
@@ -87,9 +94,12 @@ void JoinOperations::note_failures(JoinId id, const Join& join) {
 
 // Seeds that are down can take up the time of several joins.
 bool JoinOperations::makes_us_founder(const Join& join) const {
-    return std::ranges::any_of(join.targets, [](const auto& target) { return target.second.is_ours(); }) &&
-           std::ranges::all_of(join.targets,
-                               [&](const auto& target) { return failed_in_.contains(target.first); });
+    const auto is_ours = [](const auto& target) { return target.second.is_ours(); };
+    const auto has_failed_after_delay = [&](const auto& target) {
+        return last_failure(join, target.first) > last_delayed_;
+    };
+    return std::ranges::any_of(join.targets, is_ours) &&
+           std::ranges::all_of(join.targets, has_failed_after_delay);
 }
 
 SeedRejections JoinOperations::rejections_of(const Join& join) {
@@ -350,8 +360,13 @@ void JoinOperations::report(JoinId id, Join& join, std::optional<Error> error, A
     if (summary.joined > 0) failed_in_.clear();
     if (summary.joined == 0 && join.plan.kind == JoinKind::alone) note_failures(id, join);
     if (summary.joined > 0) reception_ = Reception::accepted;
-    if (reception_ != Reception::accepted && join.plan.kind == JoinKind::alone)
-        reception_ = !error && makes_us_founder(join) ? Reception::founder : Reception::unanswered;
+    if (reception_ != Reception::accepted && join.plan.kind == JoinKind::alone) {
+        const bool is_only_seed = is_first_node && std::ranges::all_of(join.targets, [](const auto& target) {
+                                      return target.second.is_ours();
+                                  });
+        const bool founds = !error && (is_only_seed || makes_us_founder(join));
+        reception_ = founds ? Reception::founder : Reception::unanswered;
+    }
     if (summary.joined > 0 || is_first_node) is_refused_ = false;
     if (summary.joined == 0 && has_refusal(summary) && !join.plan.had_company) is_refused_ = true;
     if (!error) error = explain_join(summary);
@@ -369,10 +384,20 @@ void JoinOperations::report_background(const Join& join, JoinSummary summary, Er
         failures_logged_.reset();
     } else if (join.plan.kind == JoinKind::seed_rejoin) {
         return;
-    } else if (!leads_only_to_us(summary) && failures_logged_.passes(error.detail)) {
-        log_.warn("cannot join any seed, and will try again: {error}", {{"error", error}});
+    } else if (!leads_only_to_us(summary)) {
+        log_failure(error, join.plan.expects_closed_ports && finds_only_closed_ports(summary));
     }
     out.push(Announce{SeedsTried{.summary = std::move(summary), .error = std::move(error)}});
+}
+
+void JoinOperations::log_failure(const Error& error, bool is_expected) {
+    // The same failure is news again once it is no longer expected.
+    if (!failures_logged_.passes((is_expected ? "expected: " : "") + error.detail)) return;
+    if (is_expected) {
+        log_.info("cannot join any seed, and will try again: {error}", {{"error", error}});
+    } else {
+        log_.warn("cannot join any seed, and will try again: {error}", {{"error", error}});
+    }
 }
 
 void JoinOperations::report_progress(const Join& join) {

@@ -44,10 +44,14 @@ struct JoinPlan {
     JoinKind kind = JoinKind::requested;
     OpId operation{};          ///< For `requested`: whose end to report.
     bool had_company = false;  ///< For `requested`: whether we already were in a cluster.
-    std::optional<TimePoint> deadline;
+    std::optional<TimePoint> deadline{};
     std::uint64_t turn = 0;  ///< For `seed_rejoin`: selects the address to try; vary it.
     /// After each address that was joined, it gets the summary that a timeout would give now.
     std::function<void(JoinSummary)> on_progress{};
+    /// For `alone`: the join begins within Config::founding_delay, so its failures found no cluster.
+    bool delays_founding = false;
+    /// For `alone`: seeds that were started together with this node may not listen yet.
+    bool expects_closed_ports = false;
 };
 
 class JoinOperations {
@@ -169,6 +173,7 @@ private:
     std::size_t parallel_max(const Join& join) const;
     void report(JoinId id, Join& join, std::optional<Error> error, Actions& out);
     void report_background(const Join& join, JoinSummary summary, Error error, Actions& out);
+    void log_failure(const Error& error, bool is_expected);
 
     const StreamLimits& limits_;
     const Logger& log_;
@@ -178,6 +183,7 @@ private:
     std::multimap<TimePoint, JoinAttempt> paused_;
     std::map<SocketAddress, JoinId> failed_in_;  // the last `alone` join that dialed it in vain
     std::uint64_t last_id_ = 0;
+    JoinId last_delayed_{};                     // the last join with `delays_founding`
     Reception reception_ = Reception::untried;  // of the joins that are over; never `doubted`
     SeedRejections rejections_;                 // of the last `alone` join
     bool is_refused_ = false;

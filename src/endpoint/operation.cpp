@@ -49,10 +49,10 @@ Result<void> Rejoin::start(OperationContext& context, OpId id) const {
                                                                                                       id);
 }
 
-void join_in_background(OperationContext& context, JoinKind kind, const std::vector<std::string>& seeds,
-                        std::uint64_t turn) {
+void join_in_background(OperationContext& context, JoinPlan plan, const std::vector<std::string>& seeds) {
     if (seeds.empty()) return;
-    begin_join(context, {.kind = kind, .deadline = context.now + SeedJoining::timeout, .turn = turn}, seeds);
+    plan.deadline = context.now + SeedJoining::timeout;
+    begin_join(context, plan, seeds);
 }
 
 Result<void> WaitUntilReady::start(OperationContext& context, OpId id) const {

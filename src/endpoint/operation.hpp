@@ -56,8 +56,7 @@ struct Rejoin {
 };
 
 // Joins `seeds` for SeedJoining, without an operation. `turn`: see JoinPlan.
-void join_in_background(OperationContext& context, JoinKind kind, const std::vector<std::string>& seeds,
-                        std::uint64_t turn);
+void join_in_background(OperationContext& context, JoinPlan plan, const std::vector<std::string>& seeds);
 
 // Ends when the node is no longer joining. Go has no counterpart.
 struct WaitUntilReady {

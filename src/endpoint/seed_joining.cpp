@@ -81,13 +81,19 @@ void SeedJoining::join_because_alone(OperationContext& context) {
     const Duration pause = Backoff{first_pause, longest_pause}.after(attempts_ + 1);
     if (pause < longest_pause) ++attempts_;
     next_ = context.now + jittered(pause, rng_);
+    if (!first_attempt_) first_attempt_ = context.now;
+    const TimePoint end_of_delay = *first_attempt_ + config_.founding_delay;
+    const JoinPlan plan{.kind = JoinKind::alone,
+                        .delays_founding = context.now < end_of_delay,
+                        .expects_closed_ports = context.now < *first_attempt_ + common_start};
+    if (plan.delays_founding) next_ = std::min(*next_, end_of_delay);
     std::vector<std::string> seeds = config_.seeds;
     if (retries_for_application()) {
         for (std::string& name : context.seeds.proven_names()) {
             if (std::find(seeds.begin(), seeds.end(), name) == seeds.end()) seeds.push_back(std::move(name));
         }
     }
-    join_in_background(context, JoinKind::alone, seeds, 0);
+    join_in_background(context, plan, seeds);
 }
 
 // At first often: nodes that start together often begin as several groups, and a peer that has
@@ -109,7 +115,8 @@ void SeedJoining::rejoin_seeds(OperationContext& context) {
                                  !context.joins.was_rejoin_futile() ||
                                  rng_.below(members) < checks_per_interval;
         seed_rejoin_due_ = context.now + jittered(pauses.after(++attempts_ + 1), rng_);
-        if (is_our_turn) join_in_background(context, JoinKind::seed_rejoin, config_.seeds, rng_.next());
+        if (is_our_turn)
+            join_in_background(context, {.kind = JoinKind::seed_rejoin, .turn = rng_.next()}, config_.seeds);
     }
     next_ = std::min(*next_, *seed_rejoin_due_);
 }

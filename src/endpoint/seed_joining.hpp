@@ -2,7 +2,7 @@
 //
 // - A node that is alone, or that was refused, tries its seeds until one accepts it. These are the
 //   configured seeds, and the host names through which the application has joined before. The
-//   pauses grow from one second to half a minute.
+//   pauses grow from one second to half a minute. One attempt begins when `founding_delay` ends.
 // - A node that knows other members checks from time to time whether one of the configured seeds
 //   leads to a node that it does not list, and joins that one. Groups that started apart, because
 //   each found other addresses under the same name, thus become one cluster. The pauses between
@@ -35,6 +35,8 @@ public:
     static constexpr std::size_t checks_per_interval = 8;
     // For one attempt with all seeds.
     static constexpr Duration timeout = std::chrono::seconds(30);
+    // Members that are started together all listen within this time.
+    static constexpr Duration common_start = std::chrono::seconds(5);
 
     // `config` and `reconnector` outlive this object.
     SeedJoining(const EndpointConfig& config, core::Reconnector& reconnector, Rng rng);
@@ -58,6 +60,7 @@ private:
     core::Reconnector& reconnector_;
     Rng rng_;
     std::optional<TimePoint> next_;
+    std::optional<TimePoint> first_attempt_;
     std::size_t attempts_ = 0;                  // those that have lengthened the pause
     std::optional<TimePoint> seed_rejoin_due_;  // only while we have company
     bool has_reached_a_host_name_ = false;
