@@ -361,10 +361,7 @@ void JoinOperations::report(JoinId id, Join& join, std::optional<Error> error, A
     if (summary.joined == 0 && join.plan.kind == JoinKind::alone) note_failures(id, join);
     if (summary.joined > 0) reception_ = Reception::accepted;
     if (reception_ != Reception::accepted && join.plan.kind == JoinKind::alone) {
-        const bool is_only_seed = is_first_node && std::ranges::all_of(join.targets, [](const auto& target) {
-                                      return target.second.is_ours();
-                                  });
-        const bool founds = !error && (is_only_seed || makes_us_founder(join));
+        const bool founds = !error && (is_first_node || makes_us_founder(join));
         reception_ = founds ? Reception::founder : Reception::unanswered;
     }
     if (summary.joined > 0 || is_first_node) is_refused_ = false;
@@ -393,11 +390,9 @@ void JoinOperations::report_background(const Join& join, JoinSummary summary, Er
 void JoinOperations::log_failure(const Error& error, bool is_expected) {
     // The same failure is news again once it is no longer expected.
     if (!failures_logged_.passes((is_expected ? "expected: " : "") + error.detail)) return;
-    if (is_expected) {
-        log_.info("cannot join any seed, and will try again: {error}", {{"error", error}});
-    } else {
-        log_.warn("cannot join any seed, and will try again: {error}", {{"error", error}});
-    }
+    const LogField cause{"error", error};
+    log_.write(is_expected ? LogLevel::info : LogLevel::warn,
+               "cannot join any seed, and will try again: {error}", std::span(&cause, 1));
 }
 
 void JoinOperations::report_progress(const Join& join) {

@@ -50,7 +50,7 @@ struct JoinPlan {
     std::function<void(JoinSummary)> on_progress{};
     /// For `alone`: the join begins within Config::founding_delay, so its failures found no cluster.
     bool delays_founding = false;
-    /// For `alone`: seeds that were started together with this node may not listen yet.
+    /// For `alone`: the seeds may be starting or stopping together with this node.
     bool expects_closed_ports = false;
 };
 

@@ -77,15 +77,15 @@ void SeedJoining::on_deadline(OperationContext& context) {
 
 void SeedJoining::join_because_alone(OperationContext& context) {
     if (std::exchange(seed_rejoin_due_, std::nullopt)) attempts_ = 0;  // we had company
+    if (attempts_ == 0) alone_since_ = context.now;
     is_second_look_due_ = false;
     const Duration pause = Backoff{first_pause, longest_pause}.after(attempts_ + 1);
     if (pause < longest_pause) ++attempts_;
     next_ = context.now + jittered(pause, rng_);
-    if (!first_attempt_) first_attempt_ = context.now;
-    const TimePoint end_of_delay = *first_attempt_ + config_.founding_delay;
+    const TimePoint end_of_delay = alone_since_ + config_.founding_delay;
     const JoinPlan plan{.kind = JoinKind::alone,
                         .delays_founding = context.now < end_of_delay,
-                        .expects_closed_ports = context.now < *first_attempt_ + common_start};
+                        .expects_closed_ports = context.now < alone_since_ + together};
     if (plan.delays_founding) next_ = std::min(*next_, end_of_delay);
     std::vector<std::string> seeds = config_.seeds;
     if (retries_for_application()) {

@@ -35,8 +35,8 @@ public:
     static constexpr std::size_t checks_per_interval = 8;
     // For one attempt with all seeds.
     static constexpr Duration timeout = std::chrono::seconds(30);
-    // Members that are started together all listen within this time.
-    static constexpr Duration common_start = std::chrono::seconds(5);
+    // Members that start or stop together do so within this time.
+    static constexpr Duration together = std::chrono::seconds(5);
 
     // `config` and `reconnector` outlive this object.
     SeedJoining(const EndpointConfig& config, core::Reconnector& reconnector, Rng rng);
@@ -60,7 +60,7 @@ private:
     core::Reconnector& reconnector_;
     Rng rng_;
     std::optional<TimePoint> next_;
-    std::optional<TimePoint> first_attempt_;
+    TimePoint alone_since_;                     // the first attempt since the start, or since we had company
     std::size_t attempts_ = 0;                  // those that have lengthened the pause
     std::optional<TimePoint> seed_rejoin_due_;  // only while we have company
     bool has_reached_a_host_name_ = false;

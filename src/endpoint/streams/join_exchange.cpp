@@ -36,10 +36,12 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
     if (!*merged) return Next::more;
     const core::NodeContext& us = swim_.state();
     const bool may_be_balanced = us.members.live_count() > 2 && is_check_through_proxy();
+    // The ping for our own name would make a Go member warn, so it is spared another member's address.
+    const bool may_be_ours = stream.was_joined_since_dial() && us.members.find_live(attempt_.to) == nullptr;
     auto next = joins_.on_reply(attempt_,
                                 {.record = merge_.own_record(),
                                  .lists_others = merge_.lists_others(),
-                                 .may_be_ours = stream.was_joined_since_dial(),
+                                 .may_be_ours = may_be_ours,
                                  .may_be_balanced = may_be_balanced,
                                  .has_packets = us.counters.datagrams_received > attempt_.packets_before},
                                 us.incarnation);

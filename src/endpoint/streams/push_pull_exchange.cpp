@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "endpoint/streams/leave_explains.hpp"
 #include "endpoint/streams/stream_handle.hpp"
 
 namespace memberlist::endpoint {
@@ -60,7 +61,7 @@ Result<bool> PushPullExchange::merge_own_record(TimePoint now, const wire::PushP
 
 void PushPullExchange::on_failure(StreamHandle& stream, const Error& error) {
     const Logger& log = swim_.state().log;
-    if (request_.is_full()) {
+    if (request_.is_full() && !leave_explains_failure(swim_.state(), request_.name)) {
         log.error("Push/Pull with {node} failed: {error}", {{"node", request_.name}, {"error", error}});
     } else {
         log.debug("Failed to reach {node} at {address}: {error}",

@@ -1,6 +1,7 @@
 #include "endpoint/streams/stream_ping.hpp"
 
 #include "core/state/answer_address.hpp"
+#include "endpoint/streams/leave_explains.hpp"
 #include "endpoint/streams/stream_handle.hpp"
 
 namespace memberlist::endpoint {
@@ -24,7 +25,7 @@ Result<Next> StreamPing::on_message(StreamHandle& stream, const wire::StreamMess
 
 void StreamPing::on_failure(StreamHandle& stream, const Error& error) {
     if (error.code == std::errc::connection_refused) swim_.on_stream_refused(seq_no_);
-    if (is_optional_) return;
+    if (is_optional_ || leave_explains_failure(swim_.state(), stream.name())) return;
     swim_.state().log.error("Failed fallback TCP ping: {error}", {{"error", error}, {"node", stream.name()}});
 }
 

@@ -130,6 +130,7 @@ TEST_CASE("values just outside each field's range are refused with a complete er
         number("udp_buffer_size", &Config::udp_buffer_size, 512, 65'507),
         duration("push_pull_interval", &Config::push_pull_interval, 0ms, year),
         duration("tcp_timeout", &Config::tcp_timeout, 1ms, 1h),
+        duration("founding_delay", &Config::founding_delay, 0ms, 1h),
         duration("seed_rejoin_interval", &Config::seed_rejoin_interval, 0ms, year),
         duration("heal_interval", &Config::heal_interval, 0ms, 1h),
         duration("heal_retention", &Config::heal_retention, 0ms, year),

@@ -246,8 +246,19 @@ TEST_CASE("a join ends at once if the answer already lists the node correctly") 
     CHECK(joiner.dialed.size() == 1);
 }
 
-TEST_CASE("an answer that may be the node's own is followed by a ping that only the node itself answers") {
+TEST_CASE("an answer from another member's address is never taken for the node's own") {
     Joiner joiner;
+    joiner.peer_takes_the_call();
+    joiner.somebody_dials();
+    const Record own;
+    joiner.peer_answers(state_of_peer(&own));
+    REQUIRE(joiner.finished);
+    CHECK(joiner.finished->join.joined == 1);
+    CHECK(joiner.dialed.size() == 1);
+}
+
+TEST_CASE("an answer that may be the node's own is followed by a ping that only the node itself answers") {
+    Joiner joiner({"10.0.0.77:7946"});
     joiner.peer_takes_the_call();
     joiner.somebody_dials();
     const Record own;

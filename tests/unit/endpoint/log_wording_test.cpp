@@ -90,6 +90,10 @@ TEST_CASE("accepted streams are logged, with the reason if they cannot be read",
           err + "Received invalid msgType (2) from=10.9.9.9:9999");
     CHECK(plain.stream(from_hex("00 82 a4 4e6f6465 a2 6e39 a5 5365714e6f 64")) ==
           "[WARN] memberlist: Got ping for unexpected node n9 from=10.9.9.9:9999");
+    // A joiner pings its own name to find out whether a seed leads back to it.
+    CHECK(plain.stream(
+              from_hex("00 83 a4 4e6f6465 a2 6e39 a5 5365714e6f 64 aa 536f757263654e6f6465 a2 6e39")) ==
+          "[DEBUG] memberlist: Got ping for unexpected node n9 from=10.9.9.9:9999");
     CHECK_THAT(plain.stream(from_hex("00 c1")), Catch::StartsWith(err + "Failed to decode ping: "));
     CHECK_THAT(plain.stream(from_hex("06 c1")), Catch::StartsWith(err + "Failed to read remote state: "));
     CHECK_THAT(plain.stream(from_hex("08 c1")), Catch::StartsWith(err + "Failed to receive user message: "));
