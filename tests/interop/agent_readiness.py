@@ -88,6 +88,14 @@ def mistakes_use_nothing_up():
             expect(call(5, "/v1/table"), 200, f'"{name}"')
 
 
+def a_founder_is_ready_only_after_a_founding_delay():
+    for host, delay in ((7, "0"), (8, "1h"), (9, "1s")):
+        start(host, "--join", f"127.0.0.{host},127.0.0.99", "--founding-delay", delay)
+    wait_for(9, "/readyz", '"ready"')
+    expect(call(7, "/readyz"), 503)
+    expect(call(8, "/readyz"), 503)
+
+
 def an_unregistered_service_is_not_ready(folder):
     start(6, "--consul", "--build", "1.14.11", "--node-id-file", f"{folder}/id", "--service", "web:80")
     expect(call(6, "/readyz"), 503, "(web)")
@@ -98,6 +106,7 @@ if __name__ == "__main__":
     network.enter()
     reads_and_readiness_wait_for_the_only_holder()
     mistakes_use_nothing_up()
+    a_founder_is_ready_only_after_a_founding_delay()
     with tempfile.TemporaryDirectory() as temporary:
         an_unregistered_service_is_not_ready(temporary)
     print("readiness: ok")

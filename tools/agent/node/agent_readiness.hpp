@@ -17,12 +17,12 @@ namespace memberlist::agent {
 bool has_found_only_itself(const JoinSummary& summary);
 
 // The agent is ready once it has joined and meets each requirement, and no longer while it leaves.
-// It has joined from the start if it has no seeds, and otherwise once it lists another member or is
-// its own only seed. Unlike a node (Memberlist::is_ready()), it founds no cluster while other seeds
-// are down. Thread-safe.
+// Thread-safe.
 class AgentReadiness {
 public:
-    explicit AgentReadiness(bool has_seeds) : has_joined_(!has_seeds) {}
+    // With `needs_member`, it has joined only once it lists another member or is its own only seed.
+    // That is for a node without Config::founding_delay, which founds a cluster at its first failure.
+    explicit AgentReadiness(bool needs_member) : has_joined_(!needs_member) {}
 
     // `event`: memberlist's or Serf's. `members`: how many members this node lists after it.
     template <class AnyEvent>

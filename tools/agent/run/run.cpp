@@ -142,7 +142,7 @@ AgentProcess::AgentProcess(Options& options)
       stop_request(start_log_and_signals(options, log_level)),
       events({options.event_format, options.payload_bytes}),
       feed(1'000, options.payload_bytes),
-      readiness(!options.config.seeds.empty()),
+      readiness(!options.config.seeds.empty() && options.config.founding_delay == Duration::zero()),
       peer_list(options.config, PeerList::usual_timeout, options.route),
       log_(options.config.log, options.config.log_level, options.config.name) {
     events.await_listening();
