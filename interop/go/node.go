@@ -41,6 +41,10 @@ type Options struct {
 	OnRequest map[string]Handler
 	// Limits apply to each table.
 	Limits Limits
+	// FoundingDelay is how long the other seeds of [Node.JoinUntilReady] must have failed before
+	// this node founds a cluster, up to an hour. It tries them once more at the end of this time.
+	// Set it if the network may come up after the process, as behind a sidecar.
+	FoundingDelay time.Duration
 }
 
 // Stats holds counts since the node's start.
@@ -121,6 +125,9 @@ func Create(config *memberlist.Config, options Options) (*Node, error) {
 	}
 	if err := options.Limits.complete(); err != nil {
 		return nil, err
+	}
+	if options.FoundingDelay < 0 || options.FoundingDelay > time.Hour {
+		return nil, fmt.Errorf("%w: FoundingDelay is %v, but must be from 0 to 1h", ErrInvalid, options.FoundingDelay)
 	}
 	options.OnRequest = maps.Clone(options.OnRequest)
 	n := &Node{

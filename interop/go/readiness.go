@@ -39,6 +39,7 @@ type seedFacts struct {
 	outcome     joinOutcome
 	isFirstSeed bool // it belongs to the first seed in the list
 	isMember    bool // we list a live member there
+	isEarly     bool // the outcome is that of an attempt that began within FoundingDelay
 }
 
 type readinessFacts struct {
@@ -66,6 +67,8 @@ const (
 	findsNoCluster
 	// The node is a seed, but one that has hung up may be a cluster with another label.
 	doubtsLabel
+	// The node is a seed, but its own network may be what fails.
+	delaysFounding
 )
 
 // callsForMemberList reports whether to ask a member, because the seeds may all be down.
@@ -103,6 +106,8 @@ func (f readinessFacts) decideFounding() readiness {
 		return doubtsLabel
 	case f.count(joinReachedUs) == 0:
 		return findsNoCluster
+	case slices.ContainsFunc(f.seeds, func(s seedFacts) bool { return s.isEarly && s.outcome != joinReachedUs }):
+		return delaysFounding
 	}
 	return ready
 }
@@ -145,6 +150,9 @@ func (f readinessFacts) explain(r readiness) string {
 	case doubtsLabel:
 		return "the connection closes without an answer at " + seeds(joinHungUp) +
 			". Give all members the same label. If that is a proxy, start its node or the first seed"
+	case delaysFounding:
+		return "no answer has come from " + seeds(joinUnanswered, joinHungUp, joinSucceeded) +
+			". It founds a cluster once its FoundingDelay has passed"
 	default:
 		return "no answer has come from " + seeds(joinUnanswered, joinSucceeded) +
 			". Check the addresses and ports, and start a seed. Only a node that is among its own seeds founds a cluster"

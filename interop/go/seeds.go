@@ -82,6 +82,8 @@ type seeding struct {
 	seeds   []seedName
 	ready   chan struct{} // closed once the node is ready
 	changed signal
+	// Only the failures of attempts that begin from this time on found a cluster.
+	endOfDelay time.Time
 
 	mu          sync.Mutex    // is held with no other lock
 	addresses   [][]seedFacts // of each seed
@@ -98,6 +100,7 @@ func (n *Node) startSeeding(seeds []seedName) *seeding {
 		return n.seedings[i]
 	}
 	s := &seeding{node: n, seeds: seeds, ready: make(chan struct{}), changed: make(signal, 1)}
+	s.endOfDelay = time.Now().Add(n.options.FoundingDelay)
 	for i, seed := range seeds {
 		s.addresses = append(s.addresses, []seedFacts{{address: seed.String(), isFirstSeed: i == 0}})
 	}
@@ -169,6 +172,8 @@ func (s *seeding) isReady() bool {
 	}
 }
 
+func (s *seeding) isEarly() bool { return time.Now().Before(s.endOfDelay) }
+
 func (s *seeding) warn(facts readinessFacts) {
 	if verdict := decideReadiness(facts); verdict != ready {
 		s.node.logger.Printf("[WARN] cluster: The node is not ready: %s", facts.explain(verdict))
@@ -182,12 +187,17 @@ func (s *seeding) repeat(attempt func()) {
 	n := s.node
 	isOver := func() bool { return n.ctx.Err() != nil || n.isLeaving.Load() || (s.isReady() && n.NumMembers() > 1) }
 	for pause := 1; !isOver(); {
+		isEarly := s.isEarly()
 		attempt()
 		// Nodes that start together must not keep dialing together.
 		longest := time.Duration(pause) * n.config.ProbeTimeout
+		wait := longest - rand.N(longest)/4
+		if isEarly {
+			wait = min(wait, time.Until(s.endOfDelay))
+		}
 		select {
 		case <-n.ctx.Done():
-		case <-time.After(longest - rand.N(longest)/4):
+		case <-time.After(wait):
 		}
 		if s.isReady() {
 			pause = min(2*pause, longestPauseOfFounder)
@@ -200,23 +210,27 @@ func (s *seeding) repeat(attempt func()) {
 // trySeed tries all addresses of a seed at once. Each keeps its last outcome until it has a new
 // one.
 func (s *seeding) trySeed(index int) {
+	isEarly := s.isEarly()
 	targets := s.node.resolve(s.seeds[index])
-	s.change(func() { s.replaceAddresses(index, targets) })
+	s.change(func() { s.replaceAddresses(index, targets, isEarly) })
 	var attempts sync.WaitGroup
 	for i, to := range targets {
 		goIn(&attempts, func() {
 			outcome := s.node.tryJoin(to, func(progress joinOutcome) {
 				s.change(func() { s.noteProgress(&s.addresses[index][i], progress) })
 			})
-			s.change(func() { s.addresses[index][i].outcome = outcome })
+			s.change(func() {
+				address := &s.addresses[index][i]
+				address.outcome, address.isEarly = outcome, isEarly
+			})
 		})
 	}
 	attempts.Wait()
 }
 
-func (s *seeding) replaceAddresses(index int, targets []memberlist.Address) {
+func (s *seeding) replaceAddresses(index int, targets []memberlist.Address, isEarly bool) {
 	if len(targets) == 0 {
-		s.addresses[index] = []seedFacts{{address: s.seeds[index].String(), outcome: joinUnanswered, isFirstSeed: index == 0}}
+		s.addresses[index] = []seedFacts{{address: s.seeds[index].String(), outcome: joinUnanswered, isFirstSeed: index == 0, isEarly: isEarly}}
 		return
 	}
 	earlier := s.addresses[index]
@@ -224,7 +238,7 @@ func (s *seeding) replaceAddresses(index int, targets []memberlist.Address) {
 	for _, to := range targets {
 		facts := seedFacts{address: to.Addr, isFirstSeed: index == 0}
 		if i := slices.IndexFunc(earlier, func(old seedFacts) bool { return old.address == to.Addr }); i >= 0 {
-			facts.outcome = earlier[i].outcome
+			facts.outcome, facts.isEarly = earlier[i].outcome, earlier[i].isEarly
 		}
 		s.addresses[index] = append(s.addresses[index], facts)
 	}

@@ -81,6 +81,46 @@ func TestANodeWithoutOtherSeedsIsReadyAtOnce(t *testing.T) {
 	}
 }
 
+func TestASeedTriesTheOthersOnceMoreAfterItsFoundingDelay(t *testing.T) {
+	for _, members := range []int{1, 2} {
+		simulate(t, func(w *network) {
+			a := w.create("a", Options{FoundingDelay: time.Minute})
+			w.fails(a.JoinUntilReady(w.within(time.Minute-time.Millisecond), seeds("ab")), context.DeadlineExceeded)
+			if members == 2 {
+				w.plain("b")
+			}
+			w.becomesReady(a, seeds("ab"))
+			expect(w, []int{a.NumMembers()}, members)
+		})
+	}
+}
+
+func TestAnUnknownSeedDelaysFoundingToTheMillisecond(t *testing.T) {
+	simulate(t, func(w *network) {
+		a := w.create("a", Options{FoundingDelay: time.Minute})
+		a.lookUp = func(_ context.Context, _, host string) ([]netip.Addr, error) {
+			ip, err := netip.ParseAddr(host)
+			if err != nil {
+				return nil, err
+			}
+			return []netip.Addr{ip}, nil
+		}
+		all := append(seeds("a"), "unknown.test:1")
+		w.fails(a.JoinUntilReady(w.within(time.Minute-time.Millisecond), all), context.DeadlineExceeded)
+		w.ok(a.JoinUntilReady(w.within(2*time.Millisecond), all))
+	})
+}
+
+func TestTheOnlySeedAndAJoinerSkipTheFoundingDelay(t *testing.T) {
+	simulate(t, func(w *network) {
+		options := Options{FoundingDelay: time.Hour}
+		a, b := w.create("a", options), w.create("b", options)
+		expect(w, []int{w.becomesReady(a, seeds("a")), w.becomesReady(b, seeds("ab"))}, 0, 0)
+		_, err := Create(w.configure("c"), Options{FoundingDelay: -1})
+		w.fails(err, ErrInvalid)
+	})
+}
+
 func TestASeedThatIsDownDelaysAJoinByOneProbeTimeout(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("a")
@@ -315,11 +355,11 @@ func TestJoinUntilReadyAnnouncesAgainAfterAQuickRestart(t *testing.T) {
 
 func TestARefusalCountsWhileItsSeedIsTriedAgain(t *testing.T) {
 	s := &seeding{addresses: [][]seedFacts{{{address: "a", outcome: joinRefused}, {address: "gone", outcome: joinRefused}}}}
-	s.replaceAddresses(0, []memberlist.Address{{Addr: "new"}, {Addr: "a"}})
+	s.replaceAddresses(0, []memberlist.Address{{Addr: "new"}, {Addr: "a"}}, false)
 	for i := range s.addresses[0] {
 		s.noteProgress(&s.addresses[0][i], joinConnected)
 	}
-	expect(t, s.addresses[0], seedFacts{"new", joinConnected, true, false}, seedFacts{"a", joinRefused, true, false})
+	expect(t, s.addresses[0], seedFacts{"new", joinConnected, true, false, false}, seedFacts{"a", joinRefused, true, false, false})
 }
 
 func TestAMemberThatJoinsANamesakeKeepsSyncing(t *testing.T) {
