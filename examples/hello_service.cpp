@@ -58,6 +58,17 @@ void reload_keys(Memberlist& node, const std::string& path) {
     print(replaced ? "keys reloaded" : "keys unchanged: " + replaced.error().message());
 }
 
+// --- joining ---
+// Waits for as long as the join takes. Returns false if the program is told to stop meanwhile.
+bool becomes_ready(Memberlist& node, const Signals& signals, const std::string& key_file) {
+    while (!node.wait_until_ready(100ms)) {
+        if (!signals.has_arrived()) continue;
+        if (signals.wait() != SIGHUP) return false;
+        reload_keys(node, key_file);
+    }
+    return true;
+}
+
 // --- the program ---
 int main(int argc, char** argv) try {
     if (argc < 5) {
@@ -78,6 +89,7 @@ int main(int argc, char** argv) try {
     config.bind_host = address.ip.to_string();
     config.bind_port = address.port;
     config.seeds.assign(argv + 5, argv + argc);
+    config.founding_delay = 10s;
     config.log_level = LogLevel::warn;
     config.on_event = print_event;
     config.on_request["greet"] = answer_greeting;
@@ -85,15 +97,15 @@ int main(int argc, char** argv) try {
     // --- from start to stop ---
     const Signals signals;
     Memberlist node = Memberlist::create(config).value();
-    node.wait_until_ready(30s).value();
-    print("ready");
+    if (becomes_ready(node, signals, key_file)) {
+        print("ready");
+        std::jthread caller(make_calls, std::ref(node));
+        while (signals.wait() == SIGHUP) reload_keys(node, key_file);
 
-    std::jthread caller(make_calls, std::ref(node));
-    while (signals.wait() == SIGHUP) reload_keys(node, key_file);
-
-    // Our own calls end first, because a node that has left can make none.
-    caller.request_stop();
-    caller.join();
+        // Our own calls end first, because a node that has left can make none.
+        caller.request_stop();
+        caller.join();
+    }
     node.leave(20s).value();
     // --- errors ---
 } catch (const std::exception& error) {

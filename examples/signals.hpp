@@ -4,13 +4,15 @@
 #include <pthread.h>
 #include <signal.h>
 
+#include <array>
+
 // Create it at the start of main(), so that all threads inherit the blocked signals. A signal that
 // arrives before wait() is kept until then.
 class Signals {
 public:
     Signals() {
         sigemptyset(&awaited_);
-        for (const int number : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&awaited_, number);
+        for (const int number : numbers) sigaddset(&awaited_, number);
         pthread_sigmask(SIG_BLOCK, &awaited_, nullptr);
     }
 
@@ -21,6 +23,17 @@ public:
         return number;
     }
 
+    // Returns whether wait() would return at once.
+    bool has_arrived() const {
+        sigset_t pending{};
+        sigpending(&pending);
+        for (const int number : numbers) {
+            if (sigismember(&pending, number) == 1) return true;
+        }
+        return false;
+    }
+
 private:
+    static constexpr std::array numbers{SIGTERM, SIGINT, SIGHUP};
     sigset_t awaited_{};
 };

@@ -133,6 +133,21 @@ def rotate_and_restart(members):
     check(not any(member.count(FAILURE) for member in members), "a call or a member has failed while they stop")
 
 
+def signals_work_before_the_join(folder):
+    member = Member("dora", folder, {"dora": free_address()})
+    member.command[-1] = free_address()
+    member.write_keys(new_key())
+    member.start()
+    try:
+        member.wait_for(".*cannot join", 1)
+        member.reload(new_key())
+        member.stop()
+    finally:
+        processes.kill(member.process)
+    check(member.count("ready") == 0, "a member without a cluster is ready")
+    print("ok      a member that cannot join reloads its keys, and stops when it is told to")
+
+
 def bad_input_gets_one_line(folder):
     good, empty, bad = (folder / name for name in ("good", "empty", "bad"))
     good.write_text(new_key())
@@ -159,6 +174,7 @@ def main():
         members = [Member(name, folder, addresses) for name in NAMES]
         try:
             bad_input_gets_one_line(folder)
+            signals_work_before_the_join(folder)
             rotate_and_restart(members)
         except (processes.Failed, subprocess.TimeoutExpired) as error:
             for member in members:

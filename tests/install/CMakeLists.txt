@@ -73,5 +73,5 @@ memberlist_test(unit "install: scripts/release tags what the changelog and the e
     ${CMAKE_CURRENT_SOURCE_DIR}/release.sh)
 
 # The first steps of a newcomer, as described in README.md.
-memberlist_test(slow "install: the first cluster of README.md"
+memberlist_test(slow "install: the program of README.md"
     ${CMAKE_CURRENT_SOURCE_DIR}/readme.sh ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR})

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # tests/install/readme.sh SOURCE BUILD
 #
-# Follows "Your first cluster" in README.md line by line: configures the library without developer
+# Follows "Join your Go cluster" in README.md line by line: configures the library without developer
 # options, builds and installs it, saves both files in an empty folder, and builds and runs the
 # program. Only the folders differ, no packages are installed, and the compiler flags are those of
 # BUILD, so that ccache hits.
@@ -10,7 +10,8 @@ set -euo pipefail
 source=$1 build=$2
 tree=$build-readme   # the same depth as BUILD
 work=$(mktemp -d "${TMPDIR:-/tmp}/install-readme.XXXXXX")
-trap 'rm -rf "$work" "$tree"' EXIT
+peer=""
+trap '[[ -z "$peer" ]] || kill "$peer"; rm -rf "$work" "$tree"' EXIT
 rm -rf "$tree"
 
 fail() { echo "FAILED  $*"; exit 1; }
@@ -19,7 +20,7 @@ fail() { echo "FAILED  $*"; exit 1; }
 # number 1.
 block() {
     awk -v language="$1" -v number="$2" '
-        /^## / { here = /Your first cluster/ }
+        /^## / { here = /Join your Go cluster/ }
         here && /^```/ { inside = !inside; wanted = inside && $0 == "```" language && ++found == number; next }
         wanted' "$source/README.md" |
         sed -e "s#build/package#'$tree'#g" -e "s#\$HOME/memberlist#$work/memberlist#g"
@@ -62,20 +63,20 @@ echo "ok      $(wc -l <"$work/built") files compiled, all of them installed"
 
 mkdir "$work/first"
 cd "$work/first"
-block cpp 1 >hello.cpp
+block cpp 1 >join_go_cluster.cpp
 block cmake 1 >CMakeLists.txt
 follow "$(block sh 2)"
 echo "ok      step 2: the program builds"
 
-# Each line is for a terminal of its own. They run one after the other here, on free ports.
-mapfile -t terminals < <(block sh 3 | sed -E 's/:700[0-9{][^ ]*/:0/; s/ 127[.0-9]*:700[^ ]*//')
-((${#terminals[@]} == 3)) || fail "step 3 has ${#terminals[@]} lines, which this does not know"
-for line in "${terminals[@]}"; do
-    follow "$line </dev/null"
-    grep -q ' joined from 127\.0\.0\.1:' "$work/log" || fail "$line says: $(<"$work/log")"
-done
-"$source/tests/examples/hello.py" build/hello
-echo "ok      step 3: the members start, and find each other"
+# The Go node and the program run on an address that no other test uses.
+own_address=127.$((1 + $$ / 254 % 250)).$((1 + $$ % 254)).1
+read -ra go_node < <(block sh 3 | sed "s/127.0.0.1/$own_address/g")
+[[ "${go_node[0]}" == build/demo/bin/go-peer ]] || fail "step 3 runs ${go_node[0]}"
+"$build/bin/go-peer" "${go_node[@]:1}" >"$work/peer" 2>&1 &
+peer=$!
+bash -ec "$(block sh 4 | sed "s/127.0.0.1/$own_address/g")" </dev/null >"$work/log" 2>&1 || fail "$(<"$work/log")"
+grep -qxF "go-1 ($own_address:7946) joined" "$work/log" || fail "the program says: $(<"$work/log")"
+echo "ok      step 3: the program joins the Go node"
 
 # The README leaves the components out, but users compile them with the same flags.
 { cmake -B "$tree" -S "$source" -DMEMBERLIST_COMPONENTS=ON && cmake --build "$tree"; } >"$work/log" 2>&1 ||
