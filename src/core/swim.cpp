@@ -89,7 +89,7 @@ void Swim::on_message(TimePoint now, const SocketAddress& from, const wire::Pack
 
 void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, Effects& out) {
     const PendingAck* const pending = context_.acks.find(ack.seq_no);
-    if (pending == nullptr) return;
+    if (pending == nullptr) return inbound_.on_other_ack(ack.seq_no);
     const PendingAck ping = *pending;
     if (ping.purpose == PingPurpose::probe) return prober_.on_ack(now, from, ack, ping, out);
     if (ping.purpose == PingPurpose::leave) return waits_.on_ack(ping.operation);
@@ -99,7 +99,7 @@ void Swim::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack
 
 void Swim::on_stream_ack(TimePoint now, const SocketAddress& dialed, std::uint32_t seq_no, Effects& out) {
     const PendingAck* const ping = context_.acks.find(seq_no);
-    if (ping != nullptr && ping->purpose == PingPurpose::probe) return prober_.on_stream_ack(dialed);
+    if (ping != nullptr && ping->purpose == PingPurpose::probe) return prober_.on_stream_ack(dialed, out);
     on_ack(now, dialed, {.seq_no = seq_no, .payload = {}}, out);
 }
 
@@ -158,6 +158,7 @@ void Swim::fire(TimePoint due, TimePoint now, const Timer& timer, Effects& out) 
             return gossip_round(now, out);
         case TimerKind::push_pull_tick:
             repeat(now, timer.kind, push_pull_.interval());
+            inbound_.on_push_pull_tick();
             return push_pull_.on_tick(out);
         case TimerKind::reconnect_tick:
             repeat(now, timer.kind, reconnector_.interval());

@@ -136,7 +136,8 @@ private:
     FailureRules failure_rules_{context_, broadcaster_, refutation_, corrections_};
     Membership membership_{context_, broadcaster_, refutation_, failure_rules_, corrections_};
     Gossip gossip_{context_};
-    Prober prober_{context_, failure_rules_, gossip_};
+    InboundCheck inbound_{context_};
+    Prober prober_{context_, failure_rules_, gossip_, inbound_};
     PingService pings_{context_, gossip_, corrections_};
     PushPull push_pull_{context_};
     TableMerger merger_{context_, membership_, failure_rules_, corrections_};

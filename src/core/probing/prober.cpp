@@ -264,6 +264,7 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
         context_.note_answer(round_->target, ping.peer);
         repeats_.on_round_trip(round_trip);
     }
+    inbound_.on_packet_ack();
     repeats_.on_answer(round_->ping_count);
     if (is_first && is_direct) {
         context_.answers.on_prompt_answer(round_->target);
@@ -289,9 +290,10 @@ void Prober::on_nack(TimePoint now, const wire::Nack& nack, Effects& out) {
     on_verdict_due(now, out);
 }
 
-void Prober::on_stream_ack(const SocketAddress& dialed) {
+void Prober::on_stream_ack(const SocketAddress& dialed, Effects& out) {
     round_->stream_answered = true;
     context_.note_answer(round_->target, dialed);
+    inbound_.on_stream_ack(context_.members[round_->target], out);
 }
 
 // A timer that fires late shows that this host lacks CPU time. The ack may be waiting in our
@@ -314,9 +316,7 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
     const Round round = *round_;
     const std::string name(context_.members[round.target].name());
     if (round.stream_answered) {
-        context_.log.warn(
-            "Was able to connect to {node} over TCP but UDP probes failed, network may be misconfigured",
-            {{"node", name}});
+        inbound_.on_packets_missed(now, context_.members[round.target]);
         repeats_.on_stream_answer();
         context_.answers.on_late_answer(round.target);
         return finish_round(now, round.health_delta, out);

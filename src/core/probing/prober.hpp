@@ -16,6 +16,7 @@
 #include <optional>
 
 #include "core/gossip/gossip.hpp"
+#include "core/probing/inbound_check.hpp"
 #include "core/probing/ping_repeats.hpp"
 #include "core/probing/witnesses.hpp"
 #include "core/rules/failure_rules.hpp"
@@ -25,8 +26,8 @@ namespace memberlist::core {
 
 class Prober {
 public:
-    Prober(NodeContext& context, FailureRules& failure_rules, Gossip& gossip)
-        : context_(context), failure_rules_(failure_rules), gossip_(gossip) {}
+    Prober(NodeContext& context, FailureRules& failure_rules, Gossip& gossip, InboundCheck& inbound)
+        : context_(context), failure_rules_(failure_rules), gossip_(gossip), inbound_(inbound) {}
 
     void on_tick(TimePoint now, Effects& out);
     // Removes members that have been dead or left for SwimConfig::gossip_to_the_dead_time, a
@@ -45,7 +46,7 @@ public:
     }
     // The time within which members usually answer a ping. Zero until one has answered.
     Duration round_trip_bound() const { return repeats_.timeout().value_or(Duration::zero()); }
-    void on_stream_ack(const SocketAddress& dialed);
+    void on_stream_ack(const SocketAddress& dialed, Effects& out);
     void on_ping(const wire::Ping& ping) { witnesses_.on_ping(ping); }
     // Ignored unless it belongs to the current round, or is a witness's offer.
     void on_nack(TimePoint now, const wire::Nack& nack, Effects& out);
@@ -99,6 +100,7 @@ private:
     NodeContext& context_;
     FailureRules& failure_rules_;
     Gossip& gossip_;
+    InboundCheck& inbound_;
     std::optional<Round> round_;
     PingRepeats repeats_;
     Witnesses witnesses_{context_};

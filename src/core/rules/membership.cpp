@@ -213,7 +213,15 @@ bool Membership::fits_the_table(const Claim& claim, const std::optional<MemberId
     const bool has_room =
         wanted <= held || fits(members.bytes() - held + wanted, context_.config.limits.members_bytes);
     if (has_place && has_room) return true;
-    context_.needs_room = true;
+    if (!std::exchange(context_.needs_room, true)) {
+        const NodeLimits& limits = context_.config.limits;
+        context_.peer_log.say(
+            LogLevel::warn,
+            "ignoring {node} and further members, because {limit} ({value}) is reached; raise it",
+            {{"node", claim.message.node},
+             {"limit", has_place ? "limits.members_bytes" : "limits.members"},
+             {"value", has_place ? limits.members_bytes : limits.members}});
+    }
     context_.peer_log.drop(Errc::limit_exceeded, "the member table is full", {{"node", claim.message.node}});
     return false;
 }

@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "base/advice.hpp"
+
 namespace memberlist::core {
 
 namespace {
@@ -35,8 +37,11 @@ std::optional<std::string> incompatibility(const ProtocolVersions& theirs, const
     auto reason = incompatibility("protocol", {theirs.protocol_min, theirs.protocol_max, theirs.protocol},
                                   {ours.protocol_min, ours.protocol_max, ours.protocol});
     if (reason) return reason;
-    return incompatibility("delegate", {theirs.delegate_min, theirs.delegate_max, theirs.delegate},
-                           {ours.delegate_min, ours.delegate_max, ours.delegate});
+    reason = incompatibility("delegate", {theirs.delegate_min, theirs.delegate_max, theirs.delegate},
+                             {ours.delegate_min, ours.delegate_max, ours.delegate});
+    if (reason && needs_serf(ours, theirs))
+        reason->append("; it seems to run Serf or Consul, so ").append(serf_advice);
+    return reason;
 }
 
 }  // namespace memberlist::core

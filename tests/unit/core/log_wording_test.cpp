@@ -123,3 +123,15 @@ TEST_CASE("a flood of well-formed but wrong messages is logged only in part", "[
     // A conflict is logged once.
     CHECK(log.says("[WARN] memberlist: 1901 log lines about peers were withheld"));
 }
+
+TEST_CASE("a full member table is one warning, which names the limit", "[core][log]") {
+    core::SwimConfig config;
+    config.limits.members = 5;
+    Logged log(config);
+    log.script.alive("n6");
+    log.script.alive("n7");
+    std::erase_if(log.recorder.lines, [](const std::string& line) { return !line.starts_with("[WARN]"); });
+    CHECK(log.recorder.lines ==
+          std::vector<std::string>{"[WARN] memberlist: ignoring n6 and further members, because "
+                                   "limits.members (5) is reached; raise it"});
+}

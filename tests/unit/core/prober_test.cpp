@@ -362,7 +362,9 @@ TEST_CASE("pings are not repeated while only streams answer") {
             while (s.stream_pings.empty()) s.run_for(10ms);
             s.swim.on_stream_ack(s.now, s.stream_pings[0].to, s.stream_pings[0].seq_no, s.effects);
         }
-        return s.sent_of(wire::MessageType::ping).size();
+        // The test pings of InboundCheck name no address, and its own tests count them.
+        const auto is_probe = [](const Sent& sent) { return sent.as<wire::Ping>().source.port != 0; };
+        return s.sent_of(wire::MessageType::ping, is_probe).size();
     };
     CHECK(pings_in_probes(2) == 4);
     CHECK(pings_in_probes(10) == 10);

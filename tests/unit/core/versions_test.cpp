@@ -46,3 +46,12 @@ TEST_CASE("a node that does not understand the version that we speak is incompat
     CHECK(reason([](auto& v) { v.delegate = v.delegate_max = 3; }) ==
           "we speak delegate version 4, and it understands 2 to 3");
 }
+
+TEST_CASE("only a plain node that meets Serf's versions is led to Serf", "[core][versions]") {
+    const ProtocolVersions of_serf{.delegate_min = 2, .delegate_max = 5, .delegate = 4};
+    const ProtocolVersions of_another{.delegate_min = 1, .delegate_max = 1, .delegate = 1};
+    CHECK_THAT(core::incompatibility(of_serf, {}).value(), Catch::Contains("--serf"));
+    CHECK_THAT(core::incompatibility({}, of_serf).value(), !Catch::Contains("--serf"));
+    CHECK_THAT(core::incompatibility(of_another, {}).value(), !Catch::Contains("--serf"));
+    CHECK_THAT(core::incompatibility(of_serf, of_another).value(), !Catch::Contains("--serf"));
+}
