@@ -4,6 +4,7 @@
 
 #include "api/engine_config.hpp"
 #include "api/settings.hpp"
+#include "base/advice.hpp"
 #include "core/state/timing_profiles.hpp"
 #include "frame/packet_budget.hpp"
 #include "os/process.hpp"
@@ -75,6 +76,9 @@ Result<void> check_seeds(const Config& config) {
         return wrong_setting("seeds", text(config.seeds.size()) + " long",
                              "at most " + text(seeds_max) + " long");
     for (std::size_t i = 0; i < config.seeds.size(); ++i) {
+        if (is_cloud_query(config.seeds[i]))
+            return wrong_setting("seeds[" + text(i) + "]", "a query for a cloud provider",
+                                 cloud_query_advice);
         const auto seed = endpoint::Seed::parse(config.seeds[i], config.bind_port);
         const std::string form = config.require_node_names ? "name/host:port" : "host:port or name/host:port";
         if (!seed || (config.require_node_names && seed->name.empty()))

@@ -329,7 +329,7 @@ void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions&
 
 std::unique_ptr<Conversation> Endpoint::conversation_for(const JoinAttempt& attempt) {
     if (attempt.step == JoinStep::ping) return std::make_unique<OwnNamePing>(swim_, joins_, attempt);
-    return std::make_unique<JoinExchange>(swim_, effects_, joins_, attempt);
+    return std::make_unique<JoinExchange>(swim_, effects_, joins_, config_.frame.keyring.get(), attempt);
 }
 
 void Endpoint::begin_push_pull(TimePoint now, const core::StartPushPull& request, Actions& out) {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <span>
 
+#include "base/advice.hpp"
+#include "memberlist/text.hpp"
+#include "security/wipe.hpp"
 #include "wire/message.hpp"
 
 namespace memberlist::endpoint {
@@ -25,6 +27,19 @@ bool is_message_type(std::uint8_t byte) {
 
 // The peer reports its error as free text, so we can only look for a word.
 bool is_about_encryption(const Error& error) { return error.detail.find("crypt") != std::string::npos; }
+
+// A text of 32 letters or digits is valid base64, too, of 24 bytes. Few real keys have that size.
+std::string question_about_key(const Keyring* keyring) {
+    bool may_be_text = false;
+    for (Bytes& key : keyring != nullptr ? keyring->keys() : std::vector<Bytes>()) {
+        may_be_text |= key.size() == 24;
+        security::wipe(key);
+    }
+    std::string question = "do both nodes have the same encryption key?";
+    if (may_be_text)
+        question.append(" If a Go program uses a text of 32 characters as its key, ").append(key_text_advice);
+    return question;
+}
 
 }  // namespace
 
@@ -55,7 +70,8 @@ Error explain_dial_failure(const Error& error, const SocketAddress& address) {
     return explained(error, text);
 }
 
-Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> answer_type) {
+Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> answer_type,
+                               const Keyring* keyring) {
     if (answer_type && !is_message_type(*answer_type))
         return {Errc::unknown_message_type, "not a memberlist node (its answer began with byte " +
                                                 std::to_string(*answer_type) + "); check the port"};
@@ -68,7 +84,7 @@ Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> a
         return explained(error, "connected, but got no answer in time; is it a memberlist node?");
     if (error.code == Errc::decrypt_failed ||
         (error.code == Errc::remote_error && is_about_encryption(error)))
-        return explained(error, error.message() + "; do both nodes have the same encryption key?");
+        return explained(error, error.message() + "; " + question_about_key(keyring));
     if (error.code == Errc::limit_exceeded && error.detail.starts_with("streams hold"))
         return explained(error, error.message() + "; raise limits.held_bytes");
     if (error.code == Errc::limit_exceeded && !error.detail.starts_with("number of nodes") &&
@@ -104,13 +120,15 @@ Error explain_join_deadline(JoinProgress progress) {
 
 Error explain_join(const JoinSummary& summary) {
     constexpr std::size_t failures_told_max = 8;
+    constexpr std::size_t bytes_max = message_bytes_shown - 256;  // callers add words of their own
     const auto failures = summary.failures();
     if (summary.joined > 0 || failures.empty()) return Errc::ok;
     Error error = Errc::join_failed;
-    const std::size_t told = std::min(failures.size(), failures_told_max);
-    for (const SeedFailure& failure : std::span(failures).first(told)) {
-        if (!error.detail.empty()) error.detail += "; ";
-        error.detail += "failed to join " + failure.message();
+    std::size_t told = 0;
+    for (; told < std::min(failures.size(), failures_told_max); ++told) {
+        const std::string text = "failed to join " + failures[told].message();
+        if (told > 0 && error.detail.size() + text.size() > bytes_max) break;
+        error.detail += (told > 0 ? "; " : "") + text;
     }
     if (failures.size() > told) error.detail += "; and " + std::to_string(failures.size() - told) + " more";
     return error;

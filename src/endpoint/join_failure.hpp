@@ -6,6 +6,7 @@
 
 #include "memberlist/address.hpp"
 #include "memberlist/error.hpp"
+#include "memberlist/keyring.hpp"
 #include "memberlist/operation.hpp"
 
 namespace memberlist::endpoint {
@@ -20,8 +21,9 @@ bool is_hang_up(const Error& error);
 // The dial to `address` failed.
 Error explain_dial_failure(const Error& error, const SocketAddress& address);
 // The exchange failed after that. `answer_type`: the first byte of the peer's message, where it is
-// known.
-Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> answer_type);
+// known. `keyring`: ours, if we have one.
+Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> answer_type,
+                               const Keyring* keyring = nullptr);
 
 // How far a join has come with one address.
 enum class JoinProgress : std::uint8_t {
@@ -35,6 +37,7 @@ enum class JoinProgress : std::uint8_t {
 Error explain_join_deadline(JoinProgress progress);
 
 // `join_failed` with the first few failures, or `ok` if the join has succeeded or had no seeds.
+// Failures that a log line would cut off are only counted.
 Error explain_join(const JoinSummary& summary);
 
 }  // namespace memberlist::endpoint

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 
+#include "base/advice.hpp"
+
 namespace memberlist::endpoint {
 
 Result<Seed> Seed::parse(std::string_view text, std::uint16_t default_port) {
+    if (is_cloud_query(text))
+        return Error{Errc::invalid_argument, std::string("a seed must be ") + cloud_query_advice};
     Seed seed;
     seed.text = text;
     std::string_view address = text;

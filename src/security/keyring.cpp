@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/advice.hpp"
 #include "base/fork.hpp"
 #include "memberlist/encoding.hpp"
 #include "security/system_entropy.hpp"
@@ -37,7 +38,10 @@ Result<Bytes> parse_key(std::string_view base64) {
     auto key = parse_base64(base64);
     if (key && is_valid_key(*key)) return key;
     if (key) security::wipe(*key);
-    return Error(Errc::invalid_key, "must be base64 of 16, 24 or 32 bytes");
+    Error error(Errc::invalid_key, "must be base64 of 16, 24 or 32 bytes");
+    if (is_valid_key(as_bytes(base64)))
+        error.detail.append("; if a Go program uses this text as its key, ").append(key_text_advice);
+    return error;
 }
 
 Result<std::vector<Bytes>> parse_keys(std::string_view text) {

@@ -40,7 +40,8 @@ SnapshotWriter::SnapshotWriter(OpenSnapshot& snapshot, Logger log, Metrics metri
       file_(std::move(snapshot.file)),
       first_lines_(snapshot.content.foreign_text + std::string(snapshot_no_events)) {
     if (!snapshot.why_unused.empty())
-        log_.warn("running without a snapshot: {reason}", {{"reason", snapshot.why_unused}});
+        log_.warn("running without a snapshot: {reason}",
+                  {{"reason", Error(Errc::invalid_argument, snapshot.why_unused)}});
     if (!file_.is_open()) return;
     const Snapshot& content = snapshot.content;
     if (content.unknown_lines != 0)

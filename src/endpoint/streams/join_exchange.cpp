@@ -87,7 +87,7 @@ void JoinExchange::on_failure(StreamHandle& stream, const Error& error) {
     // Another backend may be down, which says nothing about the one that answered.
     if (is_check_through_proxy()) return joins_.on_joined(attempt_);
     joins_.on_failure(attempt_, error,
-                      connected_ ? explain_exchange_failure(error, stream.message_type())
+                      connected_ ? explain_exchange_failure(error, stream.message_type(), keyring_)
                                  : explain_dial_failure(error, stream.peer()));
 }
 

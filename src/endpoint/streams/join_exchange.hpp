@@ -14,11 +14,13 @@ namespace memberlist::endpoint {
 
 class JoinExchange final : public Conversation {
 public:
-    // `swim`, `effects` and `joins` outlive this object.
-    JoinExchange(core::Swim& swim, core::Effects& effects, JoinOperations& joins, JoinAttempt attempt)
+    // `swim`, `effects`, `joins` and `keyring`, which may be null, outlive this object.
+    JoinExchange(core::Swim& swim, core::Effects& effects, JoinOperations& joins, const Keyring* keyring,
+                 JoinAttempt attempt)
         : swim_(swim),
           effects_(effects),
           joins_(joins),
+          keyring_(keyring),
           attempt_(std::move(attempt)),
           merge_(attempt_.step != JoinStep::check, StreamRole::dialed) {}
 
@@ -37,6 +39,7 @@ private:
     core::Swim& swim_;
     core::Effects& effects_;
     JoinOperations& joins_;
+    const Keyring* keyring_;
     JoinAttempt attempt_;  // this one; while we wait for the peer to merge, the next one
     core::TableMerge merge_;
     const bool is_doubted_ = attempt_.is_unasked && swim_.reconnector().needs_look(attempt_.to);

@@ -172,3 +172,22 @@ TEST_CASE("a join that reaches its deadline says how far it has come with each s
           "firewalls let TCP through?\n"
           "last at 10.0.0.1:4: not tried before the join's deadline; allow more time, or name fewer seeds\n");
 }
+
+TEST_CASE("a key that may be a Go program's text gets a hint when decryption fails") {
+    const auto with_text = with_frame([](frame::FrameConfig& frame) {
+        frame.keyring = *Keyring::create(*parse_key(std::string(32, 'k')));
+    });
+    CHECK_THAT(error_between(with_key(1), with_text), Catch::EndsWith("printf %s TEXT | base64"));
+    CHECK_THAT(error_between(with_key(1), with_key(2)), Catch::EndsWith("the same encryption key?"));
+}
+
+TEST_CASE("the failures of many seeds are logged whole, or only counted") {
+    JoinSummary summary;
+    for (int i = 0; i < 8; ++i) {
+        SeedOutcome& seed = summary.seeds.emplace_back();
+        seed.seed = std::string(250, 's');
+        seed.failures.push_back({std::nullopt, Error(Errc::join_refused, std::string(400, 'e') + " advice")});
+    }
+    const Error error = endpoint::explain_join(summary);
+    CHECK_THAT(LogValue(error).to_string(TextForm::sentence), Catch::EndsWith(" advice; and 3 more"));
+}

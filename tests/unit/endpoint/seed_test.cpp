@@ -126,3 +126,10 @@ TEST_CASE("a zone of this host is resolved, and one it does not have is a failur
     CHECK(unknown.error().code == Errc::resolve_failed);
     CHECK_THAT(unknown.error().detail, Catch::StartsWith("name lookup failed: "));
 }
+
+TEST_CASE("a seed for Consul's cloud auto-join is refused with what to give instead") {
+    for (const char* text : {"provider=mdns", "provider=aws secret=hush/hush", "secret=hush provider=aws"})
+        CHECK_THAT(read_seed(text).error().message(),
+                   Catch::Contains("a DNS name") && !Catch::Contains("hush"));
+    CHECK(read_seed("provider=a/10.0.0.1").value().name == "provider=a");
+}
