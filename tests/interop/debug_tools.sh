@@ -400,6 +400,9 @@ check_ping() {
     expect "a ping with a wrong name is not answered over TCP" 1 "closed without an answer" "$ping" "${address[plain]}" --node other --tcp "${until_refused[@]}"
     expect "a ping without a key is not answered" 1 "1 sent, 0 answered" "$ping" "${address[sealed]}" --label blue "${once[@]}"
     expect "a ping with a wrong label is not answered" 1 "1 sent, 0 answered" "$ping" "${address[labeled]}" --label red "${once[@]}"
+    "$ping" "${address[labeled]}" --label red >"$dir/endless.out" 2>"$dir/endless.log" & pid[endless]=$!
+    await endless "^memberlist-debug-ping: .* at ${address[labeled]}" log  # without --count, the cause comes before the end
+    stop endless KILL
     stop plain TERM
     before=$EPOCHREALTIME
     expect "a ping to a closed port is not answered" 1 "^seq=1: no answer" "$ping" "${address[plain]}" "${once[@]}"

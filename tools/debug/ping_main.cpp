@@ -1,6 +1,7 @@
 // memberlist-debug-ping: ping(8) for memberlist nodes.
 #include <asio/signal_set.hpp>
 #include <csignal>
+#include <future>
 #include <limits>
 
 #include "cli/command_line.hpp"
@@ -8,7 +9,9 @@
 #include "cli/security_options.hpp"
 #include "debug/pinger.hpp"
 #include "memberlist/text.hpp"
+#include "probe/cause_text.hpp"
 #include "probe/endpoints.hpp"
+#include "probe/examination.hpp"
 #include "probe/other_transport.hpp"
 #include "probe/packet_socket.hpp"
 #include "text/text_codec.hpp"
@@ -52,7 +55,7 @@ void add_options(CLI::App& app, PingOptions& options) {
         ->type_name("HOST[:PORT]")
         ->excludes(tcp);
     add_number(
-        app, "--count", "N", {1, std::numeric_limits<std::uint32_t>::max()},
+        app, "-c,--count", "N", {1, std::numeric_limits<std::uint32_t>::max()},
         [&](std::uint64_t count) { options.count = static_cast<std::uint32_t>(count); },
         "Stop after this many pings (default: no limit)");
     add_parsed(
@@ -79,7 +82,8 @@ Manual ping_manual() {
             "trips. It does not join the cluster.\n"
             "\n"
             "A node silently drops a ping that it cannot decrypt, that has a different label, or that is "
-            "addressed to another name. A wrong key, --label or --node therefore looks like a dead node. "
+            "addressed to another name. So if no ping is answered, a few more over TCP and UDP look for the "
+            "cause, which goes to standard error. They do not count as answers. "
             "With --indirect, a nack means that the relaying node got no answer within its own probe "
             "timeout.\n"
             "\n"
@@ -151,6 +155,29 @@ std::string headline(const PingOptions& options, const PingTarget& target) {
     return line;
 }
 
+// Finds out why no ping is answered, and says so on standard error. Blocks for a few seconds.
+void report_cause(const PingOptions& options, const PingTarget& target) {
+    const Contact contact{.address = target.via.value_or(target.address),
+                          .frame = frame_config(options.security),
+                          .route = target.route,
+                          .timeout = std::min<Duration>(options.timeout, 2s)};
+    const auto [evidence, error] = examine(contact, target.via ? "" : target.node);
+    if (is_listening(evidence.stream) && evidence.stream != StreamAnswer::understood) {
+        const std::string advice =
+            other_transport({contact.address}, contact.frame, contact.route, contact.timeout);
+        if (!advice.empty()) return complain(program, options.target + ": " + advice);
+    }
+    if (const Cause cause = cause_of(evidence); cause != Cause::none) {
+        const Explanation explanation = explain_cause(cause, contact.address.to_string(), error);
+        complain(program, explanation.problem);
+        complain(program, explanation.advice);
+    } else if (!target.via && !options.uses_streams()) {
+        complain(program,
+                 "The node answers a ping that does not name this host's address. Either a NAT hides that "
+                 "address, or the other pings were lost by chance.");
+    }
+}
+
 ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget& target) {
     const auto config = frame_config(options.security);
     PingReport report(options.target, options.json);
@@ -164,6 +191,7 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
         auto made = make_packet_pinger(io, config, target, report);
         if (!made) {
             complain(program, options.target + ": " + made.error().message());
+            report_cause(options, target);
             return ExitCode::failure;
         }
         pinger = std::move(*made);
@@ -178,14 +206,18 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
     if (output_error()) return ExitCode::failure;
     Schedule schedule(io, options, *pinger, report);
     schedule.send_next();
+    // A long run cannot leave the cause to its end. Another thread looks, so that the times stay right.
+    std::future<void> early_report;
+    asio::steady_timer patience(io, options.timeout + 3s);
+    patience.async_wait([&](std::error_code) {
+        if (!report.was_answered())
+            early_report = std::async(std::launch::async, [&] { report_cause(options, target); });
+    });
     io.run();
     signals.clear();
     report.print_statistics();
     if (report.was_answered()) return ExitCode::success;
-    const std::string advice = is_interrupted ? ""
-                                              : other_transport({target.via.value_or(target.address)}, config,
-                                                                target.route, options.timeout);
-    if (!advice.empty()) complain(program, options.target + ": " + advice);
+    if (!is_interrupted && !early_report.valid()) report_cause(options, target);
     return ExitCode::failure;
 }
 

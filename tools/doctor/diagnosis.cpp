@@ -6,22 +6,19 @@
 #include <utility>
 
 #include "doctor/finding_text.hpp"
+#include "doctor/member_evidence.hpp"
 #include "doctor/pace_diagnosis.hpp"
 #include "doctor/reach_diagnosis.hpp"
 #include "doctor/ring_diagnosis.hpp"
 #include "doctor/view_diagnosis.hpp"
 #include "probe/alertmanager.hpp"
+#include "probe/cause_text.hpp"
 
 namespace memberlist::tools {
 
 namespace {
 
 constexpr std::size_t accusations_tolerated = 2;
-
-struct Explanation {
-    std::string problem;
-    std::string advice;
-};
 
 Explanation explain(const ObservedTarget& target) {
     const std::string node = "The node at " + target.text;
@@ -33,43 +30,17 @@ Explanation explain(const ObservedTarget& target) {
                 end == std::string::npos ? "Pass the port that a memberlist node gossips on."
                                          : "To reach it, " + target.other_transport.substr(end + 2) + "."};
     }
-    switch (target.answer) {
-        case StreamAnswer::tls_failed:
-            return {"TLS with the node at " + target.text + " fails: " + target.error + ".",
-                    "Pass the cluster's files with --tls-ca, --tls-cert and --tls-key, and the name in its "
-                    "certificates with --tls-server-name."};
-        case StreamAnswer::understood:
-            return {node + " lists no members, so it has probably left its cluster.",
-                    "Try another member, or start the node again."};
-        case StreamAnswer::closed:
-            return {node + " closes the connection without an answer, as nodes with a different label do.",
-                    "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "
-                    "dskit, also pass --transport dskit. Or the port may belong to another program, or to a "
-                    "proxy whose node is not running."};
-        case StreamAnswer::too_large:
-            return {node + " sends more than the doctor reads: " + target.error + ".", own_limit_advice};
-        case StreamAnswer::other_key:
-            return {
-                node + " does not share our key: " + target.error + ".",
-                "Pass the key of the cluster with --keys-file, --keyring-file or --encrypt, or none if it "
-                "has none."};
-        case StreamAnswer::not_memberlist:
-            return {"The program at " + target.text + " is not a memberlist node: " + target.error + ".",
-                    "Pass the port that the node gossips on. By default, memberlist and Serf use 7946, and "
-                    "Consul uses 8301."};
-        case StreamAnswer::silent:
-            return {
-                node + " accepts connections, but does not answer.",
-                "It may be paused or overloaded: look at its log and its CPU usage. Or the port may belong "
-                "to another program."};
-        case StreamAnswer::none:
-        case StreamAnswer::refused: break;
-    }
+    const Cause cause =
+        cause_of({.stream = target.answer, .stream_failure = target.failure, .remedy = target.remedy});
+    if (cause == Cause::none)
+        return {node + " lists no members, so it has probably left its cluster.",
+                "Try another member, or start the node again."};
+    if (cause == Cause::too_large)
+        return {node + " sends more than the doctor reads: " + target.error + ".", own_limit_advice};
     const std::string address = target.address ? target.address->to_string() : target.text;
-    const std::string tried = address == target.text ? "" : " (" + address + ")";
-    return {"Nothing answers over TCP at " + target.text + tried + ": " + target.error + ".",
-            "Check the address and any firewalls in between, and make sure that the node is running. By "
-            "default, Consul gossips on port 8301, and Alertmanager on 9094."};
+    const std::string tried =
+        address == target.text || is_listening(target.answer) ? "" : " (" + address + ")";
+    return explain_cause(cause, target.text + tried, target.error);
 }
 
 void diagnose_targets(const Observations& seen, std::vector<Finding>& findings) {
@@ -170,6 +141,21 @@ void diagnose_accusers(const Observations& seen, std::vector<Finding>& findings)
     }
 }
 
+// A member with a wrong address loses packets, is suspected and is missed. The advice on each of
+// these would lead away from the cause.
+void drop_effects_of_wrong_addresses(const Observations& seen, std::vector<Finding>& findings) {
+    const std::set<std::string_view> effects{"one-way", "no-path", "views-differ", "accuser", "incarnation"};
+    std::set<std::string> misplaced;
+    for (std::size_t i = 0; i < seen.members.size(); ++i) {
+        if (is_wrong_address(cause_of(evidence_about(seen, i)))) misplaced.insert(seen.members[i].name);
+    }
+    std::erase_if(findings, [&](const Finding& finding) {
+        return effects.contains(finding.kind) && std::ranges::any_of(finding.members, [&](const auto& name) {
+                   return misplaced.contains(name);
+               });
+    });
+}
+
 // Errors come first. Findings of one kind stand together, in the order of the members' names.
 void sort_by_importance(std::vector<Finding>& findings) {
     std::map<std::string_view, std::size_t> first;  // by kind: the position of the first one
@@ -206,6 +192,7 @@ std::vector<Finding> diagnose(const Observations& seen) {
     diagnose_views(seen, findings);
     diagnose_alertmanager_names(seen, findings);
     diagnose_rings(seen, findings);
+    drop_effects_of_wrong_addresses(seen, findings);
     sort_by_importance(findings);
     limit_each_kind(findings);
     return findings;

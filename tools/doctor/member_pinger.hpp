@@ -34,8 +34,8 @@ public:
     MemberPinger(const MemberPinger&) = delete;
     MemberPinger& operator=(const MemberPinger&) = delete;
 
-    // Packets to the member's address do not leave this host.
-    bool is_on_this_host() const { return socket_ && own_.ip == member_.address.ip; }
+    // The address from which our packets leave. Absent if this host has no route to the member.
+    std::optional<IpAddress> own_ip() const { return socket_ ? std::optional(own_.ip) : std::nullopt; }
     const PingLog& log() const { return log_; }
     // Whether a node at the member's address answers to this name. Empty: to any name.
     asio::awaitable<bool> ping(std::string_view node, OnLate on_late = {});

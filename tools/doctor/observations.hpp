@@ -12,6 +12,7 @@
 
 #include "memberlist/node.hpp"
 #include "memberlist/time.hpp"
+#include "probe/cause.hpp"
 #include "transports/rings.hpp"
 
 namespace memberlist::tools {
@@ -28,29 +29,6 @@ struct Listed {
 
 // The members that one node lists, by name.
 using View = std::map<std::string, Listed, std::less<>>;
-
-// What became of a question over TCP.
-enum class StreamAnswer : std::uint8_t {
-    none,            ///< There was no connection.
-    refused,         ///< The host refused the connection: usually, no process listens.
-    silent,          ///< The node accepted the connection, but did not answer in time.
-    understood,      ///< The node answered.
-    closed,          ///< The node closed the connection, as it does if the label differs.
-    other_key,       ///< One side encrypts and the other does not, or the keys differ.
-    not_memberlist,  ///< The answer is not one of a memberlist node.
-    too_large,       ///< The answer exceeds a limit of ours.
-    tls_failed       ///< One side does not accept the other's certificate, or has no TLS.
-};
-
-inline bool is_listening(StreamAnswer answer) {
-    return answer != StreamAnswer::none && answer != StreamAnswer::refused;
-}
-
-// Whether nothing came back, neither an answer nor a refusal. The system of a paused process
-// accepts connections only until their queue is full.
-inline bool has_timed_out(StreamAnswer answer) {
-    return answer == StreamAnswer::none || answer == StreamAnswer::silent;
-}
 
 // Whether a member kept up with our questions.
 enum class Pace : std::uint8_t {
@@ -71,6 +49,8 @@ struct ObservedTarget {
     std::optional<SocketAddress> address = {};
     /// Other addresses of its name that give no list and are not listed; see `error`.
     std::vector<std::string> failing_addresses = {};
+    std::error_code failure = {};  ///< The code of `error`.
+    Remedy remedy = Remedy::none;
 };
 
 // A name at an address, as the targets list it.
@@ -100,7 +80,13 @@ struct ObservedMember {
     transports::Rings last_rings = {};
     std::string rings_error = {};  ///< Why they cannot be read; only with dskit's transport.
     Pace pace = Pace::steady;
-    Duration slowest_answer = {};  ///< To a packet, including those that came after the timeout.
+    Duration slowest_answer = {};         ///< To a packet, including those that came after the timeout.
+    std::error_code stream_failure = {};  ///< The code of `stream_error`.
+    /// The address from which this host sends packets to it. Absent without UDP or a route.
+    std::optional<IpAddress> asked_from = {};
+
+    bool is_on_this_host() const { return asked_from == address.ip; }
+    bool is_on_other_host() const { return !is_on_this_host() && !address.ip.is_loopback(); }
 };
 
 // How packets pass between two members, given by their positions in Observations::members.

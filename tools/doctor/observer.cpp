@@ -32,8 +32,8 @@ public:
         seen_.targets = std::move(survey.targets);
         seen_.listed = survey.listed.size();
         seen_.members = choose_sample(std::move(survey.listed), options_.members_max);
-        for (const ObservedMember& member : seen_.members) {
-            if (seen_.uses_udp) pingers_.push_back(make_pinger(member));
+        for (ObservedMember& member : seen_.members) {
+            if (seen_.uses_udp) member.asked_from = pingers_.emplace_back(make_pinger(member))->own_ip();
         }
         seen_.time = std::time(nullptr);
         ping_members();
@@ -135,6 +135,7 @@ private:
     void take_first_reply(ObservedMember& member, StreamReply& reply) {
         if (has_timed_out(reply.answer) && !reply.answers_ping) timed_out_streams_.insert(&member);
         member.stream = reply.answer;
+        member.stream_failure = reply.failure;
         member.stream_error = std::move(reply.error);
         member.is_alertmanager = reply.is_alertmanager;
         member.first_view = std::move(reply.view);
@@ -299,9 +300,8 @@ private:
     }
 
     void read_buffer_drops() {
-        for (std::size_t i = 0; i < seen_.members.size(); ++i) {
-            ObservedMember& member = seen_.members[i];
-            if (pingers_[i]->is_on_this_host()) member.buffer_drops = udp_buffer_drops(member.address);
+        for (ObservedMember& member : seen_.members) {
+            if (member.is_on_this_host()) member.buffer_drops = udp_buffer_drops(member.address);
         }
     }
 

@@ -5,29 +5,12 @@
 #include <set>
 
 #include "doctor/finding_text.hpp"
+#include "doctor/member_evidence.hpp"
 #include "doctor/pace_diagnosis.hpp"
 
 namespace memberlist::tools {
 
 namespace {
-
-// The members that we asked to ping one of them.
-struct Witnesses {
-    std::vector<std::string> answered;
-    std::vector<std::string> unanswered;
-};
-
-Witnesses witnesses_of(const Observations& seen, std::size_t member) {
-    Witnesses witnesses;
-    for (const ObservedPath& path : seen.paths) {
-        if (path.to != member) continue;
-        (path.is_answered ? witnesses.answered : witnesses.unanswered)
-            .push_back(seen.members[path.from].name);
-    }
-    std::ranges::sort(witnesses.answered);
-    std::ranges::sort(witnesses.unanswered);
-    return witnesses;
-}
 
 Finding about(const ObservedMember& member, Severity severity, std::string_view kind,
               const std::string& predicate, std::string advice) {
@@ -48,16 +31,49 @@ std::string effect_on_cluster(const ObservedMember& member, const Witnesses& wit
                std::string(node_state_name(member.state)) + ".";
     if (member.stream == StreamAnswer::silent)
         return "The member may hang at times, because it accepts our connections without answering.";
+    if (!is_listening(member.stream))
+        return "Their packets reach it, but a firewall may still block their connections.";
     return "The cluster is not affected.";
 }
 
-Finding about_cut_off_host(const ObservedMember& member, const std::string& protocols,
-                           const Witnesses& witnesses) {
+Finding about_cut_off_host(const ObservedMember& member, const Witnesses& witnesses, bool is_beside_member) {
+    const std::string protocols = member.stream == StreamAnswer::understood ? "over UDP" : "over UDP or TCP";
+    std::string advice =
+        effect_on_cluster(member, witnesses) +
+        " If this host will join the cluster, allow UDP and TCP between the two; otherwise, run "
+        "the doctor on a member's host.";
+    if (is_beside_member && member.stream == StreamAnswer::understood)
+        advice =
+            "Its firewall may let in only answers, and so only the packets of members that it has lately "
+            "pinged. Allow UDP to port " +
+            std::to_string(member.address.port) + " on its host.";
     return about(member, Severity::warning, "unreachable-from-here",
                  "does not answer this host " + protocols + ", but it answers " + shown(witnesses.answered),
-                 effect_on_cluster(member, witnesses) +
-                     " If this host will join the cluster, allow UDP and TCP between the two; otherwise, run "
-                     "the doctor on a member's host.");
+                 std::move(advice));
+}
+
+Finding about_closed_firewall(const ObservedMember& member, const Witnesses& witnesses) {
+    return about(
+        member, Severity::error, "tcp-blocked",
+        "accepts no TCP connection from this host, where a member runs, although it answers the pings of " +
+            shown(witnesses.answered),
+        "Its firewall probably lets in only answers. Allow TCP and UDP to port " +
+            std::to_string(member.address.port) +
+            " on its host. Until then, reliable messages to it and joins through it fail.");
+}
+
+Finding about_address(const Observations& seen, const ObservedMember& member, Cause cause) {
+    std::string flaw = "an address that the other members do not reach";
+    if (cause == Cause::advertises_loopback) flaw = "a loopback address, which other hosts cannot reach";
+    if (cause == Cause::advertises_unroutable) flaw = "an address to which this host has no route";
+    std::string advice =
+        "Make it bind to and advertise an address that the members can reach (--bind and --advertise, or "
+        "BindAddr and AdvertiseAddr in Go).";
+    if (const auto outward = outward_addresses(seen);
+        member.is_on_this_host() && member.answers_packets && !outward.empty())
+        advice += " This host reaches them from " + outward.begin()->to_string() + ".";
+    if (cause != Cause::advertises_loopback) advice += " If the address is right, check the routes to it.";
+    return about(member, Severity::error, "unreachable", "advertises " + flaw, std::move(advice));
 }
 
 // It answers pings, but not over TCP.
@@ -74,6 +90,17 @@ Finding about_streams(const Observations& seen, const ObservedMember& member) {
                  "Look at the member's log and CPU usage, and at any firewalls in between. " + consequence);
 }
 
+// It answers over TCP, but no pings.
+Finding about_packets(const Observations& seen, const ObservedMember& member) {
+    std::string advice =
+        "Allow UDP to and from port " + std::to_string(member.address.port) +
+        " on the member's host and in any firewalls in between. Without it, gossip does not arrive.";
+    if (member.is_on_other_host() && outward_addresses(seen).empty())
+        advice += " No other host answers over UDP either, so check this host's firewall, too.";
+    return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
+                 std::move(advice));
+}
+
 // It answers nothing.
 Finding about_silence(const ObservedMember& member) {
     if (member.stream == StreamAnswer::silent) {
@@ -83,7 +110,8 @@ Finding about_silence(const ObservedMember& member) {
     }
     if (member.state == NodeState::dead) {
         return about(member, Severity::warning, "failed", "has failed, and still does not answer",
-                     "Restart it. If it is gone for good, Go members soon forget it, but C++ members keep "
+                     "If it is running, check the address that it advertises, and its firewall; otherwise, "
+                     "start it. If it is gone for good, Go members soon forget it, but C++ members keep "
                      "trying to reach it for a day by default. To stop them, run: memberlist-agent "
                      "force-leave " +
                          shown(member.name));
@@ -170,45 +198,43 @@ Finding about_blocked_udp(const Observations& seen) {
 
 Finding about_member(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
-    if (member.is_other_node) return about_other_node(seen, member);
-    if (member.answers_packets) return about_streams(seen, member);
-    const Witnesses witnesses = witnesses_of(seen, index);
-    const bool is_reached = !witnesses.answered.empty();
-    switch (member.stream) {
-        case StreamAnswer::other_key:
+    const Evidence evidence = evidence_about(seen, index);
+    switch (const Cause cause = cause_of(evidence)) {
+        case Cause::advertises_loopback:
+        case Cause::advertises_other_network:
+        case Cause::advertises_unroutable: return about_address(seen, member, cause);
+        case Cause::wrong_name: return about_other_node(seen, member);
+        case Cause::tcp_blocked:
+        case Cause::tcp_unanswered: return about_streams(seen, member);
+        case Cause::only_answers_pass: return about_closed_firewall(member, witnesses_of(seen, index));
+        case Cause::cut_off_from_here:
+            return about_cut_off_host(member, witnesses_of(seen, index), evidence.is_asked_beside_member);
+        case Cause::wrong_key:
+        case Cause::missing_key:
+        case Cause::needless_key:
+        case Cause::key_is_text:
             return about(member, Severity::error, "key", "is running, but does not share the cluster's key",
                          "Compare its keys with those of another member, by their fingerprints "
                          "(memberlist-agent keys), and install the missing one.");
-        case StreamAnswer::closed:
+        case Cause::wrong_label:
             return about(member, Severity::error, "label",
                          "accepts TCP connections, but closes them without an answer, as nodes with a "
                          "different label do",
                          "Compare its label with that of another member. A proxy or sidecar does the same if "
                          "the process behind it is not running.");
-        case StreamAnswer::not_memberlist:
-            if (is_reached) break;
+        case Cause::other_program:
             return about(member, Severity::error, "unreachable",
                          "does not answer as a node does: " + member.stream_error,
                          "Another program may have taken its address. Or a proxy or sidecar takes the port "
                          "for another protocol; declare it as plain TCP.");
-        case StreamAnswer::tls_failed:
+        case Cause::tls:
             return about(member, Severity::error, "tls", "fails in TLS: " + member.stream_error,
                          "Check the doctor's own --tls-ca, --tls-cert and --tls-key: C++ members ask for a "
                          "certificate, and dskit does not. Then compare the member's files with those of "
                          "another member.");
-        case StreamAnswer::understood:
-            if (is_reached) return about_cut_off_host(member, "over UDP", witnesses);
-            return about(member, Severity::error, "udp-blocked", "answers over TCP, but not over UDP",
-                         "Allow UDP to and from port " + std::to_string(member.address.port) +
-                             " on the member's host and in any firewalls in between. Without it, gossip "
-                             "does not arrive.");
-        case StreamAnswer::none:
-        case StreamAnswer::refused:
-        case StreamAnswer::silent:
-        case StreamAnswer::too_large: break;
+        case Cause::udp_blocked: return about_packets(seen, member);
+        default: return about_silence(member);
     }
-    if (is_reached) return about_cut_off_host(member, "over UDP or TCP", witnesses);
-    return about_silence(member);
 }
 
 // The other members that list this one as alive at the end; none if one of them doubts that.
@@ -380,7 +406,8 @@ void diagnose_reach(const Observations& seen, std::vector<Finding>& findings) {
         // The finding `slow` tells of a silence that the member's pace explains.
         const bool is_stream_fine =
             member.stream == StreamAnswer::understood || pace_explains_stream(seen, member);
-        if (is_stream_fine && (member.answers_packets || is_udp_blocked) && !cannot_dial_back(member))
+        const bool answers_us = is_stream_fine && (member.answers_packets || is_udp_blocked);
+        if (answers_us && !cannot_dial_back(member) && !is_wrong_address(cause_of(evidence_about(seen, i))))
             continue;
         findings.push_back(seen.uses_udp ? about_member(seen, i) : about_member_without_udp(seen, i));
     }

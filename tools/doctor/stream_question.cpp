@@ -28,21 +28,6 @@ struct Pending {
     StreamReply reply;
 };
 
-StreamAnswer meaning(const Error& why, bool is_connected) {
-    if (transports::is_tls_failure(why.code)) return StreamAnswer::tls_failed;
-    if (!is_connected)
-        return why.code == std::errc::connection_refused ? StreamAnswer::refused : StreamAnswer::none;
-    // A peer that closes the connection without reading everything resets it.
-    if (why.code == Errc::stream_closed || why.code == std::errc::connection_reset ||
-        why.code == std::errc::broken_pipe)
-        return StreamAnswer::closed;
-    for (const Errc code :
-         {Errc::decrypt_failed, Errc::not_encrypted, Errc::not_decryptable, Errc::remote_error}) {
-        if (why.code == code) return StreamAnswer::other_key;
-    }
-    return why.code == Errc::limit_exceeded ? StreamAnswer::too_large : StreamAnswer::not_memberlist;
-}
-
 std::optional<Listed> listed(const wire::PushNodeState& node) {
     const auto ip = IpAddress::from_bytes(node.address.bytes);
     const BytesView versions = node.versions.bytes;
@@ -91,11 +76,11 @@ asio::awaitable<StreamReply> ask(asio::io_context& io, const frame::FrameConfig&
         pending->finish(StreamAnswer::not_memberlist, "it sent the wrong kind of answer");
     };
     handlers.on_failure = [pending](const Error& why) {
-        pending->finish(meaning(why, pending->is_connected), why.message());
+        pending->reply.failure = why.code;
+        pending->finish(stream_answer(why.code, pending->is_connected), why.message());
     };
     handlers.on_timeout = [pending] {
-        pending->finish(pending->is_connected ? StreamAnswer::silent : StreamAnswer::none,
-                        "no answer in time");
+        pending->finish(stream_answer(Errc::timed_out, pending->is_connected), "no answer in time");
     };
     std::make_shared<StreamExchange>(io, config, std::move(handlers), std::move(route))
         ->start(std::move(addresses), timeout);

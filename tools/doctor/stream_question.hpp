@@ -11,6 +11,7 @@ namespace memberlist::tools {
 struct StreamReply {
     StreamAnswer answer = StreamAnswer::none;
     std::string error;             ///< Why there was no proper answer.
+    std::error_code failure;       ///< The code of `error`.
     std::optional<View> view;      ///< The node's list of members.
     std::size_t view_bytes = 0;    ///< About the size of that list on the wire.
     bool is_alertmanager = false;  ///< The list came with an Alertmanager's state.

@@ -5,6 +5,7 @@
 #include "cli/route_options.hpp"
 #include "doctor/other_program.hpp"
 #include "probe/endpoints.hpp"
+#include "probe/examination.hpp"
 #include "probe/other_transport.hpp"
 
 namespace memberlist::tools {
@@ -61,7 +62,8 @@ private:
                       .answer = reply.answer,
                       .error = reply.error,
                       .lists_members = false,
-                      .address = place.address};
+                      .address = place.address,
+                      .failure = reply.failure};
         if (!reply.view) return;
         for (const auto& [name, entry] : *reply.view) {
             if (entry.state == NodeState::left) continue;
@@ -93,6 +95,9 @@ private:
             if (target.answer != StreamAnswer::understood && guesses_left-- > 0)
                 target.other_transport =
                     other_transport({*target.address}, options_.frame, options_.route, options_.timeout);
+            if (target.answer == StreamAnswer::other_key)
+                target.remedy =
+                    find_remedy({*target.address, options_.frame, options_.route, options_.timeout});
             if (!options_.route.framing) tasks.push_back(recognize(target, {*target.address}));
         }
         run_all(io_, std::move(tasks));

@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/advice.hpp"
 #include "doctor/finding_text.hpp"
 
 namespace memberlist::tools {
@@ -76,8 +77,59 @@ std::string answer_text(const std::vector<std::string>& names) {
     return names.size() == 1 ? "it answers and " : "they answer and ";
 }
 
-// A slow member is taken for failed, and takes others for failed, on a perfect network.
-std::string advice_on_differences(const Observations& seen, const std::vector<std::string>& concerned) {
+std::string advice_to_use_serf(const std::vector<std::string>& plain) {
+    return "The others seem to run Serf or Consul, so let " + shown(plain) + " " + serf_advice + ".";
+}
+
+// Those of these members that cannot join the others, because they do not run Serf.
+std::vector<std::string> lacking_serf(const Observations& seen, const std::vector<std::string>& concerned) {
+    std::map<std::string, ProtocolVersions> versions;
+    for (const ObservedMember& member : seen.members) {
+        const Listed* const own = member.last_view ? find(*member.last_view, member.name) : nullptr;
+        if (own != nullptr && std::ranges::count(concerned, member.name) > 0)
+            versions[member.name] = own->versions;
+    }
+    std::vector<std::string> names;
+    for (const auto& one : versions) {
+        const auto is_serf = [&](const auto& other) { return needs_serf(one.second, other.second); };
+        if (std::ranges::any_of(versions, is_serf)) names.push_back(one.first);
+    }
+    return names;
+}
+
+// The address of one of these members, if the cluster also lists a former name there.
+std::optional<SocketAddress> place_of_restart(const Observations& seen,
+                                              const std::vector<std::string>& concerned) {
+    std::set<SocketAddress> reused;
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_other_node) reused.insert(member.address);
+    }
+    for (const ObservedMember& member : seen.members) {
+        if (reused.contains(member.address) && std::ranges::count(concerned, member.name) > 0)
+            return member.address;
+    }
+    return std::nullopt;
+}
+
+// Whether members of `missed` have pinged members of `blind` for us, and always got an answer.
+bool are_connected(const Observations& seen, const std::vector<std::string>& blind,
+                   const std::vector<std::string>& missed) {
+    bool has_path = false;
+    for (const ObservedPath& path : seen.paths) {
+        if (std::ranges::count(blind, seen.members[path.to].name) == 0 ||
+            std::ranges::count(missed, seen.members[path.from].name) == 0)
+            continue;
+        if (!path.is_answered) return false;
+        has_path = true;
+    }
+    return has_path;
+}
+
+// The network gets the blame only if nothing else explains why the lists differ.
+std::string advice_on_differences(const Observations& seen, const std::vector<std::string>& concerned,
+                                  bool packets_pass) {
+    if (const auto plain = lacking_serf(seen, concerned); !plain.empty()) return advice_to_use_serf(plain);
+    // A slow member is taken for failed, and takes others for failed.
     std::vector<std::string> slow;
     for (const ObservedMember& member : seen.members) {
         if (member.pace == Pace::late && std::ranges::count(concerned, member.name) > 0)
@@ -86,6 +138,16 @@ std::string advice_on_differences(const Observations& seen, const std::vector<st
     std::ranges::sort(slow);
     if (!slow.empty())
         return "First find out why " + shown(slow) + " " + verb("answer", slow.size()) + " late.";
+    // Gossip is sent a limited number of times, to random names. Former names can use them all up.
+    if (const auto address = place_of_restart(seen, concerned))
+        return "The node at " + address->to_string() +
+               " has restarted under a new name, and gossip to its old names is wasted. The next push/pull "
+               "completes the lists.";
+    if (packets_pass)
+        return "Packets pass between them, so look at the log of a member that misses others: it may have "
+               "reached "
+               "limits.members, or refuse them. If it has only missed the news, the next push/pull brings "
+               "it.";
     return "Check the network between them. If it works and they are meant to be one cluster, make a member "
            "on one side join a member on the other (memberlist-agent join HOST:PORT).";
 }
@@ -110,7 +172,7 @@ void diagnose_differences(const Observations& seen, const std::map<std::string, 
                                             [&](const auto& name) { return answering.contains(name); });
         std::vector<std::string> concerned = blind;
         concerned.insert(concerned.end(), names.begin(), names.end());
-        std::string advice = advice_on_differences(seen, concerned);
+        std::string advice = advice_on_differences(seen, concerned, are_connected(seen, blind, names));
         findings.push_back({.severity = is_certain ? Severity::error : Severity::warning,
                             .kind = "views-differ",
                             .members = std::move(concerned),
@@ -305,6 +367,13 @@ void diagnose_versions(const Observations& seen, std::vector<Finding>& findings)
     }
     if (count > groups_shown) finding.problem += "; and " + std::to_string(count - groups_shown) + " more";
     finding.problem += ".";
+    const auto lacks_serf = [&](const auto& one) {
+        return std::ranges::any_of(groups, [&](const auto& other) {
+            return needs_serf(one.second.versions, other.second.versions);
+        });
+    };
+    if (const auto plain = std::ranges::find_if(groups, lacks_serf); plain != groups.end())
+        finding.advice = advice_to_use_serf(plain->second.names);
     findings.push_back(std::move(finding));
 }
 

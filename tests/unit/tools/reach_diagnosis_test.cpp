@@ -168,5 +168,41 @@ TEST_CASE("an indirect ping that was lost by chance is no finding", "[tools][doc
     CHECK(diagnose(seen).empty());
 }
 
+TEST_CASE("a firewall that lets only answers in is an error on a member's host", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[1].answers_packets = false;
+    seen.members[1].stream = GENERATE(StreamAnswer::none, StreamAnswer::refused);
+    CHECK(only_finding(seen).severity == Severity::warning);
+    CHECK_THAT(only_finding(seen).advice, !Contains("not affected"));
+    seen.members[0].asked_from = seen.members[0].address.ip;
+    CHECK(only_finding(seen).kind == "tcp-blocked");
+    CHECK(only_finding(seen).severity == Severity::error);
+}
+
+TEST_CASE("a wrong advertised address is one finding, which names a better one", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[0].asked_from = seen.members[2].asked_from = test_address(9).ip;
+    seen.members[1].asked_from = seen.members[1].address.ip;
+    CHECK(diagnose(seen).empty());
+    isolate(seen, 1);
+    path(seen, 1, 0).is_answered = path(seen, 1, 2).is_answered = false;
+    const bool is_given_up = GENERATE(false, true);
+    if (is_given_up) std::erase_if(seen.paths, [](const ObservedPath& any) { return any.to == 1; });
+    CHECK_THAT(only_finding(seen).problem, Contains("b (10.0.0.2:7946) advertises"));
+    CHECK_THAT(only_finding(seen).advice, Contains("from 10.0.0.9"));
+}
+
+TEST_CASE("the network is not blamed if a member misses the latest name of a crash loop", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "latest"});
+    seen.members.push_back({.name = "old",
+                            .address = seen.members[2].address,
+                            .is_other_node = true,
+                            .stream = StreamAnswer::understood});
+    change_views(seen.members[1], [](View& view) { view.erase("latest"); });
+    const Finding finding = diagnose(seen).at(0);
+    CHECK(finding.kind == "views-differ");
+    CHECK_THAT(finding.advice, Contains("10.0.0.3:7946 has restarted") && !Contains("network"));
+}
+
 }  // namespace
 }  // namespace memberlist::tools

@@ -7,8 +7,11 @@
 #include "agent/commands/cluster_access.hpp"
 #include "agent/options/flag_values.hpp"
 #include "agent/system/control_socket.hpp"
+#include "base/advice.hpp"
 #include "cli/command_line.hpp"
 #include "cli/security_options.hpp"
+#include "doctor/finding_text.hpp"
+#include "doctor/member_evidence.hpp"
 #include "doctor/observer.hpp"
 #include "doctor/report.hpp"
 #include "memberlist/address.hpp"
@@ -54,7 +57,7 @@ tools::Manual doctor_manual() {
             "\n"
             "Without TARGET, it starts at the agent that runs on this host, and uses that agent's keys, "
             "label, transport and packet size unless options name others. --control does the same for a "
-            "TARGET.",
+            "TARGET. Without TARGET, the seeds of an agent that is alone are checked, too.",
         .exit_status =
             {"0  no problems were found", "1  there are warnings",
              "2  there are errors, the command line is invalid, or the output could not be written"},
@@ -67,6 +70,7 @@ tools::Manual doctor_manual() {
 // Returns why `text` is not an address, or nothing if it is.
 std::string check_target(const std::string& text) {
     if (parse_seeds(text)) return {};
+    if (is_cloud_query(text)) return std::string("must be ") + cloud_query_advice;
     return "must be HOST[:PORT] with a port from 1 to 65535" + tools::but_not(text);
 }
 
@@ -157,7 +161,10 @@ Result<void> complete_from_agent(DoctorOptions& options) {
         return Error{
             Errc::invalid_argument,
             access.error().message() + ". Or pass TARGET, a member's address, with its key and label"};
-    if (options.observe.targets.empty()) options.observe.targets = {access->address};
+    if (options.observe.targets.empty()) {
+        options.observe.targets = {access->address};
+        std::ranges::copy(access->unjoined_seeds, std::back_inserter(options.observe.targets));
+    }
     if (!options.packet_bytes) options.packet_bytes = access->frame.packet_bytes_max;
     complete_route(access->route, options);
     frame::FrameConfig& frame = options.observe.frame;
@@ -183,6 +190,14 @@ Result<void> complete_from_environment(DoctorOptions& options) {
         return Error{Errc::invalid_argument, tools::key_variable + (": " + usable.error().message())};
     options.observe.frame.keyring = *ring;
     return {};
+}
+
+// Our connections to a member on this host bypass its firewall, and no member dials it for us.
+void note_untested_firewall(const tools::Observations& seen) {
+    const auto local = std::ranges::find_if(seen.members, &tools::ObservedMember::is_on_this_host);
+    if (local == seen.members.end() || tools::outward_addresses(seen).empty()) return;
+    tools::complain(program, "not tested: whether other hosts can connect to " + tools::shown(*local) +
+                                 "; for that, run the doctor on another member's host");
 }
 
 int diagnose(DoctorOptions& options) {
@@ -211,6 +226,7 @@ int diagnose(DoctorOptions& options) {
         tools::print_line(tools::report_json(seen, findings));
     } else {
         for (const std::string& line : tools::report_lines(seen, findings)) tools::print_line(line);
+        if (findings.empty()) note_untested_firewall(seen);
     }
     int code = 0;
     for (const tools::Finding& finding : findings)

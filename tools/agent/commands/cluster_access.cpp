@@ -6,6 +6,7 @@
 
 #include "agent/system/wiped.hpp"
 #include "memberlist/encoding.hpp"
+#include "memberlist/host_address.hpp"
 
 namespace memberlist::agent {
 
@@ -14,6 +15,17 @@ namespace {
 bool is_only_for_owner(const std::string& socket) {
     struct stat file {};
     return ::lstat(socket.c_str(), &file) == 0 && (file.st_mode & (S_IRWXG | S_IRWXO)) == 0;
+}
+
+// Where a program on this host reaches the node. If the advertised address is a NAT's, or a wrong
+// one, it may not lead back here.
+SocketAddress local_address(const Memberlist& list, bool accepts_loopback) {
+    const SocketAddress bound = list.bound_address();
+    if (!bound.ip.is_unspecified()) return bound;
+    const SocketAddress advertised = list.local_node().address;
+    const std::string rule = "cidr:" + advertised.ip.to_string() + (advertised.ip.is_v4() ? "/32" : "/128");
+    if (!accepts_loopback || advertised.ip.is_loopback() || host_address(rule)) return advertised;
+    return {.ip = IpAddress::parse("127.0.0.1").value(), .port = bound.port};
 }
 
 }  // namespace
@@ -35,14 +47,17 @@ std::function<Result<nlohmann::ordered_json>()> offer_cluster_access(const Membe
         if (!value.empty() && option.names_file()) value = std::filesystem::absolute(value, ignored);
         settings["tls"].push_back(to_base64(as_bytes(value)));
     }
-    return [list, settings, socket, ring = config.keyring]() -> Result<nlohmann::ordered_json> {
+    // Certificates and lists of allowed sources seldom include loopback.
+    const bool accepts_loopback = !route.framing && !config.allowed_sources;
+    return [list, settings, socket, accepts_loopback, ring = config.keyring,
+            seeds = config.seeds]() -> Result<nlohmann::ordered_json> {
         const Wiped keys(ring ? ring->keys() : std::vector<Bytes>());
         if (!keys->empty() && !is_only_for_owner(socket))
             return Error{Errc::invalid_argument,
                          "the agent keeps its keys to itself, because other users may open " + socket};
         nlohmann::ordered_json answer = settings;
-        const SocketAddress bound = list.bound_address();
-        answer["address"] = (bound.ip.is_unspecified() ? list.local_node().address : bound).to_string();
+        answer["address"] = local_address(list, accepts_loopback).to_string();
+        if (list.snapshot().size() == 1) answer["unjoined_seeds"] = seeds;
         answer["keys"] = nlohmann::ordered_json::array();
         for (const Bytes& key : *keys) answer["keys"].push_back(to_base64(key));
         return answer;
@@ -56,6 +71,7 @@ Result<ClusterAccess> parse_cluster_access(const std::string& answer) {
         const auto label = parse_base64(fields.at("label").get<std::string>());
         if (!label || label->size() > wire::Limits{}.label_bytes) return unusable;
         ClusterAccess access{.address = fields.at("address").get<std::string>(), .frame = {}};
+        access.unjoined_seeds = fields.value("unjoined_seeds", std::vector<std::string>());
         access.frame.label = as_text(*label);
         // The doctor must understand the agent as well as its peers, and be understood by both.
         const bool incoming = fields.at("verify_incoming").get<bool>();

@@ -20,6 +20,7 @@ struct ClusterAccess {
     std::string address;       ///< Where the agent gossips.
     frame::FrameConfig frame;  ///< Its label, keys and packet size.
     tools::RouteOptions route = {};
+    std::vector<std::string> unjoined_seeds = {};  ///< Its seeds, if it lists no other member.
 };
 
 // Returns the function that answers on the control socket at `socket`. Its error is

@@ -4,6 +4,7 @@
 
 #include "agent/system/wiped.hpp"
 #include "api/settings.hpp"
+#include "base/advice.hpp"
 #include "base/go_duration.hpp"
 #include "endpoint/seed.hpp"
 #include "memberlist/host_address.hpp"
@@ -133,6 +134,8 @@ Result<SocketAddress> parse_advertised_address(const std::string& text) {
 }
 
 Result<std::string> parse_seed(const std::string& text, std::uint16_t default_port) {
+    if (is_cloud_query(text))
+        return Error{Errc::invalid_argument, std::string("must be ") + cloud_query_advice};
     const auto seed = endpoint::Seed::parse(text, default_port);
     if (!seed || seed->port == 0)
         return must_be("HOST[:PORT] or NAME/HOST[:PORT] with a port from 1 to 65535", text);

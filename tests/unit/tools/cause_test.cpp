@@ -1,0 +1,49 @@
+// Which cause the tools conclude from which evidence.
+#include "probe/cause.hpp"
+
+#include "memberlist/error.hpp"
+#include "support/catch.hpp"
+
+namespace memberlist::tools {
+namespace {
+
+TEST_CASE("one try over TCP tells apart why packets get no answer", "[tools][doctor]") {
+    const auto cause = [](std::error_code failure, bool was_connected) {
+        return cause_of({.stream = stream_answer(failure, was_connected),
+                         .stream_failure = failure,
+                         .answers_packets = false});
+    };
+    CHECK(cause(Errc::decrypt_failed, true) == Cause::wrong_key);
+    CHECK(cause(Errc::not_decryptable, true) == Cause::missing_key);
+    CHECK(cause(Errc::not_encrypted, true) == Cause::needless_key);
+    CHECK(cause(Errc::stream_closed, true) == Cause::wrong_label);
+    CHECK(cause(Errc::unknown_message_type, true) == Cause::other_program);
+    CHECK(cause(Errc::timed_out, true) == Cause::stuck);
+    CHECK(cause(Errc::timed_out, false) == Cause::silence);
+    CHECK(cause(make_error_code(std::errc::connection_refused), false) == Cause::closed_port);
+    CHECK(cause(make_error_code(std::errc::network_unreachable), false) == Cause::no_route);
+    CHECK(cause(make_error_code(std::errc::host_unreachable), false) == Cause::silence);
+}
+
+TEST_CASE("a remedy that works overrules the look of another key", "[tools][doctor]") {
+    CHECK(cause_of({.stream = StreamAnswer::other_key, .remedy = Remedy::key_as_text}) == Cause::key_is_text);
+    CHECK(cause_of({.stream = StreamAnswer::other_key, .remedy = Remedy::no_label}) == Cause::needless_label);
+}
+
+TEST_CASE("UDP is blamed only if it was tried", "[tools][doctor]") {
+    CHECK(cause_of({.stream = StreamAnswer::understood}) == Cause::none);
+    CHECK(cause_of({.stream = StreamAnswer::understood, .answers_packets = false}) == Cause::udp_blocked);
+}
+
+TEST_CASE("an odd address is blamed only if the members miss the node there", "[tools][doctor]") {
+    Evidence evidence{.stream = StreamAnswer::understood, .answers_packets = true};
+    evidence.*GENERATE(&Evidence::is_on_other_network, &Evidence::is_alone_on_loopback) = true;
+    CHECK(cause_of(evidence) == Cause::none);
+    evidence.answers_members = true;
+    CHECK(cause_of(evidence) == Cause::none);
+    evidence.answers_members = false;
+    CHECK(is_wrong_address(cause_of(evidence)));
+}
+
+}  // namespace
+}  // namespace memberlist::tools

@@ -1,0 +1,84 @@
+#include "doctor/member_evidence.hpp"
+
+#include <algorithm>
+
+#include "doctor/pace_diagnosis.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// Absent if no member has pinged it for us, or if the answers may only have been late.
+std::optional<bool> answers_members(const Observations& seen, std::size_t member) {
+    std::optional<bool> answers;
+    for (const ObservedPath& path : seen.paths) {
+        if (path.to != member) continue;
+        if (path.is_answered) return true;
+        if (!pace_explains_path(seen, path)) answers = false;
+    }
+    if (answers.has_value() || is_unsteady(seen.members[member])) return answers;
+    // Members that have given it up are not asked to ping it. But its own pings tell as much,
+    // because their answers go to the address that it advertises.
+    for (const ObservedPath& path : seen.paths) {
+        if (path.from != member) continue;
+        if (path.is_answered) return std::nullopt;
+        if (seen.members[path.to].answers_packets && !pace_explains_path(seen, path)) answers = false;
+    }
+    return answers;
+}
+
+// A member that is bound to 0.0.0.0 answers at every address of its host. If a member advertises
+// this very address instead, it has only taken the place of the other.
+bool shares_address_with_member(const Observations& seen, const ObservedMember& member) {
+    bool is_shared = false;
+    for (const ObservedMember& other : seen.members) {
+        if (!other.answers_packets) continue;
+        if (other.address == member.address) return false;
+        is_shared |= other.is_on_this_host() && other.address.port == member.address.port;
+    }
+    return is_shared && member.is_on_this_host();
+}
+
+}  // namespace
+
+Witnesses witnesses_of(const Observations& seen, std::size_t member) {
+    Witnesses witnesses;
+    for (const ObservedPath& path : seen.paths) {
+        if (path.to != member) continue;
+        (path.is_answered ? witnesses.answered : witnesses.unanswered)
+            .push_back(seen.members[path.from].name);
+    }
+    std::ranges::sort(witnesses.answered);
+    std::ranges::sort(witnesses.unanswered);
+    return witnesses;
+}
+
+Evidence evidence_about(const Observations& seen, std::size_t index) {
+    const ObservedMember& member = seen.members[index];
+    Evidence evidence{.stream = member.stream,
+                      .stream_failure = member.stream_failure,
+                      .answers_packets = member.answers_packets,
+                      .has_other_name = member.is_other_node,
+                      .answers_members = answers_members(seen, index),
+                      .shares_address_with_member = shares_address_with_member(seen, member)};
+    for (const ObservedMember& other : seen.members) {
+        if (&other == &member || !other.answers_packets) continue;
+        evidence.is_asked_beside_member |= other.is_on_this_host();
+        evidence.is_alone_on_loopback |= member.address.ip.is_loopback() && !other.address.ip.is_loopback();
+    }
+    const std::set<IpAddress> outward = outward_addresses(seen);
+    evidence.is_on_other_network =
+        member.is_on_this_host() && !outward.empty() && !outward.contains(member.address.ip);
+    return evidence;
+}
+
+std::set<IpAddress> outward_addresses(const Observations& seen) {
+    std::set<IpAddress> addresses;
+    for (const ObservedMember& member : seen.members) {
+        if (member.is_on_other_host() && member.answers_packets && member.asked_from)
+            addresses.insert(*member.asked_from);
+    }
+    return addresses;
+}
+
+}  // namespace memberlist::tools

@@ -1,0 +1,22 @@
+// What all observations together say about one member, given by its position in
+// Observations::members. The functions are pure.
+#pragma once
+
+#include "doctor/observations.hpp"
+
+namespace memberlist::tools {
+
+// The members that we asked to ping one of them.
+struct Witnesses {
+    std::vector<std::string> answered;
+    std::vector<std::string> unanswered;
+};
+
+Witnesses witnesses_of(const Observations& seen, std::size_t member);
+
+Evidence evidence_about(const Observations& seen, std::size_t index);
+
+// The addresses from which this host has reached members on other hosts.
+std::set<IpAddress> outward_addresses(const Observations& seen);
+
+}  // namespace memberlist::tools

@@ -1,0 +1,76 @@
+#include "probe/cause_text.hpp"
+
+#include "base/advice.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+std::string advice_on_key(Cause cause) {
+    if (cause == Cause::key_is_text)
+        return std::string("The node's key is the very text that we have read as base64, so ") +
+               key_text_advice;
+    std::string advice =
+        "Pass the key of the cluster with --keys-file, --keyring-file or --encrypt, or none if it has none.";
+    if (cause == Cause::missing_key) advice += " The node has a key, and we have none.";
+    if (cause == Cause::needless_key) advice += " We have a key, and the node has none.";
+    return advice;
+}
+
+std::string advice_without_connection(Cause cause) {
+    const std::string advice =
+        "Check the address and any firewalls in between, and make sure that the node is running. By default, "
+        "Consul gossips on port 8301, and Alertmanager on 9094.";
+    if (cause == Cause::closed_port) return advice + " This port is closed, or a firewall rejects us.";
+    if (cause == Cause::no_route)
+        return advice + " This host has no route to the address, so a member should not advertise it.";
+    return advice + " The host is down, a firewall shuts us out, or the node advertises a wrong address.";
+}
+
+}  // namespace
+
+Explanation explain_cause(Cause cause, const std::string& place, const std::string& error) {
+    const std::string node = "The node at " + place;
+    switch (cause) {
+        case Cause::wrong_key:
+        case Cause::missing_key:
+        case Cause::needless_key:
+        case Cause::key_is_text:
+            return {node + " does not share our key: " + error + ".", advice_on_key(cause)};
+        case Cause::wrong_label:
+            return {node + " closes the connection without an answer, as nodes with a different label do.",
+                    "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "
+                    "dskit, also pass --transport dskit. Or the port may belong to another program, or to a "
+                    "proxy whose node is not running."};
+        case Cause::needless_label: return {node + " answers only without a label.", "Omit --label."};
+        case Cause::wrong_name:
+            return {node + " has another name.",
+                    "Omit --node, or look the name up with memberlist-debug-members."};
+        case Cause::tls:
+            return {"TLS with the node at " + place + " fails: " + error + ".",
+                    "Pass the cluster's files with --tls-ca, --tls-cert and --tls-key, and the name in its "
+                    "certificates with --tls-server-name."};
+        case Cause::udp_blocked:
+            return {node + " answers over TCP, but not over UDP.",
+                    "Allow UDP in both directions, on both hosts and in any firewalls in between."};
+        case Cause::tcp_blocked:
+        case Cause::tcp_unanswered:
+            return {node + " answers over UDP, but not over TCP: " + error + ".",
+                    "Allow TCP to that port, on the node's host and in any firewalls or proxies in between."};
+        case Cause::other_program:
+        case Cause::too_large:
+            return {"The program at " + place + " is not a memberlist node: " + error + ".",
+                    "Pass the port that the node gossips on. By default, memberlist and Serf use 7946, and "
+                    "Consul uses 8301."};
+        case Cause::stuck:
+            return {
+                node + " accepts connections, but does not answer.",
+                "It may be paused or overloaded: look at its log and its CPU usage. Or the port may belong "
+                "to another program."};
+        default:
+            return {"Nothing answers over TCP at " + place + ": " + error + ".",
+                    advice_without_connection(cause)};
+    }
+}
+
+}  // namespace memberlist::tools

@@ -1,0 +1,84 @@
+#include "probe/examination.hpp"
+
+#include "memberlist/encoding.hpp"
+#include "probe/packet_socket.hpp"
+#include "probe/stream_exchange.hpp"
+#include "wire/encode.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// It names no address of ours, so that the answer finds its way back through a NAT, too.
+Bytes trial_ping(std::string_view name) {
+    const wire::Source source{.address = {}, .port = 0, .name = "memberlist-tools"};
+    Bytes message;
+    wire::encode(wire::Ping{.seq_no = 1, .node = name, .source = source}, message);
+    return message;
+}
+
+Examination try_stream(const Contact& contact, std::string_view name) {
+    bool is_connected = false;
+    Error failure(Errc::timed_out, "no answer in time");
+    StreamExchange::Handlers handlers;
+    handlers.request = [&](const SocketAddress&) {
+        is_connected = true;
+        return trial_ping(name);
+    };
+    handlers.on_answer = [&](const wire::StreamMessage&) { failure = Errc::ok; };
+    handlers.on_failure = [&](const Error& why) { failure = why; };
+    asio::io_context io;
+    std::make_shared<StreamExchange>(io, contact.frame, std::move(handlers), contact.route)
+        ->start({contact.address}, contact.timeout);
+    io.run();
+    if (!failure.code) return {{.stream = StreamAnswer::understood}, {}};
+    return {{.stream = stream_answer(failure.code, is_connected), .stream_failure = failure.code},
+            failure.message()};
+}
+
+bool answers_packet(const Contact& contact) {
+    asio::io_context io;
+    bool is_answered = false;
+    const auto take = [&](const wire::PacketMessage&, const SocketAddress&) {
+        is_answered = true;
+        io.stop();
+    };
+    const auto socket = PacketSocket::open(io, contact.frame, contact.address, {.on_message = take});
+    if (!socket) return false;
+    const auto packet = (*socket)->pack(trial_ping(""));
+    if (packet && !(*socket)->send(*packet, contact.address)) io.run_for(contact.timeout);
+    return is_answered;
+}
+
+}  // namespace
+
+Examination examine(const Contact& contact, std::string_view name) {
+    Examination result = try_stream(contact, "");
+    Evidence& evidence = result.evidence;
+    if (evidence.stream == StreamAnswer::other_key) {
+        evidence.remedy = find_remedy(contact);
+        return result;
+    }
+    if (evidence.stream == StreamAnswer::understood && !name.empty())
+        evidence.has_other_name = try_stream(contact, name).evidence.stream == StreamAnswer::closed;
+    if (!contact.route.framing) evidence.answers_packets = answers_packet(contact);
+    return result;
+}
+
+Remedy find_remedy(const Contact& contact) {
+    if (!contact.frame.keyring || contact.frame.keyring->empty()) return Remedy::none;
+    const auto answers = [](const Contact& changed) {
+        return try_stream(changed, "").evidence.stream == StreamAnswer::understood;
+    };
+    const std::string text = to_base64(contact.frame.keyring->keys().front());
+    if (const auto keyring = Keyring::create(as_bytes(text))) {
+        Contact with_text = contact;
+        with_text.frame.keyring = *keyring;
+        if (answers(with_text)) return Remedy::key_as_text;
+    }
+    Contact unlabeled = contact;
+    unlabeled.frame.label.clear();
+    return !contact.frame.label.empty() && answers(unlabeled) ? Remedy::no_label : Remedy::none;
+}
+
+}  // namespace memberlist::tools

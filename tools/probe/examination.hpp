@@ -1,0 +1,36 @@
+// Collects the evidence about one node that does not answer, with a few pings of different kinds.
+//
+// The functions block, for at most `timeout` per ping, and may be called from any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "frame/frame_config.hpp"
+#include "memberlist/time.hpp"
+#include "probe/cause.hpp"
+#include "transports/route.hpp"
+
+namespace memberlist::tools {
+
+// A node, and how to talk to it.
+struct Contact {
+    SocketAddress address;
+    frame::FrameConfig frame;
+    transports::Route route;
+    Duration timeout{};
+};
+
+struct Examination {
+    Evidence evidence;
+    std::string error;  ///< Why there was no proper answer over TCP.
+};
+
+// Sends up to three pings over TCP, and one over UDP if the route has it. `name` is the one that the
+// node should have, or empty.
+Examination examine(const Contact& contact, std::string_view name);
+
+// Tries each remedy that applies with one ping over TCP.
+Remedy find_remedy(const Contact& contact);
+
+}  // namespace memberlist::tools
