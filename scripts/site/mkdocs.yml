@@ -39,7 +39,7 @@ nav:
   - Joining other clusters: docs/guide/joining.md
   - Operating a cluster: docs/guide/operating.md
   - Kubernetes: docs/guide/kubernetes.md
-  - The doctor: docs/doctor.md
+  - The tools: docs/tools.md
   - Troubleshooting: docs/guide/troubleshooting.md
 - Reference:
   - API: api/index.html
