@@ -64,6 +64,15 @@ TEST_CASE("blocked UDP costs four test pings, and the address is not blamed", "[
     CHECK(node.test_pings == 4);
 }
 
+TEST_CASE("stray acks are no answers to test pings", "[core][log]") {
+    ProbingNode node;
+    for (const std::uint32_t seq_no : {1U, 2U})
+        node.script.message(wire::Ack{.seq_no = seq_no, .payload = {}});
+    node.run_for(10s, AckedPings::none);
+    CHECK(node.warnings("UDP probes failed") > 0);
+    CHECK(node.warnings("advertises") == 0);
+}
+
 TEST_CASE("an advertised address that has worked is never tested or blamed", "[core][log]") {
     ProbingNode node;
     node.run_for(3s, AckedPings::all);

@@ -192,6 +192,26 @@ TEST_CASE("a wrong advertised address is one finding, which names a better one",
     CHECK_THAT(only_finding(seen).advice, Contains("from 10.0.0.9"));
 }
 
+TEST_CASE("a container bridge's address is blamed, unless a member has taken it over", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b"});
+    const bool is_taken_over = GENERATE(false, true);
+    seen.members.push_back({.name = "c",
+                            .address = test_address(is_taken_over ? 1 : 9),
+                            .is_other_node = true,
+                            .stream = StreamAnswer::understood});
+    for (ObservedMember& member : seen.members) member.asked_from = member.address.ip;
+    CHECK_THAT(only_finding(seen).problem,
+               Contains(is_taken_over ? "not answer to the name c" : "advertises"));
+}
+
+TEST_CASE("a limit is suggested for a gap in a list only if packets pass", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    change_views(seen.members[1], [](View& view) { view.erase("c"); });
+    CHECK_THAT(only_finding(seen).advice, Contains("limits.members"));
+    path(seen, 2, 1).is_answered = false;
+    CHECK_THAT(diagnose(seen).back().advice, Contains("Check the network"));
+}
+
 TEST_CASE("the network is not blamed if a member misses the latest name of a crash loop", "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "latest"});
     seen.members.push_back({.name = "old",
