@@ -298,7 +298,21 @@ check_full_capture() {
     usage "a capture in no folder" "--write" "$recv" --bind 127.0.0.1:0 --write "$dir/no/folder"
 }
 
+# The second message is sent only after the receiver has shown the first, and has ended its side.
+check_connection() {
+    start kept "$recv" --bind 127.0.0.1:0 --json
+    exec 4<>"/dev/tcp/127.0.0.1/${address[kept]##*:}"
+    raw 0882a44b656570c3aa557365724d73674c656e00 >&4
+    seen kept "the first message of a connection" 'any(.. | objects; .kind? == "keep-request")'
+    cat <&4
+    raw "$("$codec" encode user --stream --payload hex:0182a54c54696d6501a44e6f6465a26e32)" >&4
+    seen kept "its second message" '.continues and any(.. | objects; .kind? == "serf-join")'
+    exec 4>&-
+    stop kept INT
+}
+
 check_recv() {
+    check_connection
     check_full_capture
     check_watching plain
     check_watching sealed "${sealed[@]}"

@@ -68,4 +68,5 @@ target_link_libraries(unit_consul PRIVATE memberlist_consul memberlist_private_j
 target_link_libraries(unit_tools PRIVATE memberlist_tools_agent memberlist_tools_debug memberlist_tools_doctor
     memberlist::serf_testing)
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_CAPTURE_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}/tools/captures")
+target_compile_definitions(unit_tools PRIVATE MEMBERLIST_SERF_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/serf/recorded.json")
 target_compile_definitions(unit_tools PRIVATE MEMBERLIST_OPENAPI_FILE="${PROJECT_SOURCE_DIR}/docs/openapi.json")

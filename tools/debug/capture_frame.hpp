@@ -1,5 +1,5 @@
-// Parses the link, IP, UDP and TCP headers of a captured frame, as far as memberlist's traffic
-// needs it.
+// Parses the link, IP, tunnel, UDP and TCP headers of a captured frame, as far as memberlist's
+// traffic needs it. Results point into the input.
 #pragma once
 
 #include <optional>
@@ -8,6 +8,28 @@
 
 namespace memberlist::tools {
 
+// An IP packet of either version, or a fragment of one.
+struct IpPacket {
+    IpAddress from;
+    IpAddress to;
+    std::uint8_t protocol = 0;
+    BytesView payload;
+    Missing missing = Missing::nothing;
+    std::size_t uncaptured_bytes = 0;  ///< Behind the payload, according to the header.
+    std::uint32_t id = 0;              ///< The same in all fragments of a packet.
+    std::size_t offset = 0;            ///< Of a fragment's payload in that of the packet.
+    bool has_more_fragments = false;
+    unsigned tunnels = 0;  ///< How many tunnels it was taken out of.
+
+    bool is_fragment() const { return offset > 0 || has_more_fragments; }
+};
+
+// What a tunnel carries.
+struct InnerFrame {
+    int link_type = 0;
+    BytesView bytes;
+};
+
 // One datagram, or one segment of a stream.
 struct Segment {
     Carrier carrier = Carrier::udp;
@@ -15,17 +37,25 @@ struct Segment {
     SocketAddress to;
     BytesView payload;  ///< Points into the frame.
     Missing missing = Missing::nothing;
-    std::uint32_t sequence = 0;  ///< TCP: sequence number of the first payload byte, or of the SYN.
-    bool is_first = false;       ///< TCP: SYN.
-    bool is_last = false;        ///< TCP: FIN.
-    bool is_reset = false;       ///< TCP: RST.
+    std::uint32_t sequence = 0;        ///< TCP: sequence number of the first payload byte, or of the SYN.
+    bool is_first = false;             ///< TCP: SYN.
+    bool is_last = false;              ///< TCP: FIN.
+    bool is_reset = false;             ///< TCP: RST.
+    bool acknowledges = false;         ///< TCP: ACK.
+    std::size_t uncaptured_bytes = 0;  ///< As in IpPacket.
 };
 
 // True if frames of this libpcap link type (DLT_) are supported.
 bool is_known_link(int link_type);
 
+// Returns nothing for other protocols than IP, and for malformed headers.
+std::optional<IpPacket> parse_ip(int link_type, BytesView frame);
+
 // Returns nothing for protocols other than UDP and TCP, for all but the first IP fragment, and for
 // malformed headers.
-std::optional<Segment> parse_frame(int link_type, BytesView frame);
+std::optional<Segment> parse_segment(const IpPacket& packet);
+
+// Returns nothing unless the packet is IP-in-IP, or VXLAN or Geneve to one of their usual ports.
+std::optional<InnerFrame> parse_tunnel(const IpPacket& packet);
 
 }  // namespace memberlist::tools

@@ -6,7 +6,9 @@
 #include "cli/security_options.hpp"
 #include "debug/codec_name.hpp"
 #include "debug/hex_text.hpp"
+#include "dissect/arrival_printer.hpp"
 #include "dissect/frame_tree.hpp"
+#include "dissect/stream_splitter.hpp"
 #include "dissect/tree_json.hpp"
 #include "dissect/tree_text.hpp"
 #include "files/descriptor.hpp"
@@ -24,7 +26,7 @@ constexpr const char* standard_input = "-";
 struct DecodeOptions {
     TreeOptions tree;
     bool is_stream = false;
-    bool json = false;
+    PrintOptions print;
     std::string hex;  // or "-"
     std::optional<std::string> base64;
     std::optional<std::string> file;
@@ -79,13 +81,26 @@ ExitCode decode(const DecodeOptions& options) {
         complain(codec_name, bytes.error().message());
         return ExitCode::usage;
     }
-    TreeReader reader(options.tree);
-    const Layer tree = options.is_stream ? connection_tree(reader, *bytes) : reader.packet(*bytes);
-    const bool is_ok = is_whole(tree);
-    if (options.json) {
-        print_line(to_line({{"ok", is_ok}, {"tree", to_json(tree)}}));
+    TreeReader reader(options.tree, options.print.depth());
+    bool is_ok = true;
+    std::string first_json;
+    std::string more_json;  // as text, which takes a fraction of the memory of JSON values
+    const auto show = [&](const Layer& tree) {
+        is_ok = is_ok && is_whole(tree);
+        if (!options.print.json) return print_line(to_text(tree) + summary(tree));
+        if (!more_json.empty()) more_json += ',';
+        (first_json.empty() ? first_json : more_json) += to_line(to_json(tree));
+    };
+    if (options.is_stream) {
+        split_stream({Carrier::tcp, {}, {}, {}, *bytes, {}}, [&](const Arrival& message) {
+            show(connection_tree(reader, message.bytes, message.dialed_label, message.position));
+        });
     } else {
-        print_line(to_text(tree) + summary(tree));
+        show(reader.packet(*bytes));
+    }
+    if (options.print.json) {
+        print_line(R"({"ok":)" + to_line(is_ok) + R"(,"tree":)" + first_json +
+                   (more_json.empty() ? "" : R"(,"more":[)" + more_json + "]") + "}");
     }
     return is_ok ? ExitCode::success : ExitCode::failure;
 }
@@ -101,11 +116,20 @@ Manual decode_manual() {
             "with the reason.\n"
             "\n"
             "A reply on a stream has no label header of its own, but needs --label to be decrypted. With "
-            "--stream, the frames of dskit's and Alertmanager's transports are recognized, too.",
-        .sections = {{"JSON",
-                      "{\"ok\": BOOL, \"tree\": LAYER}; a LAYER has kind, offset and length, and where they "
-                      "apply fields, unfolds {as, bytes}, layers and problem {offset, code, message}. Bytes "
-                      "are {bytes, hex}; nil is null."}},
+            "--stream, the frames of dskit's and Alertmanager's transports are recognized, too, and each "
+            "message of a kept connection gets a tree.\n"
+            "\n"
+            "On a terminal, with -v and with --json, the tree also has the content of messages: Serf's "
+            "messages, state and tags, and topics, requests and tables. Bytes that only resemble these are "
+            "marked as a guess, and content never counts as broken. The content of Serf's key queries and "
+            "their responses shows no key, but the raw bytes of the layers around it may.",
+        .sections =
+            {{"JSON",
+              "{\"ok\": BOOL, \"tree\": LAYER}; a LAYER has kind, offset and length, and where they "
+              "apply fields, unfolds {as, bytes}, layers and problem {offset, code, message}. Bytes "
+              "are {bytes, hex}; nil is null. A LAYER may have content, which has kind, and where they "
+              "apply guess, fields, parts (more content) and omitted (a number of parts). Further "
+              "messages of a stream are in \"more\": [LAYER]."}},
         .exit_status =
             {"0  the whole input could be read",
              "1  the input is broken (the output shows where), or the output could not be written",
@@ -132,7 +156,9 @@ void add_decode_command(CLI::App& app, ExitCode& exit_code) {
     input->require_option(1);
     command.add_flag("--stream", options->is_stream,
                      "Read the input as what one side of a stream sent (default: as a packet)");
-    command.add_flag("--json", options->json, "Print one JSON object (default: text)");
+    command.add_flag("--json", options->print.json, "Print one JSON object (default: text)");
+    command.add_flag("-v,--verbose", options->print.verbose,
+                     "In text output, also decode the content of messages (default: only on a terminal)");
     add_security_options(command, options->tree, KeyUse::decrypt,
                          "Label of the cluster, at most 255 bytes; any other label is an error (default: any "
                          "label is accepted)");

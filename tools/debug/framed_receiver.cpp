@@ -5,6 +5,7 @@
 
 #include "debug/receiver.hpp"
 #include "dissect/stream_extent.hpp"
+#include "dissect/stream_splitter.hpp"
 #include "transports/framing.hpp"
 
 namespace memberlist::tools {
@@ -51,7 +52,8 @@ asio::awaitable<void> FramedReceiver::read_stream(std::shared_ptr<FramedReceiver
 }
 
 void FramedReceiver::deliver(const SocketAddress& from, Bytes bytes) const {
-    on_arrival_({Carrier::tcp, from, address(), std::chrono::system_clock::now(), std::move(bytes), {}});
+    split_stream({Carrier::tcp, from, address(), std::chrono::system_clock::now(), std::move(bytes), {}},
+                 on_arrival_);
 }
 
 }  // namespace memberlist::tools

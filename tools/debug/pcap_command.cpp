@@ -7,8 +7,8 @@
 
 #include "cli/security_options.hpp"
 #include "debug/capture_reader.hpp"
+#include "debug/capture_traffic.hpp"
 #include "debug/codec_name.hpp"
-#include "debug/stream_assembly.hpp"
 #include "dissect/arrival_printer.hpp"
 
 namespace memberlist::tools {
@@ -39,13 +39,8 @@ Result<std::unique_ptr<CaptureReader>> open_capture(CaptureInput& input, const s
     return capture;
 }
 
-bool is_wanted(const Segment& segment, std::uint16_t port) {
-    return port == 0 || segment.from.port == port || segment.to.port == port;
-}
-
-// Prints the whole capture. Returns why it could not be read completely, if so.
-Result<void> print_capture(CaptureReader& capture, const PcapOptions& options, ArrivalPrinter& printer) {
-    StreamAssembly streams([&](const Arrival& stream) { printer.print(stream); });
+// Reads the whole capture. Returns why it could not be read completely, if so.
+Result<void> read_frames(CaptureReader& capture, const std::string& file, CaptureTraffic& traffic) {
     std::set<int> skipped_types;
     Result<void> outcome;
     while (!output_error()) {
@@ -53,23 +48,13 @@ Result<void> print_capture(CaptureReader& capture, const PcapOptions& options, A
         if (!next) outcome = next.error();
         const std::optional<CapturedFrame> frame = next ? *next : std::nullopt;
         if (!frame) break;
-        if (!is_known_link(frame->link_type) && skipped_types.insert(frame->link_type).second)
-            complain(codec_name, options.file + ": skipping frames of the " + unsupported(frame->link_type));
-        const auto segment = parse_frame(frame->link_type, frame->bytes);
-        if (!segment || !is_wanted(*segment, options.port)) continue;
-        if (segment->carrier == Carrier::tcp) {
-            streams.add(frame->time, *segment);
-        } else {
-            printer.print({Carrier::udp,
-                           segment->from,
-                           segment->to,
-                           frame->time,
-                           to_bytes(segment->payload),
-                           {},
-                           segment->missing});
+        if (is_known_link(frame->link_type)) {
+            traffic.add(*frame);
+        } else if (skipped_types.insert(frame->link_type).second) {
+            complain(codec_name, file + ": skipping frames of the " + unsupported(frame->link_type));
         }
     }
-    streams.finish();
+    traffic.finish();
     return outcome;
 }
 
@@ -84,10 +69,15 @@ ExitCode decode_capture(const PcapOptions& options) {
         report(capture.error());
         return ExitCode::usage;
     }
-    TreeReader reader(options.tree);
-    ArrivalPrinter printer(reader, options.print);
-    const auto printed = print_capture(**capture, options, printer);
-    printer.print_summary({});
+    ArrivalPrinter printer(options.tree, options.print);
+    CaptureTraffic traffic(options.port, [&](const Arrival& arrival) { printer.print(arrival); });
+    const auto printed = read_frames(**capture, options.file, traffic);
+    if (const SkippedTraffic& skipped = traffic.skipped(); skipped.is_empty()) {
+        printer.print_summary({});
+    } else {
+        printer.print_summary({}, {{"skipped", skipped.to_json()}});
+        if (!output_error()) complain(codec_name, skipped.to_text());
+    }
     if (!printed) report(printed.error());
     return !printed || printer.broken() + printer.cut() > 0 ? ExitCode::failure : ExitCode::success;
 }
@@ -98,19 +88,30 @@ Manual pcap_manual() {
         .arguments = "[OPTIONS] FILE",
         .description =
             "Prints one line per packet, in the order of the capture, and one line per direction of a TCP "
-            "connection when that direction ends. The frames of dskit's and Alertmanager's transports are "
+            "connection when that direction ends. A connection that is kept for several messages gets a line "
+            "for each, as it completes. The frames of dskit's and Alertmanager's transports are "
             "recognized, but TLS cannot be read. The last line gives totals.\n"
             "\n"
+            "On a terminal, with -v and with --json, the content of messages is decoded, too: Serf's "
+            "messages and tags, and topics, requests and tables. See 'memberlist-debug-codec decode "
+            "--help'.\n"
+            "\n"
             "FILE is a pcap or pcapng capture, as tcpdump and Wireshark write it, plain or gzipped. "
-            "Frames may be Ethernet (with VLAN tags), Linux cooked, loopback or raw IP. Other traffic is "
-            "skipped. Packets that the capture cut short are shown as far as they go and marked as cut. IP "
-            "fragments are not reassembled: the first fragment is shown and marked as cut, and the others "
-            "are skipped.",
+            "Frames may be Ethernet (with VLAN tags), Linux cooked, loopback or raw IP. IP fragments are "
+            "joined, and these tunnels are opened: VXLAN (UDP ports 4789 and 8472), Geneve (6081) and "
+            "IP-in-IP. A tcpdump filter for a port drops tunnels and later fragments. Standard error says "
+            "what was skipped, by protocol and port. A message that the capture has only in part is shown "
+            "as far as it goes and marked as cut.\n"
+            "\n"
+            "Whatever the size of FILE, at most 256 MiB wait for their rest: 128 MiB of streams, 64 MiB of "
+            "messages in pieces, and 64 MiB of fragments, which wait for 30 seconds of the capture.",
         .sections = {{"JSON",
                       "One line per packet and stream: {\"time\", \"carrier\", \"from\", \"to\", \"bytes\", "
-                      "\"ok\", \"cut\", \"tree\"} (tree: see 'memberlist-debug-codec decode --help'); the "
+                      "\"ok\", \"cut\", \"tree\"} (tree: see 'memberlist-debug-codec decode --help'). Each "
+                      "further message of a stream has a line with \"continues\": true. The "
                       "last line is {\"event\": \"summary\", \"packets\", \"packet_bytes\", \"streams\", "
-                      "\"stream_bytes\", \"broken\", \"cut\"}."}},
+                      "\"stream_bytes\", \"broken\", \"cut\"}, with \"skipped\": [{\"protocol\", \"port\", "
+                      "\"packets\"}] if anything was."}},
         .exit_status =
             {"0  everything could be decoded",
              "1  something is broken or cut, the file is truncated, or the output could not be written",

@@ -3,7 +3,7 @@
 #include <asio/buffer.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "dissect/stream_extent.hpp"
+#include "dissect/stream_splitter.hpp"
 #include "os/sockets.hpp"
 #include "probe/endpoints.hpp"
 
@@ -16,6 +16,12 @@ constexpr int bind_attempts = 16;  // a port that is free for TCP may be in use 
 
 WallTime wall_now() { return std::chrono::system_clock::now(); }
 
+Arrival first_arrival(const asio::ip::tcp::socket& socket, const SocketAddress& to) {
+    std::error_code gone;
+    const auto from = socket.remote_endpoint(gone);
+    return {Carrier::tcp, socket_address(from.address(), from.port()), to, wall_now(), {}, {}};
+}
+
 }  // namespace
 
 // One accepted stream. It keeps itself alive while an operation is pending.
@@ -26,16 +32,12 @@ public:
           usage_(owner.usage_),
           socket_(std::move(socket)),
           silence_(owner.io_),
-          extent_(owner.limits_) {
+          messages_(first_arrival(socket_, owner.address())) {
         ++usage_->connections;
-        std::error_code gone;
-        const auto from = socket_.remote_endpoint(gone);
-        arrival_ = {
-            Carrier::tcp, socket_address(from.address(), from.port()), owner_.address(), wall_now(), {}, {}};
     }
     ~Connection() {
         --usage_->connections;
-        usage_->buffered_bytes -= arrival_.bytes.size();
+        usage_->buffered_bytes -= buffered_bytes_;
     }
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
@@ -53,13 +55,21 @@ public:
 
 private:
     void on_read(std::error_code error, std::size_t bytes) {
-        append(arrival_.bytes, BytesView(piece_).first(bytes));
-        usage_->buffered_bytes += bytes;
-        const auto size = extent_.measure(arrival_.bytes);
-        const bool is_complete = !size || size->has_value();
-        const bool is_too_much = arrival_.bytes.size() > owner_.limits_.stream_message_bytes ||
+        messages_.on_bytes(wall_now(), BytesView(piece_).first(bytes));
+        while (const auto message = messages_.next()) owner_.on_arrival_(*message);
+        if (messages_.holds_whole_message()) flush();
+        usage_->buffered_bytes +=
+            messages_.held_bytes() - std::exchange(buffered_bytes_, messages_.held_bytes());
+        const bool is_too_much = buffered_bytes_ >= owner_.limits_.stream_message_bytes ||
                                  usage_->buffered_bytes > buffered_bytes_max;
-        error || is_complete || is_too_much ? finish() : read();
+        if (error || messages_.is_unreadable() || is_too_much) return finish();
+        // A peer that waits for an answer learns at once that none will come.
+        if (!messages_.is_inside_message()) socket_.shutdown(asio::socket_base::shutdown_send, error);
+        read();
+    }
+
+    void flush() {
+        if (const auto rest = messages_.flush()) owner_.on_arrival_(*rest);
     }
 
     void finish() {
@@ -67,15 +77,15 @@ private:
         silence_.cancel();
         std::error_code ignored;
         socket_.close(ignored);
-        if (!arrival_.bytes.empty()) owner_.on_arrival_(arrival_);
+        flush();
     }
 
     Receiver& owner_;
     std::shared_ptr<Usage> usage_;
     asio::ip::tcp::socket socket_;
     asio::steady_timer silence_;
-    StreamExtent extent_;
-    Arrival arrival_;
+    StreamSplitter messages_;
+    std::size_t buffered_bytes_ = 0;  // our share of the usage
     Bytes piece_ = Bytes(read_bytes);
     bool is_finished_ = false;
 };

@@ -1,6 +1,7 @@
 // Receiver receives packets and streams on one address and never answers.
 //
-// It closes a stream when its one message is complete or invalid, when the peer closes it, or after
+// It ends its own side of a stream after the first message, and reads on until a message is
+// invalid, the peer closes the stream, or after
 // a time of silence. It bounds the number of connections, the bytes per stream and the bytes of all
 // streams. Single-threaded: all calls come from the thread that runs `io`.
 #pragma once
@@ -30,7 +31,7 @@ public:
     // the receiver.
     static Result<std::unique_ptr<Receiver>> open(asio::io_context& io, const SocketAddress& address);
 
-    // Calls `on_arrival` for each packet and for each stream that carried bytes.
+    // Calls `on_arrival` for each packet and for each message of a stream.
     void start(std::function<void(const Arrival&)> on_arrival);
     SocketAddress address() const;
 

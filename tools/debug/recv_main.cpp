@@ -65,8 +65,11 @@ Manual recv_manual() {
             "or announce a member at its address, and watch what the nodes send. Stops on SIGINT, on "
             "SIGTERM, or after --count or --for, and prints a line of totals.\n"
             "\n"
-            "The first line gives the address. After it comes one line per packet and per stream:\n"
+            "The first line gives the address. After it comes one line per packet and per message of a "
+            "stream:\n"
             "  15:04:05.123 udp 10.0.0.1:7946 > 10.0.0.9:7946 69 bytes: ping SeqNo=1 Node=\"b\"\n"
+            "On a terminal, with -v and with --json, Serf's messages and tags, and topics, requests and "
+            "tables are decoded, too. "
             "A capture has synthetic IP, UDP and TCP headers around the real addresses, ports, times and "
             "contents. With --transport, each packet counts as a stream, and a capture has no TLS.",
         .sections =
@@ -95,13 +98,13 @@ void print_listening(const SocketAddress& address, bool json) {
 template <class AnyReceiver>
 ExitCode receive(asio::io_context& io, AnyReceiver& receiver, std::optional<CaptureWriter>& capture,
                  const RecvOptions& options) {
-    TreeReader reader(options.tree);
-    ArrivalPrinter printer(reader, options.print);
+    ArrivalPrinter printer(options.tree, options.print);
     Result<void> written;
     receiver.start([&](const Arrival& arrival) {
-        if (io.stopped()) return;
+        // The last stream is shown with all the messages that came together.
+        if (io.stopped() && arrival.position != StreamPosition::later) return;
         printer.print(arrival);
-        if (capture) written = capture->write(arrival);
+        if (capture && written) written = capture->write(arrival);
         const bool has_all = options.count != 0 && printer.count() >= options.count;
         if (has_all || !written || output_error()) io.stop();
     });

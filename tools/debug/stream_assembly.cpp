@@ -1,140 +1,196 @@
 #include "debug/stream_assembly.hpp"
 
 #include <algorithm>
-
-#include "wire/label.hpp"
-#include "wire/limits.hpp"
+#include <utility>
 
 namespace memberlist::tools {
 
 namespace {
 
 constexpr std::size_t directions_max = 4'096;
-constexpr std::size_t ahead_segments_max = 1'024;
-constexpr std::size_t ahead_bytes_max = 1024 * 1024;
+// Behind the gap of one direction. Linux sends up to 4 MiB before it must repeat a segment.
+constexpr std::size_t ahead_bytes_max = std::size_t{8} << 20;
+constexpr std::size_t early_overhead_bytes = 256;
 
 // The signed distance from `a` to `b`. Sequence numbers wrap around.
 std::int32_t distance(std::uint32_t a, std::uint32_t b) { return static_cast<std::int32_t>(b - a); }
 
-std::string label_of(BytesView stream) {
-    const auto split = wire::split_stream_label(stream);
-    return split && *split ? std::string((*split)->label) : std::string();
+std::uint32_t payload_sequence(const Segment& segment) {
+    return segment.sequence + (segment.is_first ? 1 : 0);
+}
+
+std::int64_t sent_bytes(const Segment& segment) {
+    return static_cast<std::int64_t>(segment.payload.size() + segment.uncaptured_bytes);
+}
+
+StreamPosition position_of(const Segment& first) {
+    if (!first.is_first) return StreamPosition::unknown;
+    return first.acknowledges ? StreamPosition::answer : StreamPosition::opening;
 }
 
 }  // namespace
 
 void StreamAssembly::add(WallTime time, const Segment& segment) {
-    const Route route{segment.from, segment.to};
-    auto found = directions_.find(route);
-    if (found != directions_.end() && segment.is_first) {  // the ports are reused
-        deliver(found);
-        found = directions_.end();
-    }
-    // A new direction starts with new bytes or a SYN. Bare acknowledgements and retransmissions
-    // also arrive after a direction has ended.
-    const bool carries_nothing = segment.payload.empty() || is_repetition(route, segment);
-    if (found == directions_.end() && carries_nothing && !segment.is_first) return;
-    if (found == directions_.end()) found = begin(route, time);
-
-    Direction& direction = found->second;
-    const std::uint32_t sequence = segment.sequence + (segment.is_first ? 1 : 0);
-    if (!direction.next) {
-        direction.first = sequence;
-        direction.next = sequence;
-    }
-    // A cut segment leaves a permanent gap. The bytes after it cannot be placed and are not shown.
-    Missing& missing = direction.arrival.missing;
-    if (missing == Missing::nothing) {
-        take_payload(direction, sequence, segment.payload);
+    Direction* const found = direction_for(time, segment);
+    if (found == nullptr) return;
+    Direction& direction = *found;
+    direction.last_seen = time;
+    const std::uint32_t expected = direction.first + static_cast<std::uint32_t>(direction.next);
+    const std::int64_t offset = direction.next + distance(expected, payload_sequence(segment));
+    if (offset <= direction.next) {
+        take(direction, time, offset, segment);
         take_ahead(direction);
-        missing = segment.missing;
+    } else if (!segment.payload.empty() && !direction.ahead.contains(offset)) {
+        Early& early = direction.ahead[offset] = {time, segment, to_bytes(segment.payload)};
+        early.header.payload = {};
+        direction.ahead_bytes += early_overhead_bytes + early.payload.size();
+        while (direction.ahead_bytes > ahead_bytes_max) skip_gap(direction);
     }
-    if (segment.is_last) direction.end = sequence + static_cast<std::uint32_t>(segment.payload.size());
-    const bool is_all_there = direction.end && distance(*direction.next, *direction.end) <= 0;
-    const bool is_at_its_end = missing != Missing::nothing && direction.end;
-    if (!is_all_there && !is_at_its_end && !segment.is_reset) return;
-    if (ended_.size() >= directions_max) ended_.clear();
-    ended_[route] = {direction.first, direction.end.value_or(*direction.next)};
-    deliver(found);
-}
-
-bool StreamAssembly::is_repetition(const Route& route, const Segment& segment) const {
-    const auto ended = ended_.find(route);
-    if (ended == ended_.end()) return false;
-    const auto [first, end] = ended->second;
-    const auto segment_end = segment.sequence + static_cast<std::uint32_t>(segment.payload.size());
-    return distance(first, segment.sequence) >= 0 && distance(segment_end, end) >= 0;
+    recount(direction);
+    if (segment.is_last) direction.end = offset + sent_bytes(segment);
+    const bool is_all_there = direction.end && *direction.end <= direction.next;
+    if (is_all_there || segment.is_reset) close(direction, Missing::nothing);
+    while (held_bytes_ > bytes_max_) close(largest(), Missing::memory);
 }
 
 void StreamAssembly::finish() {
-    while (!directions_.empty()) deliver(oldest());
+    while (!directions_.empty()) {
+        // A kept connection outlasts any capture. Another stream that stalls is broken.
+        Direction& direction = oldest();
+        close(direction, direction.messages.is_kept() ? Missing::captured : Missing::nothing);
+    }
 }
 
-StreamAssembly::Directions::iterator StreamAssembly::begin(const Route& route, WallTime time) {
-    if (directions_.size() >= directions_max) deliver(oldest());
-    ended_.erase(route);
-    Direction& direction = directions_[route];
-    direction.arrival = {Carrier::tcp, route.from, route.to, time, {}, {}};
-    return directions_.find(route);
+// A new direction starts with new bytes or a SYN. Bare acknowledgements and retransmissions also
+// arrive after a direction has ended; for those, the result is null.
+StreamAssembly::Direction* StreamAssembly::direction_for(WallTime time, const Segment& segment) {
+    const Route route{segment.from, segment.to};
+    if (Direction* const open = find_open(route)) {
+        const bool is_late_copy = open->next > 0 && open->first == payload_sequence(segment);
+        if (!segment.is_first || is_late_copy) return open;
+        close(*open, Missing::nothing);  // the ports are reused
+    }
+    if (!segment.is_first && (segment.payload.empty() || is_repetition(route, segment))) return nullptr;
+    if (directions_.size() >= directions_max) close(oldest(), Missing::memory);
+    const Arrival first{Carrier::tcp, route.from, route.to,         time,
+                        {},           {},         Missing::nothing, position_of(segment)};
+    Direction direction{route, StreamSplitter(first), time, segment.is_first, payload_sequence(segment)};
+    return &directions_.emplace(route, std::move(direction)).first->second;
 }
 
-StreamAssembly::Directions::iterator StreamAssembly::oldest() {
-    return std::min_element(directions_.begin(), directions_.end(), [](const auto& a, const auto& b) {
-        return a.second.arrival.time < b.second.arrival.time;
-    });
+StreamAssembly::Direction* StreamAssembly::find_open(const Route& route) {
+    const auto found = directions_.find(route);
+    return found == directions_.end() ? nullptr : &found->second;
 }
 
-void StreamAssembly::take_payload(Direction& direction, std::uint32_t sequence, BytesView payload) {
-    const std::int32_t ahead = distance(*direction.next, sequence);
-    if (ahead > 0) return keep_ahead(direction, sequence, payload);
-    const auto known = static_cast<std::size_t>(-static_cast<std::int64_t>(ahead));
-    if (known >= payload.size()) return;
-    const std::size_t room = wire::Limits{}.stream_message_bytes - direction.arrival.bytes.size();
-    const BytesView fresh = payload.subspan(known);
-    append(direction.arrival.bytes, fresh.first(std::min(fresh.size(), room)));
-    *direction.next += static_cast<std::uint32_t>(fresh.size());
+const StreamAssembly::Ended* StreamAssembly::find_ended(const Route& route) const {
+    for (const auto* const ended : {&ended_, &ended_earlier_}) {
+        if (const auto found = ended->find(route); found != ended->end()) return &found->second;
+    }
+    return nullptr;
 }
 
-void StreamAssembly::keep_ahead(Direction& direction, std::uint32_t sequence, BytesView payload) {
-    const bool has_room = direction.ahead.size() < ahead_segments_max &&
-                          direction.ahead_bytes + payload.size() <= ahead_bytes_max;
-    if (payload.empty() || !has_room) return;
-    if (direction.ahead.emplace(sequence, to_bytes(payload)).second) direction.ahead_bytes += payload.size();
+bool StreamAssembly::is_repetition(const Route& route, const Segment& segment) const {
+    const Ended* const ended = find_ended(route);
+    if (ended == nullptr) return false;
+    const auto segment_end = segment.sequence + static_cast<std::uint32_t>(segment.payload.size());
+    return distance(ended->first, segment.sequence) >= 0 && distance(segment_end, ended->end) >= 0;
+}
+
+StreamAssembly::Direction& StreamAssembly::oldest() {
+    return std::min_element(directions_.begin(), directions_.end(),
+                            [](const auto& a, const auto& b) { return a.second.begun < b.second.begun; })
+        ->second;
+}
+
+StreamAssembly::Direction& StreamAssembly::largest() {
+    return std::ranges::max_element(directions_, {}, [](const auto& any) { return any.second.counted_bytes; })
+        ->second;
+}
+
+// The segment begins at the next byte or before it.
+void StreamAssembly::take(Direction& direction, WallTime time, std::int64_t offset, const Segment& segment) {
+    const std::int64_t end = offset + sent_bytes(segment);
+    if (end <= direction.next) return;
+    const auto known = static_cast<std::size_t>(direction.next - offset);
+    direction.next = end;
+    direction.messages.on_bytes(time, segment.payload.subspan(std::min(known, segment.payload.size())));
+    deliver_ready(direction);
+    if (segment.missing == Missing::nothing) return;
+    direction.messages.on_gap(time, segment.missing);
+    deliver_ready(direction);
 }
 
 // Takes segments that arrived before a gap was filled.
 void StreamAssembly::take_ahead(Direction& direction) {
-    while (true) {
-        const auto fitting =
-            std::find_if(direction.ahead.begin(), direction.ahead.end(),
-                         [&](const auto& kept) { return distance(*direction.next, kept.first) <= 0; });
-        if (fitting == direction.ahead.end()) return;
-        const auto kept = direction.ahead.extract(fitting);
-        direction.ahead_bytes -= kept.mapped().size();
-        take_payload(direction, kept.key(), kept.mapped());
+    while (!direction.ahead.empty() && direction.ahead.begin()->first <= direction.next) {
+        const auto node = direction.ahead.extract(direction.ahead.begin());
+        auto& [time, segment, payload] = node.mapped();
+        direction.ahead_bytes -= early_overhead_bytes + payload.size();
+        segment.payload = payload;
+        take(direction, time, node.key(), segment);
     }
 }
 
-void StreamAssembly::deliver(Directions::iterator found) {
-    const auto node = directions_.extract(found);
-    Arrival arrival = std::move(node.mapped().arrival);
-    if (arrival.bytes.empty()) return;
-    const Route back{arrival.to, arrival.from};
-    if (const std::string label = label_of(arrival.bytes); !label.empty()) {
-        if (dialed_labels_.size() < directions_max) dialed_labels_[back] = label;
-    } else {
-        arrival.dialed_label = label_of_dialer(back);
+void StreamAssembly::skip_gap(Direction& direction) {
+    const auto& [offset, early] = *direction.ahead.begin();
+    direction.next = offset;
+    direction.messages.on_gap(early.time, Missing::segments);
+    deliver_ready(direction);
+    take_ahead(direction);
+}
+
+void StreamAssembly::close(Direction& direction, Missing why) {
+    while (!direction.ahead.empty()) skip_gap(direction);
+    const std::int64_t end = direction.end.value_or(direction.next);
+    if (end > direction.next) {
+        direction.messages.on_gap(direction.last_seen, Missing::segments);
+    } else if (why != Missing::nothing && direction.messages.is_inside_message()) {
+        direction.messages.on_gap(direction.last_seen, why);
     }
-    on_stream_(arrival);
+    deliver_ready(direction);
+    const Route route = direction.route;
+    if (ended_.size() >= directions_max) ended_earlier_ = std::exchange(ended_, {});
+    ended_[route] = {direction.first, direction.first + static_cast<std::uint32_t>(end),
+                     direction.messages.label()};
+    if (auto rest = direction.messages.flush()) deliver(direction, std::move(*rest));
+    held_bytes_ -= direction.counted_bytes;
+    directions_.erase(route);
+}
+
+void StreamAssembly::recount(Direction& direction) {
+    held_bytes_ -= direction.counted_bytes;
+    direction.counted_bytes = direction.messages.memory_bytes() + direction.ahead_bytes;
+    held_bytes_ += direction.counted_bytes;
+}
+
+void StreamAssembly::deliver_ready(Direction& direction) {
+    while (auto message = direction.messages.next()) {
+        const bool is_first = message->position != StreamPosition::later;
+        deliver(direction, std::move(*message));
+        // The other side still holds its first message, which was sent before our second.
+        Direction* const back =
+            is_first && direction.messages.is_kept() ? find_open(direction.route.back()) : nullptr;
+        if (back == nullptr) continue;
+        back->messages.on_kept();
+        while (auto answer = back->messages.next()) deliver(*back, std::move(*answer));
+        recount(*back);
+    }
+}
+
+void StreamAssembly::deliver(const Direction& direction, Arrival message) {
+    if (direction.messages.label().empty()) message.dialed_label = label_of_dialer(direction.route.back());
+    on_message_(message);
 }
 
 // The dialer closes after it has the answer, so the answer often ends first.
 std::optional<std::string> StreamAssembly::label_of_dialer(const Route& route) {
-    if (const auto open = directions_.find(route); open != directions_.end()) {
-        return label_of(open->second.arrival.bytes);
+    if (const Direction* const open = find_open(route)) {
+        const std::string& label = open->messages.label();
+        return open->has_syn || !label.empty() ? std::optional(label) : std::nullopt;
     }
-    const auto known = dialed_labels_.extract({route.to, route.from});
-    return known.empty() ? std::nullopt : std::optional(known.mapped());
+    const Ended* const ended = find_ended(route);
+    return ended != nullptr && !ended->label.empty() ? std::optional(ended->label) : std::nullopt;
 }
 
 }  // namespace memberlist::tools

@@ -1,22 +1,25 @@
-// StreamAssembly reassembles captured TCP segments into the bytes of each direction. Segments may
-// be reordered or repeated.
+// StreamAssembly puts captured TCP segments in order, and delivers the messages of each direction
+// as a StreamSplitter finds them. Segments may be reordered, repeated or missing.
 //
-// Bounded: with too many directions, the oldest one is delivered incomplete. Too many segments
-// after a gap are dropped.
+// Bounded: with too many directions, the oldest one is ended, and with too many bytes, the largest.
+// A gap counts as lost when too many segments wait behind it, or when its direction is ended.
 #pragma once
 
 #include <functional>
 #include <map>
 
 #include "debug/capture_frame.hpp"
+#include "dissect/stream_splitter.hpp"
 
 namespace memberlist::tools {
 
 class StreamAssembly {
 public:
-    // `on_stream` receives each direction that carried bytes, once: when it ends, or in finish().
-    explicit StreamAssembly(std::function<void(const Arrival&)> on_stream)
-        : on_stream_(std::move(on_stream)) {}
+    static constexpr std::size_t default_bytes_max = std::size_t{128} << 20;
+
+    explicit StreamAssembly(std::function<void(const Arrival&)> on_message,
+                            std::size_t bytes_max = default_bytes_max)
+        : on_message_(std::move(on_message)), bytes_max_(bytes_max) {}
 
     void add(WallTime time, const Segment& segment);
     // Ends all open directions at the end of the capture.
@@ -27,38 +30,59 @@ private:
         SocketAddress from;
         SocketAddress to;
         auto operator<=>(const Route&) const = default;
+        Route back() const { return {to, from}; }
     };
+    // A segment behind a gap.
+    struct Early {
+        WallTime time;
+        Segment header;  // without its payload
+        Bytes payload;
+    };
+    // Offsets count the bytes of a direction from `first`, and do not wrap around.
     struct Direction {
-        Arrival arrival;
-        std::uint32_t first = 0;            // sequence number of the first byte seen
-        std::optional<std::uint32_t> next;  // of the next byte; absent until the first segment
-        std::optional<std::uint32_t> end;   // of the FIN
-        std::map<std::uint32_t, Bytes> ahead;
+        Route route;
+        StreamSplitter messages;
+        WallTime begun;
+        bool has_syn = false;
+        std::uint32_t first = 0;  // sequence number of the first byte seen
+        WallTime last_seen{};
+        std::int64_t next = 0;                  // offset of the next byte
+        std::optional<std::int64_t> end{};      // offset of the FIN
+        std::map<std::int64_t, Early> ahead{};  // by offset
         std::size_t ahead_bytes = 0;
+        std::size_t counted_bytes = 0;  // its share of held_bytes_
     };
-
-    // The sequence numbers of a delivered direction.
+    // What is remembered of a direction after its end.
     struct Ended {
-        std::uint32_t first = 0;
+        std::uint32_t first = 0;  // sequence numbers
         std::uint32_t end = 0;
+        std::string label;
     };
 
-    using Directions = std::map<Route, Direction>;
-
+    Direction* direction_for(WallTime time, const Segment& segment);
+    Direction* find_open(const Route& route);
+    const Ended* find_ended(const Route& route) const;
     bool is_repetition(const Route& route, const Segment& segment) const;
-    Directions::iterator begin(const Route& route, WallTime time);
-    Directions::iterator oldest();
-    static void take_payload(Direction& direction, std::uint32_t sequence, BytesView payload);
-    static void take_ahead(Direction& direction);
-    static void keep_ahead(Direction& direction, std::uint32_t sequence, BytesView payload);
-    void deliver(Directions::iterator found);
+    Direction& oldest();
+    Direction& largest();
+
+    void take(Direction& direction, WallTime time, std::int64_t offset, const Segment& segment);
+    void take_ahead(Direction& direction);
+    void skip_gap(Direction& direction);
+    // `why` an unfinished message lacks its rest; `nothing` if that is the sender's fault.
+    void close(Direction& direction, Missing why);
+    void recount(Direction& direction);
+
+    void deliver_ready(Direction& direction);
+    void deliver(const Direction& direction, Arrival message);
     std::optional<std::string> label_of_dialer(const Route& route);
 
-    std::function<void(const Arrival&)> on_stream_;
-    Directions directions_;
+    std::function<void(const Arrival&)> on_message_;
+    std::size_t bytes_max_;
+    std::size_t held_bytes_ = 0;
+    std::map<Route, Direction> directions_;
     std::map<Route, Ended> ended_;
-    std::map<Route, std::string> dialed_labels_;  // of dialers that have ended, by the route of the
-                                                  // answer
+    std::map<Route, Ended> ended_earlier_;  // replaced by ended_ when that is full
 };
 
 }  // namespace memberlist::tools

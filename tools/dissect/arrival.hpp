@@ -1,4 +1,4 @@
-// One arrival on the network: a datagram, or everything that one side of a stream sent.
+// One arrival on the network: a datagram, or a message that one side of a stream sent.
 #pragma once
 
 #include <chrono>
@@ -13,11 +13,22 @@ using WallTime = std::chrono::system_clock::time_point;
 
 enum class Carrier { udp, tcp };
 
-// Why trailing bytes are missing.
+// Why bytes are missing.
 enum class Missing {
     nothing,    ///< All bytes are present.
     captured,   ///< The capture keeps only the first bytes of a frame (its snap length).
-    fragments,  ///< The rest is in other IP fragments, which are not reassembled.
+    fragments,  ///< The rest is in other IP fragments, which the capture lacks.
+    segments,   ///< The capture lacks a TCP segment.
+    beginning,  ///< The capture begins inside this message.
+    memory,     ///< The message was given up to stay within the bound on memory.
+};
+
+// Where a message stands in its direction of a connection.
+enum class StreamPosition {
+    opening,  ///< The first from the side that dialed.
+    answer,   ///< The first from the side that accepted.
+    unknown,  ///< The first that we see of a connection whose beginning we have missed.
+    later,    ///< It follows another arrival.
 };
 
 struct Arrival {
@@ -27,9 +38,9 @@ struct Arrival {
     WallTime time;
     Bytes bytes;
     std::optional<std::string>
-        dialed_label;  ///< Label from the other direction of the stream, if that direction was
-                       ///< seen.
+        dialed_label;  ///< For a message without a label: that of its connection, if seen.
     Missing missing = Missing::nothing;
+    StreamPosition position = StreamPosition::opening;
 };
 
 }  // namespace memberlist::tools

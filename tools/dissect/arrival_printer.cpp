@@ -30,41 +30,67 @@ void remove_problems(Layer& layer) {
     for (Layer& inner : layer.inner) remove_problems(inner);
 }
 
+const char* reason_for(Missing missing) {
+    switch (missing) {
+        case Missing::fragments: return "the rest is in other IP fragments";
+        case Missing::segments: return "the capture lacks a TCP segment";
+        case Missing::beginning: return "the capture lacks the beginning of this message";
+        case Missing::memory: return "unfinished streams have reached this tool's bound on memory";
+        default: return "cut short by the capture";
+    }
+}
+
 // Replaces all problems by one. Missing bytes are not the sender's fault, and the part that could
 // be read may be incomplete.
 void mark_as_cut(const Arrival& arrival, Layer& tree) {
-    const char* why = arrival.missing == Missing::fragments ? "the rest is in other IP fragments"
-                                                            : "cut short by the capture";
+    const bool lacks_beginning = arrival.missing == Missing::beginning;
+    if (lacks_beginning) tree.inner.clear();
     remove_problems(tree);
-    tree.problem = Problem{arrival.bytes.size(), Error(Errc::truncated, why), true};
+    tree.problem = Problem{lacks_beginning ? 0 : arrival.bytes.size(),
+                           Error(Errc::truncated, reason_for(arrival.missing)), true};
 }
 
 }  // namespace
 
+bool output_is_terminal() { return isatty(STDOUT_FILENO) != 0; }
+
 void ArrivalPrinter::print(const Arrival& arrival) {
-    const bool is_stream = arrival.carrier == Carrier::tcp;
-    (is_stream ? streams_ : packets_) += 1;
-    (is_stream ? stream_bytes_ : packet_bytes_) += arrival.bytes.size();
-    Layer tree = is_stream ? connection_tree(reader_, arrival.bytes, arrival.dialed_label)
-                           : reader_.packet(arrival.bytes);
-    if (arrival.missing != Missing::nothing) {
-        ++cut_;
-        mark_as_cut(arrival, tree);
-    } else if (!is_whole(tree)) {
-        ++broken_;
-    }
+    Layer tree = arrival.carrier == Carrier::tcp
+                     ? connection_tree(reader_, arrival.bytes, arrival.dialed_label, arrival.position)
+                     : reader_.packet(arrival.bytes);
+    if (arrival.missing != Missing::nothing) mark_as_cut(arrival, tree);
+    add_to_totals(arrival, tree);
     options_.json ? print_json(arrival, tree) : print_text(arrival, tree);
 }
 
+void ArrivalPrinter::add_to_totals(const Arrival& arrival, const Layer& tree) {
+    constexpr std::size_t faulty_streams_max = 65'536;
+    const bool is_stream = arrival.carrier == Carrier::tcp;
+    const std::pair route(arrival.from, arrival.to);
+    (is_stream ? stream_bytes_ : packet_bytes_) += arrival.bytes.size();
+    if (!is_stream) {
+        ++packets_;
+    } else if (arrival.position != StreamPosition::later) {
+        ++streams_;
+        faulty_streams_.erase(route);
+    }
+    if (is_whole(tree)) return;
+    if (faulty_streams_.size() == faulty_streams_max) faulty_streams_.clear();
+    if (is_stream && !faulty_streams_.insert(route).second) return;
+    ++(arrival.missing == Missing::nothing ? broken_ : cut_);
+}
+
 void ArrivalPrinter::print_json(const Arrival& arrival, const Layer& tree) const {
-    print_line(to_line({{"time", iso_time(arrival.time)},
-                        {"carrier", carrier_name(arrival.carrier)},
-                        {"from", arrival.from.to_string()},
-                        {"to", arrival.to.to_string()},
-                        {"bytes", arrival.bytes.size()},
-                        {"ok", is_whole(tree)},
-                        {"cut", arrival.missing != Missing::nothing},
-                        {"tree", to_json(tree)}}));
+    nlohmann::ordered_json json{{"time", iso_time(arrival.time)},
+                                {"carrier", carrier_name(arrival.carrier)},
+                                {"from", arrival.from.to_string()},
+                                {"to", arrival.to.to_string()},
+                                {"bytes", arrival.bytes.size()},
+                                {"ok", is_whole(tree)},
+                                {"cut", arrival.missing != Missing::nothing}};
+    if (arrival.position == StreamPosition::later) json["continues"] = true;
+    json["tree"] = to_json(tree);
+    print_line(to_line(json));
 }
 
 void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const {
@@ -72,11 +98,15 @@ void ArrivalPrinter::print_text(const Arrival& arrival, const Layer& tree) const
     std::string line = clock + " " + carrier_name(arrival.carrier) + " " + arrival.from.to_string() + " > " +
                        arrival.to.to_string() + " " + std::to_string(arrival.bytes.size()) +
                        " bytes: " + summary(tree);
-    if (options_.verbose) line += "\n" + to_text(tree);
+    if (options_.verbose) {
+        line += "\n" + to_text(tree);
+    } else if (options_.is_terminal) {
+        line += content_outline(tree);
+    }
     print_line(line);
 }
 
-void ArrivalPrinter::print_summary(std::optional<double> seconds) const {
+void ArrivalPrinter::print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more) const {
     const double rate = seconds && *seconds > 0 ? static_cast<double>(packets_) / *seconds : 0;
     if (options_.json) {
         nlohmann::ordered_json json{
@@ -84,6 +114,7 @@ void ArrivalPrinter::print_summary(std::optional<double> seconds) const {
             {"streams", streams_}, {"stream_bytes", stream_bytes_}, {"broken", broken_},
             {"cut", cut_}};
         if (seconds) json.update({{"seconds", *seconds}, {"packets_per_second", rate}});
+        if (!more.is_null()) json.update(more);
         return print_line(to_line(json));
     }
     std::string line = counted(packets_, "packet") + " of " + counted(packet_bytes_, "byte") + ", " +

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 
 #include "dissect/arrival.hpp"
@@ -9,34 +11,45 @@
 
 namespace memberlist::tools {
 
+bool output_is_terminal();
+
 struct PrintOptions {
-    /// One object per line: {"time", "carrier", "from", "to", "bytes", "ok", "cut", "tree"}.
+    /// One object per line: {"time", "carrier", "from", "to", "bytes", "ok", "cut", "tree"}, and
+    /// "continues": true for all but the first message in a direction of a connection.
     bool json = false;
     bool verbose = false;  ///< In text output: print the tree below the line.
+    bool is_terminal = output_is_terminal();
+
+    // Programs read the plain text in a pipe, so that has no content.
+    TreeDepth depth() const {
+        return json || verbose || is_terminal ? TreeDepth::content : TreeDepth::layers;
+    }
 };
 
 class ArrivalPrinter {
 public:
-    // `reader` must outlive this object.
-    ArrivalPrinter(TreeReader& reader, PrintOptions options) : reader_(reader), options_(options) {}
+    ArrivalPrinter(TreeOptions tree, PrintOptions options)
+        : reader_(std::move(tree), options.depth()), options_(options) {}
 
     void print(const Arrival& arrival);
 
     // Prints the totals: "12 packets of 840 bytes, 1 stream of 102 bytes, 1 of them broken, 2 cut".
     // The last part appears only if something was cut, and the rate only with `seconds`. In JSON:
     // {"event": "summary", "packets", "packet_bytes", "streams", "stream_bytes", "broken", "cut",
-    // "seconds", "packets_per_second"}
-    void print_summary(std::optional<double> seconds) const;
+    // "seconds", "packets_per_second"}, and the fields of `more`. A stream counts once, however many
+    // messages it has.
+    void print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more = {}) const;
 
     std::uint64_t count() const { return packets_ + streams_; }
     std::uint64_t broken() const { return broken_; }
     std::uint64_t cut() const { return cut_; }  // not included in broken()
 
 private:
+    void add_to_totals(const Arrival& arrival, const Layer& tree);
     void print_json(const Arrival& arrival, const Layer& tree) const;
     void print_text(const Arrival& arrival, const Layer& tree) const;
 
-    TreeReader& reader_;
+    TreeReader reader_;
     PrintOptions options_;
     std::uint64_t packets_ = 0;
     std::uint64_t packet_bytes_ = 0;
@@ -44,6 +57,8 @@ private:
     std::uint64_t stream_bytes_ = 0;
     std::uint64_t broken_ = 0;
     std::uint64_t cut_ = 0;
+    // The streams that broken_ or cut_ include already, by source and destination.
+    std::set<std::pair<SocketAddress, SocketAddress>> faulty_streams_;
 };
 
 }  // namespace memberlist::tools

@@ -9,9 +9,16 @@ namespace memberlist::tools {
 
 namespace {
 
+constexpr std::size_t layer_bytes = 1'024;
+
+std::size_t weight_of(const Content& content) {
+    std::size_t bytes = sizeof content + content.fields.size() * sizeof(Field);
+    for (const Content& inner : content.inner) bytes += weight_of(inner);
+    return bytes;
+}
+
 std::size_t weight_of(const Layer& tree) {
-    constexpr std::size_t layer_bytes = 1'024;
-    std::size_t bytes = layer_bytes + tree.unfolded_bytes;
+    std::size_t bytes = layer_bytes + tree.unfolded_bytes + (tree.content ? weight_of(*tree.content) : 0);
     for (const Layer& inner : tree.inner) bytes += weight_of(inner);
     return bytes;
 }
@@ -45,10 +52,11 @@ Layer frame_layer(TreeReader& reader, transports::Framing framing, Slice rest) {
 
 }  // namespace
 
-Layer connection_tree(TreeReader& reader, BytesView bytes, const std::optional<std::string>& dialed_label) {
+Layer connection_tree(TreeReader& reader, BytesView bytes, const std::optional<std::string>& dialed_label,
+                      StreamPosition position) {
     constexpr std::size_t weight_max = std::size_t{128} << 20;
     const auto framing = transports::framing_of(bytes);
-    if (!framing && !transports::begins_with_tls(bytes)) return reader.stream(bytes, dialed_label);
+    if (!framing && !transports::begins_with_tls(bytes)) return reader.stream(bytes, dialed_label, position);
     Layer tree;
     tree.kind = stream_kind;
     tree.place = {0, bytes.size()};

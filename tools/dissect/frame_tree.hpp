@@ -8,6 +8,7 @@ namespace memberlist::tools {
 
 // `dialed_label`: see TreeReader::stream().
 Layer connection_tree(TreeReader& reader, BytesView bytes,
-                      const std::optional<std::string>& dialed_label = {});
+                      const std::optional<std::string>& dialed_label = {},
+                      StreamPosition position = StreamPosition::opening);
 
 }  // namespace memberlist::tools

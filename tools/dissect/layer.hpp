@@ -56,6 +56,16 @@ struct Problem {
                           ///< short.
 };
 
+// What a payload or a member's metadata means to Serf, or to our topics and tables. Applications
+// may send any bytes there, so content has no problems, and never makes a tree broken.
+struct Content {
+    std::string kind;
+    std::vector<Field> fields{};
+    std::vector<Content> inner{};
+    std::size_t omitted = 0;  ///< Inner parts beyond the tree's budget.
+    bool is_guess = false;    ///< The bytes can be read like this, but may mean something else.
+};
+
 struct Layer {
     std::string kind;
     Place place;
@@ -66,6 +76,7 @@ struct Layer {
                                      ///< own bytes.
     std::size_t unfolded_bytes = 0;
     std::vector<Layer> inner;
+    std::optional<Content> content;
 };
 
 // True if everything could be read.

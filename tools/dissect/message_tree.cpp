@@ -3,9 +3,12 @@
 #include "dissect/coordinate.hpp"
 #include "dissect/field_trace.hpp"
 #include "dissect/message_kinds.hpp"
+#include "dissect/serf_content.hpp"
+#include "dissect/topic_content.hpp"
 #include "memberlist/transports.hpp"
 #include "wire/compound.hpp"
 #include "wire/compress.hpp"
+#include "wire/keep_request.hpp"
 #include "wire/stream_header.hpp"
 
 namespace memberlist::tools {
@@ -93,6 +96,7 @@ Layer MessageTree::packet_message(Slice message, std::size_t depth) {
     // The decoder that nodes use decides whether the message is valid.
     const auto decoded = wire::decode_packet_message(message.bytes, limits_);
     if (!decoded && is_whole(layer)) layer.problem = Problem{message.offset, decoded.error()};
+    if (decoded && wants_content()) layer.content = content_of(*decoded);
     return layer;
 }
 
@@ -200,6 +204,7 @@ Layer MessageTree::plain_stream_message(Slice message) {
     }
     const auto decoded = wire::decode_stream_message(message.bytes, limits_);
     if (!decoded && is_whole(layer)) layer.problem = Problem{message.offset, decoded.error()};
+    if (decoded && wants_content()) layer.content = content_of(*decoded, message.bytes);
     return layer;
 }
 
@@ -239,6 +244,8 @@ bool MessageTree::read_members(FieldTrace& trace, std::int64_t count, Layer& lay
         const bool is_read = trace.read(node, member);
         member.place = is_read ? from.first(trace.rest().offset - from.offset).place() : from.place();
         if (!is_read) return false;
+        if (wants_content())
+            member.content = serf_tags_content(node.meta.bytes, node.versions.bytes, budget_);
     }
     return true;
 }
@@ -247,6 +254,28 @@ void MessageTree::read_user_stream(Slice body, Layer& layer) {
     FieldTrace trace(body, limits_, budget_);
     const auto header = read_header(trace, body, wire::read_user_stream_header, layer);
     if (header) read_raw("Payload", trace.rest(), static_cast<std::size_t>(header->payload_bytes), layer);
+}
+
+std::optional<Content> MessageTree::payload_content(BytesView payload) {
+    if (auto ours = topic_content(payload, budget_)) return ours;
+    return serf_message_content(payload, budget_);
+}
+
+std::optional<Content> MessageTree::content_of(const wire::PacketMessage& message) {
+    if (const auto* user = std::get_if<wire::UserData>(&message)) return payload_content(user->payload);
+    if (const auto* alive = std::get_if<wire::Alive>(&message))
+        return serf_tags_content(alive->meta.bytes, alive->versions.bytes, budget_);
+    return std::nullopt;
+}
+
+std::optional<Content> MessageTree::content_of(const wire::StreamMessage& message, BytesView encoded) {
+    if (const auto* push_pull = std::get_if<wire::PushPull>(&message))
+        return serf_state_content(push_pull->user_state, budget_);
+    const auto* user = std::get_if<wire::UserData>(&message);
+    if (user == nullptr) return std::nullopt;
+    if (as_text(encoded).starts_with(as_text(wire::keep_request))) return Content{"keep-request"};
+    if (auto content = payload_content(user->payload)) return content;
+    return frames_->read(user->payload, position_, budget_);
 }
 
 }  // namespace memberlist::tools

@@ -2,6 +2,7 @@
 // Label, encryption and checksum have been removed before (packet_tree.hpp).
 #pragma once
 
+#include "dissect/kept_frames.hpp"
 #include "dissect/layer.hpp"
 #include "dissect/slice.hpp"
 #include "dissect/tree_budget.hpp"
@@ -15,8 +16,10 @@ class FieldTrace;
 // Decodes one packet or one stream.
 class MessageTree {
 public:
-    // `limits` must outlive this object.
-    explicit MessageTree(const wire::Limits& limits) : limits_(limits), budget_(limits) {}
+    // `limits` and `frames` must outlive this object. Without `frames`, no content is decoded.
+    MessageTree(const wire::Limits& limits, KeptFrames* frames,
+                StreamPosition position = StreamPosition::opening)
+        : limits_(limits), budget_(limits), frames_(frames), position_(position) {}
 
     // Decodes a message of a packet, starting with its type byte.
     Layer packet_message(Slice message) { return packet_message(message, 0); }
@@ -47,8 +50,15 @@ private:
     template <class Message>
     void read_map(Slice body, Layer& layer);
 
+    bool wants_content() const { return frames_ != nullptr; }
+    std::optional<Content> payload_content(BytesView payload);
+    std::optional<Content> content_of(const wire::PacketMessage& message);
+    std::optional<Content> content_of(const wire::StreamMessage& message, BytesView encoded);
+
     const wire::Limits& limits_;
     TreeBudget budget_;
+    KeptFrames* frames_;
+    StreamPosition position_;
 };
 
 }  // namespace memberlist::tools

@@ -64,7 +64,8 @@ bool looks_sealed(Slice packet, const Layer& as_plain, bool has_keys) {
 
 }  // namespace
 
-TreeReader::TreeReader(TreeOptions options) : options_(std::move(options)) {
+TreeReader::TreeReader(TreeOptions options, TreeDepth depth) : options_(std::move(options)) {
+    if (depth == TreeDepth::content) frames_ = std::make_unique<KeptFrames>();
     for (const Bytes& key : options_.keys) {
         ciphers_.emplace_back(Keyring::create(key).value(), nonces_);
     }
@@ -127,7 +128,7 @@ Layer TreeReader::packet(BytesView datagram, const wire::Limits& limits) {
     if (!packet) return tree;
     if (tree.inner.empty()) note_other_label({}, tree);
 
-    MessageTree messages(limits);
+    MessageTree messages(limits, frames_.get());
     Layer sealed = sealed_packet(*packet, messages);
     Layer& inside = innermost(tree);
     if (!sealed.problem) {
@@ -171,7 +172,8 @@ Layer TreeReader::plain_packet(Slice packet, MessageTree& messages) const {
 }
 
 // Go: net.go handleConn and readStream.
-Layer TreeReader::stream(BytesView bytes, const std::optional<std::string>& dialed_label) {
+Layer TreeReader::stream(BytesView bytes, const std::optional<std::string>& dialed_label,
+                         StreamPosition position) {
     const Slice whole{bytes, 0};
     Layer tree;
     tree.kind = stream_kind;
@@ -187,7 +189,7 @@ Layer TreeReader::stream(BytesView bytes, const std::optional<std::string>& dial
         tree.problem = Problem{rest->offset, Error(Errc::truncated, "the stream ends after its label")};
         return tree;
     }
-    MessageTree messages(options_.limits);
+    MessageTree messages(options_.limits, frames_.get(), position);
     const bool is_sealed = begins_with(rest->bytes, MessageType::encrypt);
     innermost(tree).inner.push_back(is_sealed ? sealed_stream(*rest, messages)
                                               : messages.stream_message(*rest));

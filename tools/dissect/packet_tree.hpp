@@ -5,11 +5,13 @@
 // accepts any bytes and bounds memory and depth as frame does. Not thread-safe.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "dissect/kept_frames.hpp"
 #include "dissect/layer.hpp"
 #include "dissect/slice.hpp"
 #include "probe/nonces.hpp"
@@ -23,10 +25,12 @@ struct TreeOptions : Security {
     wire::Limits limits;
 };
 
+enum class TreeDepth { layers, content };  // whether Layer::content is decoded, too
+
 class TreeReader {
 public:
     // Every key must have 16, 24 or 32 bytes (asserted).
-    explicit TreeReader(TreeOptions options);
+    explicit TreeReader(TreeOptions options, TreeDepth depth = TreeDepth::layers);
     TreeReader(const TreeReader&) = delete;  // the ciphers refer to nonces_
     TreeReader& operator=(const TreeReader&) = delete;
 
@@ -34,9 +38,10 @@ public:
     // The same for a transport that has other limits than UDP.
     Layer packet(BytesView datagram, const wire::Limits& limits);
 
-    // Decodes what one side of a stream sent. A reply has no label header of its own;
+    // Decodes one message of a stream. A reply has no label header of its own;
     // `dialed_label` is the label that the dialer sent, if known.
-    Layer stream(BytesView bytes, const std::optional<std::string>& dialed_label = {});
+    Layer stream(BytesView bytes, const std::optional<std::string>& dialed_label = {},
+                 StreamPosition position = StreamPosition::opening);
 
 private:
     // Removes the label header and adds it to `tree`. Returns nothing if the rest cannot be read.
@@ -49,6 +54,7 @@ private:
     Layer sealed_stream(Slice rest, MessageTree& messages);
 
     TreeOptions options_;
+    std::unique_ptr<KeptFrames> frames_;  // null if no content is decoded
     Nonces nonces_;
     std::vector<security::MessageCipher> ciphers_;  // one per key
     std::string label_;                             // of the current input; part of the associated

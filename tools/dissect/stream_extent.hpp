@@ -1,4 +1,4 @@
-// StreamExtent finds the end of the one message of an arriving stream, including its label header
+// StreamExtent finds the end of the first message of an arriving stream, including its label header
 // and encryption.
 //
 // Needs no keys. Pass the whole buffer each time more bytes have arrived. The total work is linear

@@ -19,10 +19,11 @@ struct TreeBudget {
         return true;
     }
 
-    std::size_t messages;          ///< Per packet, including compounds and their parts.
-    std::size_t expansion_bytes;   ///< Per packet, for all compressions together.
-    std::size_t members = 16'384;  ///< Per push/pull.
-    std::size_t fields = 131'072;  ///< Per tree; further fields are read but not shown.
+    std::size_t messages;           ///< Per packet, including compounds and their parts.
+    std::size_t expansion_bytes;    ///< Per packet, for all compressions together.
+    std::size_t members = 16'384;   ///< Per push/pull.
+    std::size_t fields = 131'072;   ///< Per tree; further fields are read but not shown.
+    std::size_t contents = 65'536;  ///< Per tree: tags, entries of tables and the like.
 };
 
 }  // namespace memberlist::tools

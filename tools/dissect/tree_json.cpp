@@ -36,14 +36,41 @@ Json problem_json(const Problem& problem) {
             {"message", problem.error.message()}};
 }
 
+void add_fields(const std::vector<Field>& fields, Json& json) {
+    if (fields.empty()) return;
+    Json& by_name = json["fields"];
+    for (const Field& field : fields) by_name[field.name] = std::visit(ValueJson{}, field.value);
+}
+
+// An ordered object copies all its values, however deep, whenever it grows.
+Json object_of_kind(const std::string& kind) {
+    constexpr std::size_t keys_max = 8;
+    Json json = Json::object();
+    json.get_ref<Json::object_t&>().reserve(keys_max);
+    json["kind"] = kind;
+    return json;
+}
+
+Json content_json(const Content& content) {
+    Json json = object_of_kind(content.kind);
+    if (content.is_guess) json["guess"] = true;
+    add_fields(content.fields, json);
+    for (const Content& inner : content.inner) json["parts"].push_back(content_json(inner));
+    if (content.omitted > 0) json["omitted"] = content.omitted;
+    return json;
+}
+
 }  // namespace
 
 nlohmann::ordered_json to_json(const Layer& tree) {
-    Json json{{"kind", tree.kind}, {"offset", tree.place.offset}, {"length", tree.place.length}};
-    for (const Field& field : tree.fields) json["fields"][field.name] = std::visit(ValueJson{}, field.value);
+    Json json = object_of_kind(tree.kind);
+    json["offset"] = tree.place.offset;
+    json["length"] = tree.place.length;
+    add_fields(tree.fields, json);
     if (!tree.unfolds.empty()) json["unfolds"] = {{"as", tree.unfolds}, {"bytes", tree.unfolded_bytes}};
     for (const Layer& inner : tree.inner) json["layers"].push_back(to_json(inner));
     if (tree.problem) json["problem"] = problem_json(*tree.problem);
+    if (tree.content) json["content"] = content_json(*tree.content);
     return json;
 }
 

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t blob_bytes_shown = 48;
 constexpr std::size_t messages_summarized = 4;
+constexpr std::size_t leaves_outlined = 8;
 
 std::string number_text(double number) {
     std::array<char, 32> text{};
@@ -87,24 +88,43 @@ std::string place_columns(const std::optional<Place>& place) {
     return text.data();
 }
 
+// Names of unknown fields and of tags come from the network.
+std::string name_text(const Field& field) {
+    const std::string quoted = render_text(field.name, name_bytes_shown, TextForm::quoted);
+    return quoted.substr(1, quoted.size() - 2);
+}
+
+std::string kind_text(const Content& content) {
+    return content.kind + (content.is_guess ? " (a guess)" : "");
+}
+
+void add_outline(const Content& content, std::size_t level, std::string& out) {
+    const std::string line_start = "\n" + std::string(2 * level, ' ');
+    out += line_start + kind_text(content);
+    for (const Field& field : content.fields)
+        out += " " + render_text(field.name, name_bytes_shown, TextForm::field) + "=" + value_text(field);
+    std::size_t leaves = 0;
+    for (const Content& part : content.inner) {
+        if (!part.inner.empty() || ++leaves <= leaves_outlined) add_outline(part, level + 1, out);
+    }
+    const std::size_t more = content.omitted + leaves - std::min(leaves, leaves_outlined);
+    if (more > 0) out += line_start + "  " + std::to_string(more) + " more";
+}
+
 class TextTree {
 public:
     std::string take() { return std::move(out_); }
 
     void add(const Layer& layer, std::size_t level) {
         line(layer.place, level, layer.kind);
-        for (const Field& field : layer.fields) {
-            const std::string note = field.note.empty() ? "" : "  (" + field.note + ")";
-            // Names of unknown fields come from the network.
-            const std::string name = render_text(field.name, name_bytes_shown, TextForm::quoted);
-            line(field.place, level + 1, name.substr(1, name.size() - 2) + " = " + value_text(field) + note);
-        }
+        add(layer.fields, level + 1);
         if (!layer.unfolds.empty()) {
             line(
                 {}, level + 1,
                 layer.unfolds + " of " + bytes_count(layer.unfolded_bytes) + ", offsets from its beginning:");
         }
         for (const Layer& inner : layer.inner) add(inner, level + 1);
+        if (layer.content) add(*layer.content, level + 1);
         if (layer.problem) {
             line(Place{layer.problem->offset, 0}, level + 1,
                  std::string(layer.problem->is_cut ? "" : "BROKEN: ") + layer.problem->error.message());
@@ -112,6 +132,21 @@ public:
     }
 
 private:
+    void add(const std::vector<Field>& fields, std::size_t level) {
+        for (const Field& field : fields) {
+            const std::string note = field.note.empty() ? "" : "  (" + field.note + ")";
+            line(field.place, level, name_text(field) + " = " + value_text(field) + note);
+        }
+    }
+
+    void add(const Content& content, std::size_t level) {
+        line({}, level, kind_text(content));
+        add(content.fields, level + 1);
+        for (const Content& part : content.inner) add(part, level + 1);
+        if (content.omitted > 0)
+            line({}, level + 1, std::to_string(content.omitted) + " more than this tool shows");
+    }
+
     void line(const std::optional<Place>& place, std::size_t level, const std::string& text) {
         out_ += place_columns(place) + std::string(2 * level, ' ') + text + '\n';
     }
@@ -152,6 +187,14 @@ std::string to_text(const Layer& tree) {
     TextTree text;
     text.add(tree, 0);
     return " offset  length\n" + text.take();
+}
+
+std::string content_outline(const Layer& tree) {
+    std::string text;
+    for (const Layer* message : messages_of(tree)) {
+        if (message->content) add_outline(*message->content, 1, text);
+    }
+    return text;
 }
 
 std::string summary(const Layer& tree) {

@@ -14,6 +14,10 @@ std::string to_text(const Layer& tree);
 // first problem.
 std::string summary(const Layer& tree);
 
+// The content of the messages, to follow the summary: an indented line for each part, with a line
+// break before it. Long lists are shortened, but every message of a batch is shown.
+std::string content_outline(const Layer& tree);
+
 // "127.0.0.1", "\"node-a\"", "0a0b (2 bytes)", "nil"
 std::string value_text(const Value& value);
 

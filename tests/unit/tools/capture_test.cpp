@@ -20,6 +20,11 @@ Arrival arrival(Carrier carrier, const char* from, const char* to, Bytes bytes) 
             std::move(bytes), {}};
 }
 
+std::optional<Segment> parse_frame(int link_type, BytesView frame) {
+    const auto packet = parse_ip(link_type, frame);
+    return packet ? parse_segment(*packet) : std::nullopt;
+}
+
 // Returns all frames that the writer makes.
 std::vector<Bytes> written_frames(const std::vector<Arrival>& arrivals) {
     const auto path =

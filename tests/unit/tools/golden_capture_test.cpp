@@ -53,7 +53,7 @@ public:
         while (pcap_next_ex(in, &header, &data) == 1) {
             dump(*header, data);
             const BytesView frame(data, header->caplen);
-            const auto segment = tools::parse_frame(pcap_datalink(in), frame);
+            const auto segment = tools::parse_segment(tools::parse_ip(pcap_datalink(in), frame).value());
             if (!segment || segment->carrier != tools::Carrier::tcp) continue;
             dump(*header, data);
             if (!segment->payload.empty()) ++repeated;

@@ -270,7 +270,7 @@ TEST_CASE("a packet that was captured only in part is shown as cut, not as broke
     CHECK_THAT(json.out, Contains(R"("ok":false,"cut":true)") && Contains(R"("broken":0,"cut":2)"));
 }
 
-TEST_CASE("the first fragment of a packet is shown as cut, and the others are skipped", "[tools][pcap]") {
+TEST_CASE("a packet that lacks a fragment is shown up to the gap, as cut", "[tools][pcap]") {
     Bytes first = udp_v4(ack);
     first[6] = 0x20;
     Bytes second = udp_v4(ack);
@@ -295,6 +295,16 @@ TEST_CASE("a stream with a cut segment is shown as one stream up to the cut", "[
         run.out,
         Contains("tcp 10.0.0.1:7946 > 10.0.0.2:1000 8 bytes: user CUT at 8: cut short by the capture"));
     CHECK_THAT(run.out, Contains("1 stream of 8 bytes, 0 of them broken, 1 cut\n"));
+}
+
+TEST_CASE("a capture of another port says so on standard error and in JSON", "[tools][pcap]") {
+    const auto file = pcapng({Frame(ethernet_frame("0800", udp_v4(ack, 53)))});
+    const auto run = run_pcap(file);
+    CHECK(run.code == 0);
+    CHECK(run.out == "0 packets of 0 bytes, 0 streams of 0 bytes, 0 of them broken\n");
+    CHECK_THAT(run.err, Contains("skipped packets: 1 udp port 53"));
+    CHECK_THAT(run_pcap(file, {"--json"}).out,
+               Contains(R"("skipped":[{"protocol":"udp","port":53,"packets":1}])"));
 }
 
 TEST_CASE("port 7946 is shown, another one on request, and 0 is all of them", "[tools][pcap]") {

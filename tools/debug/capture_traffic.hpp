@@ -1,0 +1,52 @@
+// CaptureTraffic turns the frames of a capture into the arrivals of one port. It joins fragments,
+// opens tunnels, assembles streams, and counts what it skips. No I/O; not thread-safe.
+#pragma once
+
+#include <deque>
+
+#include "debug/capture_reader.hpp"
+#include "debug/fragment_assembly.hpp"
+#include "debug/skipped_traffic.hpp"
+#include "debug/stream_assembly.hpp"
+
+namespace memberlist::tools {
+
+class CaptureTraffic {
+public:
+    static constexpr unsigned tunnels_max = 4;  // inside each other
+
+    // Port 0 stands for all ports.
+    CaptureTraffic(std::uint16_t port, std::function<void(const Arrival&)> on_arrival)
+        : port_(port), on_arrival_(std::move(on_arrival)), streams_(on_arrival_) {}
+
+    void add(const CapturedFrame& frame);
+    // Delivers what is unfinished at the end of the capture.
+    void finish();
+
+    const SkippedTraffic& skipped() const { return skipped_; }
+
+private:
+    struct Sighting {
+        WallTime time;
+        SocketAddress from;
+        SocketAddress to;
+        std::size_t payload_hash = 0;
+    };
+
+    void on_packet(WallTime time, const IpPacket& packet);
+    void on_tunnel(WallTime time, const IpPacket& outer, const InnerFrame& frame);
+    void give_up_fragments(WallTime now);
+    bool is_second_sighting(WallTime time, const Segment& datagram, bool is_in_tunnel);
+
+    std::uint16_t port_;
+    std::function<void(const Arrival&)> on_arrival_;
+    StreamAssembly streams_;
+    FragmentAssembly fragments_;
+    SkippedTraffic skipped_;
+    bool has_all_interfaces_ = false;
+    // The latest datagrams that were seen only inside a tunnel, and only outside.
+    std::deque<Sighting> inside_;
+    std::deque<Sighting> outside_;
+};
+
+}  // namespace memberlist::tools

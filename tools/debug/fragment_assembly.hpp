@@ -1,0 +1,58 @@
+// FragmentAssembly joins the fragments of IPv4 and IPv6 packets. They may be reordered, repeated or
+// overlapping.
+//
+// Bounded to 64 MiB of payload by the constants below, if take_overdue() is called after each frame
+// until it returns nothing. Not thread-safe.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <tuple>
+
+#include "debug/capture_frame.hpp"
+
+namespace memberlist::tools {
+
+// A packet that owns its payload. If it was given up, that ends at the first gap, and may be empty.
+struct JoinedPacket {
+    WallTime time;  ///< Of the fragment that came first.
+    IpPacket header;
+    Bytes payload;
+
+    IpPacket view() const {
+        IpPacket packet = header;
+        packet.payload = payload;
+        return packet;
+    }
+};
+
+class FragmentAssembly {
+public:
+    static constexpr std::size_t packets_max = 1'024;
+    static constexpr std::size_t payload_bytes_max = 65'535;
+    static constexpr std::size_t fragments_max = 256;    // of one packet
+    static constexpr std::chrono::seconds wait_max{30};  // as in Linux
+
+    // Returns the packet if this fragment completes it.
+    std::optional<JoinedPacket> add(WallTime time, const IpPacket& fragment);
+    // Gives up the oldest packet if it has waited too long, or if too many wait.
+    std::optional<JoinedPacket> take_overdue(WallTime now);
+
+private:
+    using Key = std::tuple<std::uint32_t, IpAddress, IpAddress, std::uint8_t, unsigned>;
+    struct Waiting {
+        JoinedPacket packet;
+        std::map<std::size_t, std::size_t> ranges;  // that have come: the end by the offset
+        std::optional<std::size_t> total_bytes;     // known from the last fragment
+        // A capture of several interfaces has copies of fragments. Those that are left over once
+        // their packet was whole are no sign of a loss.
+        bool was_whole = false;
+
+        std::size_t gapless_bytes() const;
+    };
+
+    std::map<Key, Waiting> waiting_;
+    std::deque<Key> by_age_;  // the keys of waiting_, oldest first
+};
+
+}  // namespace memberlist::tools

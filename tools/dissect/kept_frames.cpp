@@ -1,0 +1,109 @@
+#include "dissect/kept_frames.hpp"
+
+#include "dissect/content_parts.hpp"
+#include "dissect/topic_content.hpp"
+#include "messaging/topic_envelope.hpp"
+#include "wire/big_endian.hpp"
+
+namespace memberlist::tools {
+
+namespace {
+
+// A receiver tells the dialect by the token that it has sent. We try both: no basic record passes
+// for an extended one, because the magic bytes of its envelope are no valid time.
+std::optional<messaging::Batch> batch_of_any_dialect(BytesView frame) {
+    if (frame.size() < sizeof(std::uint64_t)) return std::nullopt;
+    const std::uint64_t returned = wire::read_u64(frame);
+    if (auto extended = messaging::decode_batch(frame, ~returned)) return extended;
+    return messaging::decode_batch(frame, returned);
+}
+
+bool has_envelope(const messaging::Record& record) { return messaging::has_topic_envelope(record.envelope); }
+
+Content greeting_content(const messaging::Greeting& greeting) {
+    Content content{"greeting"};
+    add_value("Node", greeting.name, content);
+    add_value("BootId", greeting.boot_id, content);
+    return content;
+}
+
+// Has a field for each verdict that occurs, with the number of its records.
+std::optional<Content> confirmation_content(BytesView frame) {
+    const auto confirmation = messaging::decode_confirmation(frame);
+    if (!confirmation || confirmation->verdicts.size() > messaging::Batch::records_max) return std::nullopt;
+    std::map<std::uint8_t, std::uint64_t> counts;
+    for (const std::uint8_t verdict : confirmation->verdicts) {
+        if (verdict > static_cast<std::uint8_t>(messaging::Verdict::full)) return std::nullopt;
+        ++counts[verdict];
+    }
+    Content content{"confirmation"};
+    for (const auto& [verdict, count] : counts) add_value(verdict_name(verdict), count, content);
+    return content;
+}
+
+bool is_piece(const messaging::Record& record) { return record.bytes_before + record.bytes_after > 0; }
+
+}  // namespace
+
+std::optional<Content> KeptFrames::read(BytesView frame, StreamPosition position, TreeBudget& budget) {
+    // Magic bytes in a record, or the mark of a boot id, prove a frame wherever it stands.
+    const auto batch = batch_of_any_dialect(frame);
+    if (batch && std::ranges::any_of(batch->records, has_envelope)) return batch_content(*batch, budget);
+    if (const auto greeting = messaging::decode_greeting(frame)) {
+        const bool is_marked = messaging::dialect_of(greeting->boot_id) == messaging::Dialect::extended;
+        if (is_marked || position == StreamPosition::answer) return greeting_content(*greeting);
+    }
+    if (position == StreamPosition::opening) return std::nullopt;  // the application's own bytes
+    auto content = confirmation_content(frame);
+    if (!content && batch) content = batch_content(*batch, budget);
+    if (content) content->is_guess = position != StreamPosition::later;
+    return content;
+}
+
+Content KeptFrames::batch_content(const messaging::Batch& batch, TreeBudget& budget) {
+    Content content{"batch"};
+    add_value("Channel", batch.channel, content);
+    for (const messaging::Record& record : batch.records) {
+        Content& part = add_part(is_piece(record) ? "piece" : "record", content);
+        add_value("Number", record.number, part);
+        add_value("Bytes", record.envelope.size(), part);
+        if (is_piece(record)) {
+            add_value("BytesBefore", record.bytes_before, part);
+            add_value("BytesAfter", record.bytes_after, part);
+        }
+        if (record.age) add_value("AgeNs", std::int64_t{record.age->count()}, part);
+        if (record.time_left) add_value("TimeLeftNs", std::int64_t{record.time_left->count()}, part);
+        if (auto message = message_in(record, batch.channel, budget))
+            part.inner.push_back(std::move(*message));
+    }
+    return content;
+}
+
+std::optional<Content> KeptFrames::message_in(const messaging::Record& record, std::uint64_t channel,
+                                              TreeBudget& budget) {
+    if (!is_piece(record)) return topic_content(record.envelope, budget);
+    if (const auto whole = join(record, channel)) return topic_content(*whole, budget);
+    return record.bytes_before == 0 ? topic_head_content(record.envelope) : std::nullopt;
+}
+
+std::optional<Bytes> KeptFrames::join(const messaging::Record& piece, std::uint64_t channel) {
+    Bytes envelope;
+    if (auto earlier = unfinished_.extract(channel)) {
+        held_bytes_ -= earlier.mapped().envelope.capacity();
+        if (piece.bytes_before > 0 && earlier.mapped().number == piece.number)
+            envelope = std::move(earlier.mapped().envelope);
+    }
+    if (envelope.size() != piece.bytes_before) return std::nullopt;
+    append(envelope, piece.envelope);
+    if (piece.bytes_after == 0) return envelope;
+    // Only messages that their senders have abandoned can pile up like this.
+    if (unfinished_.size() == messages_max || held_bytes_ + envelope.capacity() > held_bytes_max) {
+        unfinished_.clear();
+        held_bytes_ = 0;
+    }
+    held_bytes_ += envelope.capacity();
+    unfinished_[channel] = {piece.number, std::move(envelope)};
+    return std::nullopt;
+}
+
+}  // namespace memberlist::tools
