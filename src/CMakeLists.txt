@@ -67,6 +67,7 @@ set(coroutine_options
     $<$<CXX_COMPILER_ID:Clang>:-DASIO_HAS_CO_AWAIT=1> $<$<CXX_COMPILER_ID:Clang>:-DASIO_HAS_STD_COROUTINE=1>
     # clang 14 cannot compile coroutines with this check of UBSan.
     $<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>)
+set(coroutine_options ${coroutine_options} PARENT_SCOPE)  # for the tools
 add_subdirectory(files)
 foreach(component status transports serf consul)
     if(has_${component})

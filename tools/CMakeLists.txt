@@ -1,8 +1,7 @@
 get_directory_property(library_options COMPILE_OPTIONS)
 # Optimizing doubles the time that these files take to compile, and makes no check better.
 add_compile_options($<$<AND:$<CONFIG:Debug>,$<NOT:$<BOOL:${MSVC}>>>:-O0>)
-# GCC 12 misreads a coroutine frame, which Asio allocates and frees with its own operators.
-add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+add_compile_options(${coroutine_options})
 
 # What all programs share. It is one library, so that the large headers are compiled once.
 file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} text/*.cpp files/*.cpp probe/*.cpp cli/*.cpp)

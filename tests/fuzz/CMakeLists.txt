@@ -23,7 +23,7 @@ memberlist_test(unit "fuzz: corpora are as they would be made today"
 add_custom_target(fuzz)
 foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_framing push_pull endpoint
         messaging tables serf serf_snapshot serf_rpc transport_dskit transport_alertmanager transport_rings
-        consul_answer)
+        consul_answer codec_message codec_capture)
     set(support fuzz_support)
     if(target MATCHES "^serf")
         set(support memberlist_serf memberlist_private_json)
@@ -31,6 +31,8 @@ foreach(target message compound label lzw lz4 seal_open packet_pipeline stream_f
         set(support memberlist_transports memberlist_private_asio)
     elseif(target MATCHES "^consul")
         set(support memberlist_consul memberlist_private_asio memberlist_private_json)
+    elseif(target MATCHES "^codec")
+        set(support memberlist_tools_debug)
     elseif(target STREQUAL "messaging")
         set(support memberlist)
     endif()

@@ -13,11 +13,13 @@
 #include "messaging/topic_envelope.hpp"
 #include "peer.hpp"
 #include "recorded_seeds.hpp"
+#include "support/traffic.hpp"
 #include "tables/codec.hpp"
 #include "wire/big_endian.hpp"
 #include "wire/compound.hpp"
 #include "wire/compress.hpp"
 #include "wire/decode.hpp"
+#include "wire/keep_request.hpp"
 #include "wire/lzw.hpp"
 
 namespace memberlist::fuzz {
@@ -410,6 +412,7 @@ void add_serf(Corpora& corpora) {
         const Bytes bytes = from_hex(vector.at("hex").get<std::string>());
         const Bytes piece = serf_piece(serf_choice(vector.at("what"), bytes), bytes);
         corpora.add("serf", "recorded_" + std::to_string(++number), piece);
+        corpora.add("codec_message", "serf_" + std::to_string(number), bytes);
         append(all, piece);
     }
     corpora.add("serf", "recorded_all", all);
@@ -504,6 +507,46 @@ void add_transports(Corpora& corpora) {
                          "0a080a01621203320107"));
 }
 
+void add_codec_messages(Corpora& corpora) {
+    using namespace test::traffic;
+    const auto add = [&](const std::string& name, BytesView input) {
+        corpora.add("codec_message", name, input);
+    };
+    const Bytes news = table_news();
+    const Bytes failure = on_topic("t", as_bytes("\4no"), {messaging::CallPart::failure, 2});
+    add("compound", golden::compound);
+    add("tags", from_hex("ff81a4726f6c65a3776562"));
+    add("table_news", news);
+    add("broadcast", messaging::encode_topic_envelope({"t", "a", 9, "k", {}}));
+    add("preface", messaging::encode_preface({"a", "b", 20, Duration(5)}));
+    add("number", messaging::encode_number_message({"a", 3}));
+    add("dialer", concat({golden::label_header, wire::keep_request,
+                          batch_of({{1, Duration(1), failure}}, messaging::Dialect::basic),
+                          piece_of(news, 0, 40), piece_of(news, 40, news.size())}));
+    add("acceptor", concat({greeting_of_b(), confirmation_of({0, 8}), golden::push_pull_compressed}));
+}
+
+void add_codec_captures(Corpora& corpora) {
+    using namespace test::traffic;
+    const auto add = [&](const std::string& name, const std::vector<Bytes>& packets) {
+        Bytes script;
+        for (const Bytes& packet : packets) append(script, concat({Bytes{0}, u16(packet.size()), packet}));
+        corpora.add("codec_capture", name, script);
+    };
+    const Bytes packet = ip({}, udp(golden::ack));
+    add("tunnels", in_each_tunnel(packet));
+    add("seen_twice", {packet, ip({}, vxlan(packet))});
+    add("fragments_of_ipv4", fragments({}, vxlan(packet), 32));
+    add("fragments_of_ipv6", fragments({.is_v6 = true}, udp(golden::ack), 16));
+    const Bytes batch = batch_of({});
+    add("kept_connection",
+        {tcp_packet(false, 0, 0x02, {}), tcp_packet(true, 0, 0x12, {}),
+         tcp_packet(false, 1, 0x10, wire::keep_request), tcp_packet(true, 1, 0x10, greeting_of_b()),
+         tcp_packet(false, 21 + batch.size(), 0x11, batch), tcp_packet(false, 21, 0x10, batch)});
+    add("gaps", {tcp_packet(false, 7, 0x10, golden::label_header), cut(tcp_packet(false, 13, 0x10, batch), 5),
+                 tcp_packet(false, 200, 0x10, golden::user_stream_sealed), tcp_packet(false, 400, 0x04, {})});
+}
+
 }  // namespace
 
 void make_corpora(const std::filesystem::path& folder) {
@@ -524,6 +567,8 @@ void make_corpora(const std::filesystem::path& folder) {
     add_serf_rpc(corpora);
     add_transports(corpora);
     add_consul(corpora);
+    add_codec_messages(corpora);
+    add_codec_captures(corpora);
     for_each_recorded_seed([&](const std::string& target, const std::string& name, BytesView input) {
         corpora.add(target, name, input);
     });
