@@ -36,6 +36,8 @@ builds "without options, all components are built" "$all"
 builds "one option leaves them all out" "" "$none"
 builds "except one that is asked for" serf "$none" -DMEMBERLIST_SERF=ON
 builds "and what that is made of" "consul serf transports" "$none" -DMEMBERLIST_CONSUL=ON
+builds "or what the debug tools need" transports "$none" -DMEMBERLIST_BUILD_DEBUG_TOOLS=ON
+expect "which are then there" 0 'memberlist-debug-codec' cmake --build "$dir/chosen" --target help
 builds "or what the agent needs" "$all" "$none" -DMEMBERLIST_BUILD_AGENT=ON
 
 # The package files of an installation without components. The library's own targets would have to
