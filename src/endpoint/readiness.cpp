@@ -64,7 +64,9 @@ void Readiness::warn_if_stuck(Duration since_first_dial) {
     if (cause.empty() || verdict_ == last_warning_ || node_.is_leaving) return;
     if (since_first_dial < probe_timeouts_until_warning * node_.config.probe_timeout) return;
     last_warning_ = verdict_;
-    node_.log.warn("this node is not ready: {cause}", {{"cause", cause}});
+    // The log takes a plain text for a name, and cuts it off.
+    const Error whole(Errc::join_failed, std::string(cause));
+    node_.log.warn("this node is not ready: {cause}", {{"cause", whole}});
 }
 
 // The members are asked in turn, because gossip may name one that has failed.

@@ -32,6 +32,7 @@ CAUSES = {
     "they-lack-key": r"peer seems to have none|node has none",
     "key-text": r"printf %s TEXT \| base64",
     "label": r"same label|different label",
+    "hang-up": r"hangs up .* start the first seed of the list",
     "name": r"has another name|answer to the name",
     "closed": r"is the port right|port is closed|is not running at",
     "silence": r"firewall shuts us out|neither over UDP nor",
@@ -68,6 +69,7 @@ class Row:
     ping_back: str = ""                # arguments with which ping runs on the members' host instead
     is_serf: bool = False
     is_refused: bool = False           # the programs refuse their command lines
+    is_healthy: bool = False           # three nodes start and stop together instead
 
 
 def key(text):
@@ -88,6 +90,7 @@ NAT = (f"iptables -w -t nat -A PREROUTING -d 10.7.0.3 -j DNAT --to {NODE}; iptab
        f"iptables -w -t raw -A PREROUTING -i eth0 -d {NODE} -j DROP")
 
 ROWS = [
+    Row("starting and stopping together is no mistake", "", is_healthy=True),
     all_name("wrong key", "key", go=key("a" * 32), access=key("b" * 32)),
     all_name("missing key", "key we-lack-key", go=key("a" * 32)),
     all_name("needless key", "key they-lack-key", access=key("a" * 32)),
@@ -97,6 +100,7 @@ ROWS = [
     Row("wrong key of 24 bytes", "key key-text", "key", "key", go=key("a" * 24), access=key("b" * 24)),
     # A peer that cannot decrypt a large join hangs up, too, so the node asks about both.
     Row("wrong label", "label key", "label", "label", go="--label blue", access="--label red"),
+    Row("wrong label of a seed", "label key hang-up", go="--label blue", node=f"--bind {NODE} --join {NODE}"),
     Row("missing label", "label key", "label", "label", go="--label blue"),
     Row("needless label", "label key", "label", "label", access="--label red"),
     all_name("closed port", "closed", seed=f"{SEED}:7947"),
@@ -193,8 +197,27 @@ class Scene:
         done = self.run(host, f"memberlist-agent doctor --watch 1s --timeout 1s {arguments}")
         return done.stdout + done.stderr, done.returncode == {"untested": 0, "here": 1}.get(causes, 2)
 
+    def start_and_stop_together(self, row):
+        self.start_members(row)
+        addresses = {f"cpp-{port}": f"{NODE}:{port}" for port in (7001, 7002, 7003)}
+        # No probe fails, however busy the machine is.
+        agent = f"memberlist-agent --join {SEED}:7946,{','.join(addresses.values())} --probe-interval 60s --probe-timeout 30s"
+        nodes = [start(self.command("new", f"{agent} --name {name} --bind {address}"), self.folder / name, env=ENVIRONMENT)
+                 for name, address in addresses.items()]
+        self.processes += nodes
+        wait_until("all have joined", lambda: all("members=5" in self.output(name) for name in addresses), PATIENCE)
+        for node in nodes:
+            node.terminate()
+        codes = [node.wait(PATIENCE) for node in nodes]
+        log = "".join(map(self.output, addresses))
+        if any(codes) or re.search(r"\[(WARN|ERR)\]", log):
+            raise Failed(f"the exit codes are {codes}, and the log should have no warning:\n{log}")
+
     def play(self, row):
         self.make_hosts(row)
+        if row.is_healthy:
+            self.start_and_stop_together(row)
+            return
         control = f"--control '{self.folder}/control'"
         # Frequent push/pulls keep a node listed that the members have given up.
         agent = f"memberlist-agent --name cpp --join {row.seed} {row.node} {row.access} {control} --probe-interval 3s --push-pull-interval 10s"
