@@ -8,8 +8,27 @@ namespace memberlist::tools {
 
 namespace {
 
+// A member on the same host reaches it even at a wrong address. So those decide that are known to
+// run elsewhere: on other hosts if it answers on this one, and on this one if we find nothing there.
+bool is_missed_across_hosts(const Observations& seen, std::size_t index) {
+    const ObservedMember& member = seen.members[index];
+    const bool runs_here = member.answers_packets && member.is_on_this_host();
+    const bool is_out_of_reach = !member.answers_packets && !is_listening(member.stream);
+    bool is_missed = false;
+    for (const ObservedPath& path : seen.paths) {
+        const ObservedMember& witness = seen.members[path.from];
+        const bool crosses_hosts =
+            (runs_here && witness.is_on_other_host()) || (is_out_of_reach && witness.is_on_this_host());
+        if (path.to != index || !crosses_hosts) continue;
+        if (path.is_answered) return false;
+        is_missed |= !pace_explains_path(seen, path);
+    }
+    return is_missed;
+}
+
 // Absent if no member has pinged it for us, or if the answers may only have been late.
 std::optional<bool> answers_members(const Observations& seen, std::size_t member) {
+    if (is_missed_across_hosts(seen, member)) return false;
     std::optional<bool> answers;
     for (const ObservedPath& path : seen.paths) {
         if (path.to != member) continue;

@@ -233,8 +233,15 @@ Finding about_member(const Observations& seen, std::size_t index) {
                          "certificate, and dskit does not. Then compare the member's files with those of "
                          "another member.");
         case Cause::udp_blocked: return about_packets(seen, member);
-        default: return about_silence(member);
+        default: break;
     }
+    const Witnesses witnesses = witnesses_of(seen, index);
+    if (is_listening(member.stream) || witnesses.answered.empty()) return about_silence(member);
+    return about(
+        member, Severity::error, "unreachable",
+        "answers " + shown(witnesses.answered) + ", but not " + shown(witnesses.unanswered),
+        "If it answers only members on its own host, it should not advertise this address. Otherwise, "
+        "allow UDP and TCP to its port in all firewalls.");
 }
 
 // The other members that list this one as alive at the end; none if one of them doubts that.

@@ -179,6 +179,17 @@ TEST_CASE("a firewall that lets only answers in is an error on a member's host",
     CHECK(only_finding(seen).severity == Severity::error);
 }
 
+TEST_CASE("an answer to a possible neighbor does not prove an address", "[tools][doctor]") {
+    Observations seen = healthy_cluster({"a", "b", "c"});
+    seen.members[0].asked_from = seen.members[0].address.ip;
+    seen.members[1].answers_packets = false;
+    seen.members[1].stream = GENERATE(StreamAnswer::none, StreamAnswer::refused);
+    path(seen, 0, 1).is_answered = false;
+    CHECK(only_finding(seen).problem == "b (10.0.0.2:7946) answers c, but not a.");
+    seen.members[1].stream_failure = make_error_code(std::errc::network_unreachable);
+    CHECK_THAT(only_finding(seen).problem, Contains("advertises an address"));
+}
+
 TEST_CASE("a wrong advertised address is one finding, which names a better one", "[tools][doctor]") {
     Observations seen = healthy_cluster({"a", "b", "c"});
     seen.members[0].asked_from = seen.members[2].asked_from = test_address(9).ip;
