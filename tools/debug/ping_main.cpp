@@ -172,9 +172,10 @@ void report_cause(const PingOptions& options, const PingTarget& target) {
         complain(program, explanation.problem);
         complain(program, explanation.advice);
     } else if (!target.via && !options.uses_streams()) {
-        complain(program,
-                 "The node answers a ping that does not name this host's address. Either a NAT hides that "
-                 "address, or the other pings were lost by chance.");
+        complain(
+            program,
+            "The node answers now, so it may have been paused, or packets were lost. Ping it again. If "
+            "that always ends here, a NAT hides this host's address, which only the unanswered pings name.");
     }
 }
 

@@ -41,7 +41,7 @@ Explanation explain_cause(Cause cause, const std::string& place, const std::stri
             return {node + " closes the connection without an answer, as nodes with a different label do.",
                     "Pass the label of the cluster with --label, or none if it has none. If the cluster runs "
                     "dskit, also pass --transport dskit. Or the port may belong to another program, or to a "
-                    "proxy whose node is not running."};
+                    "proxy whose node is not running. Consul gossips on port 8301, not on 8300."};
         case Cause::needless_label: return {node + " answers only without a label.", "Omit --label."};
         case Cause::wrong_name:
             return {node + " has another name.",

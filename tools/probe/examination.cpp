@@ -36,7 +36,8 @@ Examination try_stream(const Contact& contact, std::string_view name) {
             failure.message()};
 }
 
-bool answers_packet(const Contact& contact) {
+// Spreads the tries over the first half of the timeout, so that the last has time for its answer.
+bool answers_packet(const Contact& contact, int tries) {
     asio::io_context io;
     bool is_answered = false;
     const auto take = [&](const wire::PacketMessage&, const SocketAddress&) {
@@ -46,7 +47,11 @@ bool answers_packet(const Contact& contact) {
     const auto socket = PacketSocket::open(io, contact.frame, contact.address, {.on_message = take});
     if (!socket) return false;
     const auto packet = (*socket)->pack(trial_ping(""));
-    if (packet && !(*socket)->send(*packet, contact.address)) io.run_for(contact.timeout);
+    for (int i = 0; i < tries && !is_answered; ++i) {
+        if (!packet || (*socket)->send(*packet, contact.address)) return false;
+        io.run_for(contact.timeout / 2 / tries);
+    }
+    if (!is_answered) io.run_for(contact.timeout / 2);
     return is_answered;
 }
 
@@ -61,7 +66,9 @@ Examination examine(const Contact& contact, std::string_view name) {
     }
     if (evidence.stream == StreamAnswer::understood && !name.empty())
         evidence.has_other_name = try_stream(contact, name).evidence.stream == StreamAnswer::closed;
-    if (!contact.route.framing) evidence.answers_packets = answers_packet(contact);
+    // Loss must not look like blocked UDP. But a node that cannot read our packets logs each of them.
+    const int tries = evidence.stream == StreamAnswer::understood ? 16 : 1;
+    if (!contact.route.framing) evidence.answers_packets = answers_packet(contact, tries);
     return result;
 }
 

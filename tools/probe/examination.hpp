@@ -26,8 +26,8 @@ struct Examination {
     std::string error;  ///< Why there was no proper answer over TCP.
 };
 
-// Sends up to three pings over TCP, and one over UDP if the route has it. `name` is the one that the
-// node should have, or empty.
+// Sends up to three pings over TCP, and up to 16 over UDP if the route has it. `name` is the one
+// that the node should have, or empty.
 Examination examine(const Contact& contact, std::string_view name);
 
 // Tries each remedy that applies with one ping over TCP.

@@ -2,6 +2,7 @@
 #include "probe/cause.hpp"
 
 #include "memberlist/error.hpp"
+#include "probe/cause_text.hpp"
 #include "support/catch.hpp"
 
 namespace memberlist::tools {
@@ -28,6 +29,10 @@ TEST_CASE("one try over TCP tells apart why packets get no answer", "[tools][doc
 TEST_CASE("a remedy that works overrules the look of another key", "[tools][doctor]") {
     CHECK(cause_of({.stream = StreamAnswer::other_key, .remedy = Remedy::key_as_text}) == Cause::key_is_text);
     CHECK(cause_of({.stream = StreamAnswer::other_key, .remedy = Remedy::no_label}) == Cause::needless_label);
+}
+
+TEST_CASE("the advice on a hang-up names Consul's gossip port", "[tools][doctor]") {
+    CHECK_THAT(explain_cause(Cause::wrong_label, "10.0.0.1:8300", "").advice, Catch::Contains("port 8301"));
 }
 
 TEST_CASE("UDP is blamed only if it was tried", "[tools][doctor]") {
