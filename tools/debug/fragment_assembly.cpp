@@ -29,6 +29,12 @@ std::optional<JoinedPacket> FragmentAssembly::add(WallTime time, const IpPacket&
                   .id = fragment.id,
                   .tunnels = fragment.tunnels};
     }
+    if (fragment.offset == 0 && fragment.uncaptured_bytes > 0) {
+        JoinedPacket beginning{time, header, to_bytes(fragment.payload)};
+        beginning.header.missing = Missing::fragments;
+        waiting.was_returned = true;
+        return beginning;
+    }
     const std::size_t end = fragment.offset + fragment.payload.size();
     if (end > payload_bytes_max || waiting.ranges.size() == fragments_max) return std::nullopt;
     payload.reserve(end);  // resize() alone may take twice as much
@@ -42,7 +48,7 @@ std::optional<JoinedPacket> FragmentAssembly::add(WallTime time, const IpPacket&
     payload.resize(*waiting.total_bytes);
     waiting.ranges.clear();
     waiting.total_bytes.reset();
-    waiting.was_whole = true;
+    waiting.was_returned = true;
     return JoinedPacket{first_time, header, std::exchange(payload, {})};
 }
 
@@ -53,7 +59,7 @@ std::optional<JoinedPacket> FragmentAssembly::take_overdue(WallTime now) {
         Waiting waiting = std::move(oldest->second);
         waiting_.erase(oldest);
         by_age_.pop_front();
-        if (waiting.was_whole) continue;
+        if (waiting.was_returned) continue;
         waiting.packet.payload.resize(waiting.gapless_bytes());
         waiting.packet.header.missing = Missing::fragments;
         return std::move(waiting.packet);

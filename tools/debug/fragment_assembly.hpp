@@ -33,7 +33,8 @@ public:
     static constexpr std::size_t fragments_max = 256;    // of one packet
     static constexpr std::chrono::seconds wait_max{30};  // as in Linux
 
-    // Returns the packet if this fragment completes it.
+    // Returns the packet if this fragment completes it. A first fragment that the capture has cut
+    // short is returned at once, because no other fills the gap behind it.
     std::optional<JoinedPacket> add(WallTime time, const IpPacket& fragment);
     // Gives up the oldest packet if it has waited too long, or if too many wait.
     std::optional<JoinedPacket> take_overdue(WallTime now);
@@ -45,8 +46,8 @@ private:
         std::map<std::size_t, std::size_t> ranges;  // that have come: the end by the offset
         std::optional<std::size_t> total_bytes;     // known from the last fragment
         // A capture of several interfaces has copies of fragments. Those that are left over once
-        // their packet was whole are no sign of a loss.
-        bool was_whole = false;
+        // their packet was returned are no sign of a loss.
+        bool was_returned = false;
 
         std::size_t gapless_bytes() const;
     };

@@ -133,6 +133,19 @@ TEST_CASE_METHOD(Capture, "a packet whose last fragment exceeds the snap length 
     CHECK_THAT(printed(), Contains("CUT at 36"));
 }
 
+TEST_CASE_METHOD(Capture, "a first fragment that exceeds the snap length arrives at once",
+                 "[tools][capture]") {
+    auto parts = fragments({.is_v6 = GENERATE(false, true)}, udp(hello), 16);
+    parts.front().pop_back();
+    for (const Bytes& part : parts) {
+        add(part);
+        CHECK(arrivals.size() == 1);
+    }
+    CHECK_THAT(printed(), Contains("CUT at 7"));
+    CHECK(arrivals.size() == 1);
+    CHECK(traffic.skipped().is_empty());
+}
+
 TEST_CASE_METHOD(Capture, "skipped packets are counted by protocol and port", "[tools][capture]") {
     add(ip({.protocol = 1}, hello));
     add(ip({}, udp(hello, 8301)));
