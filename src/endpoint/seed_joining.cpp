@@ -83,9 +83,10 @@ void SeedJoining::join_because_alone(OperationContext& context) {
     if (pause < longest_pause) ++attempts_;
     next_ = context.now + jittered(pause, rng_);
     const TimePoint end_of_delay = alone_since_ + config_.founding_delay;
+    // In an ordered start, the next seed starts only once the delay has ended.
     const JoinPlan plan{.kind = JoinKind::alone,
                         .delays_founding = context.now < end_of_delay,
-                        .expects_closed_ports = context.now < alone_since_ + together};
+                        .expects_closed_ports = context.now < end_of_delay + together};
     if (plan.delays_founding) next_ = std::min(*next_, end_of_delay);
     std::vector<std::string> seeds = config_.seeds;
     if (retries_for_application()) {

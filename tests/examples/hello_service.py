@@ -137,8 +137,13 @@ def signals_work_before_the_join(folder):
     member = Member("dora", folder, {"dora": free_address()})
     member.command[-1] = free_address()
     member.write_keys(new_key())
+    host, port = member.command[-1].split(":")
+    seed = socket.create_server((host, int(port)))
+    seed.settimeout(LIMIT)
     member.start()
     try:
+        with seed:  # It hangs up, because a closed port is no warning during the founding delay.
+            seed.accept()[0].close()
         member.wait_for(".*cannot join", 1)
         member.reload(new_key())
         member.stop()

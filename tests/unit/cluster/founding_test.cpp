@@ -88,10 +88,11 @@ TEST_CASE("only a node that is its own only seed skips the founding delay", "[re
     CHECK(seeds.start("a").wait_until_ready(1s).has_value() != has_unknown_seed);
 }
 
-TEST_CASE("a seed's closed port is a warning only after five seconds", "[ready]") {
+TEST_CASE("a seed's closed port is a warning only five seconds after the founding delay", "[ready]") {
     Seeds seeds;
+    seeds.config.founding_delay = GENERATE(0s, 30s);
     const Memberlist node = seeds.start("a");
-    seeds.network.run_for(4999ms);
+    seeds.network.run_for(seeds.config.founding_delay + 4999ms);
     CHECK(seeds.warnings.empty());
     seeds.network.run_for(1min);
     CHECK(seeds.warnings.size() == 1);
