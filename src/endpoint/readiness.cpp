@@ -14,7 +14,7 @@ std::string_view cause_and_remedy(ReadyVerdict verdict) {
     switch (verdict) {
         case ReadyVerdict::outvoted:
             return "at least as many seeds refuse it as it lists members; give it the same key and label as "
-                   "its seeds, and a name of its own";
+                   "its seeds, and a name of its own; if they run Serf or Consul, join as such a node";
         case ReadyVerdict::needs_member_list:
             return "it has heard of members only by gossip, and none has listed it; check that it can reach "
                    "them and its seeds over TCP";
