@@ -39,7 +39,7 @@ CAUSES = {
     "udp": r"UDP probes failed|not over UDP|No member answers over UDP",
     "tcp": r"not over TCP|accepts no TCP connection",
     "address": r"does not reach this node at|\) advertises a|should not advertise",
-    "nat": r"a NAT hides",
+    "loss-or-nat": r"paused, or packets were lost.* a NAT hides",
     "serf": r"--serf or --consul|Serf coordinate",
     "cloud": r"DNS name of the servers",
     "limit": r"limits\.members\b",
@@ -57,7 +57,7 @@ CAUSES = {
 class Row:
     """`log`, `ping`, `beside_node` and `beside_members` list exactly the causes that each must name. None: it is not asked."""
     name: str
-    log: str                           # the node's warnings
+    log: str | None                    # the node's warnings
     ping: str | None = None
     beside_node: str | None = None     # the doctor
     beside_members: str | None = None  # the doctor
@@ -67,6 +67,8 @@ class Row:
     seed: str = SEED
     host: str = "true"                 # commands that prepare the node's host
     ping_back: str = ""                # arguments with which ping runs on the members' host instead
+    advice: str = ""                   # words that a later warning of the node must have
+    has_neighbor: bool = False         # a third Go member runs on the node's host
     is_serf: bool = False
     is_refused: bool = False           # the programs refuse their command lines
     is_healthy: bool = False           # three nodes start and stop together instead
@@ -88,6 +90,8 @@ OTHER_NETWORK = "ip address add 10.8.0.1/32 dev lo"
 # The members know the node only as 10.7.0.3. Packets to its own address are dropped, as if they had no route.
 NAT = (f"iptables -w -t nat -A PREROUTING -d 10.7.0.3 -j DNAT --to {NODE}; iptables -w -t nat -A POSTROUTING -o eth0 -j SNAT --to 10.7.0.3; "
        f"iptables -w -t raw -A PREROUTING -i eth0 -d {NODE} -j DROP")
+# Each socket of a tool loses its first three answers.
+LOSS = "iptables -w -A INPUT -p udp ! --dport 7946 -m connbytes --connbytes 0:3 --connbytes-dir reply --connbytes-mode packets -j DROP"
 
 ROWS = [
     Row("starting and stopping together is no mistake", "", is_healthy=True),
@@ -106,12 +110,17 @@ ROWS = [
     all_name("closed port", "closed", seed=f"{SEED}:7947"),
     Row("no UDP comes in", "udp", "udp", "udp", "udp", host="iptables -w -A INPUT -i eth0 -p udp -j DROP"),
     Row("no UDP goes out", "udp", "udp", "udp", "udp", host="iptables -w -A OUTPUT -o eth0 -p udp -j REJECT"),
-    all_name("plain node joins Serf", "serf", is_serf=True),
+    all_name("plain node joins Serf", "serf", is_serf=True, advice="if they run Serf or Consul"),
     Row("other network advertised", "address", "address", "address", "address", host=OTHER_NETWORK, node="--advertise 10.8.0.1",
         ping_back="10.8.0.1"),
     Row("container bridge advertised", "address", None, "address", "address", host=BRIDGE, node="--advertise 172.17.0.1"),
     Row("loopback advertised", "address", None, "address", "address", node="--advertise 127.0.0.1"),
     Row("bound to loopback", "address", "closed", "address", "address", node="--bind 127.0.0.1", ping_back=NODE),
+    # The neighbor relays the node's probes, so the node notices nothing.
+    Row("other network, with a neighbor", None, None, "address", "address", host=OTHER_NETWORK, node="--advertise 10.8.0.1", has_neighbor=True),
+    Row("loopback, with a neighbor", None, None, "address", "address", node="--bind 0.0.0.0:7001 --advertise 127.0.0.1:7001", has_neighbor=True),
+    Row("firewall, with a neighbor", None, None, None, "tcp", host=only_answers("DROP -p tcp --dport 7946") + "; " +
+        only_answers("DROP -p udp --dport 7946"), has_neighbor=True),
     # The node needs ten minutes to be sure, so inbound_check_test.cpp tests its warning.
     Row("firewall drops", "", "silence", "untested", "tcp", host=only_answers("DROP"), ping_back=NODE),
     Row("firewall rejects", "", "closed", "untested", "tcp", host=only_answers("REJECT"), ping_back=NODE),
@@ -119,7 +128,8 @@ ROWS = [
     all_name("cloud auto-join", "cloud", seed="'provider=aws tag_key=role secret_access_key=hush/hush'", is_refused=True),
     Row("limit of members", "limit", "", None, "limit", node=f"--bind {NODE} --limits-members 2"),
     Row("ping for another name", "", "name", ping_back=f"{NODE} --node other"),
-    Row("NAT is no mistake", "", "nat", "here", "untested", host=NAT, node="--advertise 10.7.0.3"),
+    Row("loss is no mistake", "", "loss-or-nat", host=LOSS),
+    Row("NAT is no mistake", "", "loss-or-nat", "here", "untested", host=NAT, node="--advertise 10.7.0.3"),
     Row("second network is no mistake", "", "", "untested", "untested", host="ip address add 10.7.0.3/32 dev lo", node="--bind 10.7.0.3"),
 ]
 
@@ -160,6 +170,8 @@ class Scene:
             return
         self.start("go-1", self.command("members", f"go-peer --name go-1 --bind 0.0.0.0:7946 --advertise {SEED}:7946 {row.go}"), "listening")
         self.start("go-2", self.command("members", f"go-peer --name go-2 --bind {SEED}:7948 --join {SEED}:7946 {row.go}"), "join go-1")
+        if row.has_neighbor:
+            self.start("go-3", self.command("new", f"go-peer --name go-3 --bind {NODE}:7948 --join {SEED}:7946"), "join go-1")
 
     def expect(self, who, causes, ask):
         """Asks until the text names these causes and no others. `ask` also returns whether all else is right."""
@@ -232,6 +244,7 @@ class Scene:
         self.expect("ping", row.ping, lambda: self.ping(row))
         self.expect("the doctor beside the members", row.beside_members, lambda: self.doctor("members", SEED, row.beside_members))
         self.expect("the doctor beside the node", row.beside_node, lambda: self.doctor("new", control, row.beside_node))
+        wait_until(f"the node advises '{row.advice}'", lambda: row.advice in self.output("node"), PATIENCE)
         self.expect("the node, in the end,", row.log, self.warnings)
 
 
