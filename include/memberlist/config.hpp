@@ -60,7 +60,8 @@ MEMBERLIST_API std::uint32_t incarnation_from_clock(std::chrono::system_clock::t
 enum class CompressionMethod : std::uint8_t {
     /// No compression.
     none,
-    /// Go's compression.
+    /// Go's compression. Requests and replies skip it on a connection that has proven fast, where
+    /// it would take longer than it saves. JSON then takes about 2.5 times as many bytes.
     lzw,
     /// For clusters of C++ nodes only; see Config::accept_lz4. Stream messages below 1 MiB are
     /// always compressed. Packets and larger messages are compressed only if that makes them

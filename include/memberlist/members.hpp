@@ -30,8 +30,9 @@ class MEMBERLIST_API Members {
 public:
     // A forward iterator. Members are sorted by name, compared byte by byte. Iterators, and the
     // references and pointers that they return, are valid as long as their list, or a copy of that
-    // list, exists. The list stores members in a compact form, so it creates a Node when a member
-    // is first accessed, and keeps it. To go through a large list once, use copies().
+    // list, exists. Members are stored in a compact form, so the first loop creates their Nodes.
+    // Later snapshots share these, which takes about 250 bytes per member until the members change.
+    // To go through a large list once, use copies().
     class MEMBERLIST_API Iterator {
     public:
         // A temporary copy of a member, valid until the end of the expression; see CopyingIterator.
