@@ -162,6 +162,8 @@ Result<net::EngineConfig> to_engine_config(const Config& config) {
     engine.endpoint.swim.ping_key = secrets->ping_key;
     engine.endpoint.local = to_local_node(config);
     engine.endpoint.frame = to_frame_config(config);
+    constexpr std::size_t spare_bytes_max = 16 << 20;
+    engine.endpoint.frame.buffers = SpareBuffers(std::min(config.limits.held_bytes / 16, spare_bytes_max));
     engine.endpoint.streams = to_stream_limits(config);
     engine.endpoint.allowed_sources = config.allowed_sources;
     engine.endpoint.seeds = config.seeds;

@@ -40,7 +40,7 @@ Messenger::Messenger(RunningNode& node, const Config& config, const frame::Frame
       uses_topics_(config.topics),
       requires_node_names_(config.require_node_names),
       clock_(config.clock),
-      context_(config, hash_key, *this, std::move(telemetry)),
+      context_(config, hash_key, *this, std::move(telemetry), frames.buffers),
       core_(context_, gossip_bytes_max()),
       turns_(std::make_shared<TurnScheduler>(node, TurnTaker{[this] { return take_turn(); }})) {
     for (const auto& [topic, handler] : config.on_message) set_handler(topic, handler);
@@ -91,7 +91,7 @@ Result<Outgoing> Messenger::prepare(const Draft& draft) {
     if (auto admitted = admit(message, bytes); !admitted) return admitted.error();
     if (draft.timeout != no_timeout)
         message.deadline = node_.engine().now() + std::min(draft.timeout, longest_timer);
-    message.message = encode_topic_envelope(*envelope);
+    message.message = encode_topic_envelope(*envelope, context_.buffers);
     return message;
 }
 
@@ -285,6 +285,7 @@ void Messenger::on_kept(endpoint::KeptReport& report) {
     } else {
         core_.outbox().on_frame(now, report.id, report.message);
     }
+    context_.buffers.give_back(report.message);
     wake();
 }
 

@@ -115,6 +115,8 @@ public:
         streams_.send_kept(now, id, payload, may_compress, out);
     }
     void close_kept(StreamId id, Actions& out) { streams_.close_kept(id, out); }
+    // For the bytes of a WriteStream or a KeptReport, once the shell is done with them.
+    const SpareBuffers& buffers() const { return config_.frame.buffers; }
 
     // Ends every operation with `shutting_down` and aborts every stream. Only the destructor may
     // follow.

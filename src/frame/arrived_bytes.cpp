@@ -14,18 +14,18 @@ constexpr std::size_t copied_per_byte = 2 * spare_part;
 
 }  // namespace
 
-void ArrivedBytes::append(BytesView data) {
+void ArrivedBytes::append(BytesView data, const SpareBuffers& buffers) {
     const std::size_t size = current_.size() + data.size();
     if (size > current_.capacity()) {
-        next_.reserve(std::max(size, 2 * current_.capacity()));
+        if (next_.capacity() < size) next_ = buffers.take(std::max(size, 2 * current_.capacity()));
         copy_to_next(current_.size());
         current_.swap(next_);
-        Bytes().swap(next_);
+        buffers.give_back(next_);
     }
     memberlist::append(current_, data);
     const std::size_t capacity = current_.capacity();
     if (capacity > small_bytes && capacity - size < capacity / spare_part) {
-        next_.reserve(2 * capacity);
+        if (next_.capacity() == 0) next_ = buffers.take(2 * capacity);
         copy_to_next(copied_per_byte * data.size());
     }
 }
@@ -35,9 +35,9 @@ void ArrivedBytes::copy_to_next(std::size_t bytes) {
     memberlist::append(next_, missing.first(std::min(bytes, missing.size())));
 }
 
-void ArrivedBytes::clear() {
-    Bytes().swap(current_);
-    Bytes().swap(next_);
+void ArrivedBytes::clear(const SpareBuffers& buffers) {
+    buffers.give_back(current_);
+    buffers.give_back(next_);
 }
 
 }  // namespace memberlist::frame

@@ -5,16 +5,16 @@
 // few bytes for each byte that arrives. It takes no more memory than a vector does while growing.
 #pragma once
 
-#include "memberlist/bytes.hpp"
+#include "base/spare_buffers.hpp"
 
 namespace memberlist::frame {
 
 class ArrivedBytes {
 public:
     // Takes time for the bytes of `data`, not for those that are already there.
-    void append(BytesView data);
+    void append(BytesView data, const SpareBuffers& buffers = {});
     // Releases the memory.
-    void clear();
+    void clear(const SpareBuffers& buffers = {});
 
     // Valid until the next call of append() or clear().
     BytesView view() const { return current_; }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "base/spare_buffers.hpp"
 #include "memberlist/keyring.hpp"
 #include "security/message_cipher.hpp"
 #include "wire/compress.hpp"
@@ -41,6 +42,8 @@ struct FrameConfig {
     /// decompressed, half as many compressed, or four times as many encrypted, decrypted or copied.
     /// With the default, each takes about 1 ms.
     std::size_t slice_bytes = 256 * 1024;
+    /// For the forms that a stream message takes on its way.
+    SpareBuffers buffers{};
 
     // Raises the limits on incoming packets, for a transport that is not UDP.
     void accept_packets_of(std::size_t bytes) {

@@ -27,8 +27,6 @@ std::size_t sealed_length(BytesView header) {
     return length;
 }
 
-void release(Bytes& buffer) { Bytes().swap(buffer); }
-
 }  // namespace
 
 StreamReader::StreamReader(const FrameConfig& config, security::MessageCipher& cipher, StreamRole role)
@@ -40,7 +38,7 @@ StreamReader::StreamReader(const FrameConfig& config, security::MessageCipher& c
 
 Result<std::optional<wire::StreamMessage>> StreamReader::feed(BytesView data) {
     if (stage_ == Stage::done) return std::optional<wire::StreamMessage>();
-    if (!has_work()) received_.append(data);
+    if (!has_work()) received_.append(data, config_.buffers);
     auto message = advance();
     if (!message) give_back_memory();
     if (!message || message->has_value()) stage_ = Stage::done;
@@ -111,20 +109,31 @@ Result<void> StreamReader::take_sealed_length() {
 }
 
 void StreamReader::take_sealed() {
-    const auto arrived = unread().subspan(sealed_header_bytes);
-    if (arrived.size() < sealed_bytes_) return;
-    auto associated_data = to_bytes(unread().first(sealed_header_bytes));
-    append(associated_data, as_bytes(config_.label));
-    opening_.emplace(cipher_, arrived.first(sealed_bytes_), std::move(associated_data));
+    if (unread().size() < sealed_header_bytes + sealed_bytes_) return;
+    plaintext_ = config_.buffers.take(sealed_bytes_);
     stage_ = Stage::opening;
 }
 
+// A job sets up the keys anew, so only a message of several slices gets one.
+Result<bool> StreamReader::decrypt_slice() {
+    if (!opening_) {
+        const BytesView sealed = unread().subspan(sealed_header_bytes, sealed_bytes_);
+        Bytes associated = associated_data(unread().first(sealed_header_bytes), config_.label);
+        if (sealed.size() * cipher_.key_count() <= config_.copied_per_slice()) {
+            const auto opened = cipher_.open(sealed, associated, plaintext_);
+            return opened ? Result<bool>(true) : opened.error();
+        }
+        opening_.emplace(cipher_, sealed, std::move(associated));
+    }
+    return opening_->advance(config_.copied_per_slice(), plaintext_);
+}
+
 Result<std::optional<wire::StreamMessage>> StreamReader::open() {
-    const auto is_open = opening_->advance(config_.copied_per_slice(), plaintext_);
+    const auto is_open = decrypt_slice();
     if (!is_open) return answered(is_open.error());
     if (!*is_open) return std::optional<wire::StreamMessage>();
     opening_.reset();
-    received_.clear();
+    received_.clear(config_.buffers);
     return read_message(plaintext_);
 }
 
@@ -165,8 +174,8 @@ Result<std::optional<wire::StreamMessage>> StreamReader::expand() {
         return answered(Error(Errc::malformed_compression, "decompressed message is empty"));
     }
     expanding_.reset();
-    received_.clear();
-    release(plaintext_);
+    received_.clear(config_.buffers);
+    config_.buffers.give_back(plaintext_);
     return decode(expansion_);
 }
 
@@ -202,9 +211,9 @@ void StreamReader::give_back_memory() {
     opening_.reset();
     expanding_.reset();
     decoding_.reset();
-    received_.clear();
-    release(plaintext_);
-    release(expansion_);
+    received_.clear(config_.buffers);
+    config_.buffers.give_back(plaintext_);
+    Bytes().swap(expansion_);
 }
 
 // Go: label.go RemoveLabelHeaderFromStream for a truncated label; everything later is an io.EOF in

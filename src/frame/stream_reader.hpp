@@ -85,6 +85,7 @@ private:
     Result<std::optional<wire::StreamMessage>> advance();
     Result<std::optional<wire::StreamMessage>> read_plain();
     Result<std::optional<wire::StreamMessage>> open();
+    Result<bool> decrypt_slice();
     // `message` is complete, and may be compressed.
     Result<std::optional<wire::StreamMessage>> read_message(BytesView message);
     Result<std::optional<wire::StreamMessage>> expand();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "wire/big_endian.hpp"
 #include "wire/label.hpp"
 #include "wire/message.hpp"
 
@@ -15,6 +16,14 @@ namespace {
 constexpr std::size_t never_enlarged_bytes = 1024 * 1024;
 
 }  // namespace
+
+Bytes associated_data(BytesView sealed_header, std::string_view label) {
+    Bytes data;
+    data.reserve(sealed_header.size() + label.size());
+    append(data, sealed_header);
+    append(data, as_bytes(label));
+    return data;
+}
 
 FramedMessage::FramedMessage(const FrameConfig& config, security::MessageCipher& cipher, Bytes message,
                              StreamRole role, wire::KnownParts parts)
@@ -50,14 +59,14 @@ Result<bool> FramedMessage::advance() {
     if (stage_ == Stage::compressing && compress()) stage_ = Stage::packed;
     if (stage_ == Stage::packed) begin_outer_layers();
     if (stage_ == Stage::sealing) {
-        const auto is_sealed = sealing_->advance(config_.copied_per_slice(), out_);
+        const auto is_sealed = encrypt_slice();
         if (!is_sealed) return is_sealed.error();
         if (*is_sealed) stage_ = Stage::done;
     }
     if (stage_ == Stage::copying) copy();
     if (stage_ != Stage::done) return false;
     sealing_.reset();
-    Bytes().swap(packed_);
+    config_.buffers.give_back(packed_);
     return true;
 }
 
@@ -68,29 +77,34 @@ bool FramedMessage::compress() {
     if (!is_complete && !is_in_vain) return false;
     if (is_in_vain) packed_.swap(message_);
     compressor_.reset();
-    Bytes().swap(message_);
+    config_.buffers.give_back(message_);
     return true;
 }
 
 // Whether encryption is on is decided as late as possible, so that a first key takes effect
 // immediately.
 void FramedMessage::begin_outer_layers() {
+    out_ = config_.buffers.take(wire::label_overhead(config_.label) + sealed_header_bytes +
+                                security::sealed_size(config_.encryption, packed_.size()));
     if (role_ == StreamRole::dialed) wire::encode_label_header(config_.label, out_);
-    if (config_.verify_outgoing && cipher_.is_enabled()) return begin_sealing();
-    out_.reserve(out_.size() + packed_.size());
-    stage_ = Stage::copying;
+    stage_ = config_.verify_outgoing && cipher_.is_enabled() ? Stage::sealing : Stage::copying;
 }
 
-// Go: net.go encryptLocalState. Sealing refuses a size that does not fit into 32 bits.
-void FramedMessage::begin_sealing() {
-    const auto size = security::sealed_size(config_.encryption, packed_.size());
-    Bytes associated_data{static_cast<std::uint8_t>(wire::MessageType::encrypt)};
-    for (const int shift : {24, 16, 8, 0})
-        associated_data.push_back(static_cast<std::uint8_t>(size >> shift));
-    append(out_, associated_data);
-    append(associated_data, as_bytes(config_.label));
-    sealing_.emplace(cipher_, config_.encryption, packed_, std::move(associated_data));
-    stage_ = Stage::sealing;
+// Go: net.go encryptLocalState. Sealing refuses a size that does not fit into 32 bits. A job sets
+// up the keys anew, so only a message of several slices gets one.
+Result<bool> FramedMessage::encrypt_slice() {
+    if (!sealing_) {
+        out_.push_back(static_cast<std::uint8_t>(wire::MessageType::encrypt));
+        wire::append_u32(
+            static_cast<std::uint32_t>(security::sealed_size(config_.encryption, packed_.size())), out_);
+        Bytes associated = associated_data(BytesView(out_).last(sealed_header_bytes), config_.label);
+        if (packed_.size() <= config_.copied_per_slice()) {
+            const auto sealed = cipher_.seal(config_.encryption, packed_, associated, out_);
+            return sealed ? Result<bool>(true) : sealed.error();
+        }
+        sealing_.emplace(cipher_, config_.encryption, packed_, std::move(associated));
+    }
+    return sealing_->advance(config_.copied_per_slice(), out_);
 }
 
 void FramedMessage::copy() {

@@ -18,6 +18,8 @@ using memberlist::StreamRole;
 // The header of a sealed message: the type byte ENCRYPT and the sealed size, u32be. It is
 // authenticated.
 inline constexpr std::size_t sealed_header_bytes = 5;
+// What is authenticated along with a sealed message.
+Bytes associated_data(BytesView sealed_header, std::string_view label);
 
 // One message on its way into the bytes of a stream, in slices. Releases each intermediate form as
 // soon as the next one is complete. Not thread-safe.
@@ -43,7 +45,7 @@ private:
 
     bool compress();
     void begin_outer_layers();
-    void begin_sealing();
+    Result<bool> encrypt_slice();
     void copy();
 
     const FrameConfig& config_;

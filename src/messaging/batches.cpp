@@ -5,17 +5,41 @@
 
 namespace memberlist::messaging {
 
+namespace {
+
+// Compressing smaller messages would cost more time than all else that is done with them.
+constexpr std::size_t compressed_from_bytes = 16 << 10;
+static_assert(LinkSpeed::trial_bytes >= compressed_from_bytes, "a trial must count as a large batch");
+
+}  // namespace
+
 void Batches::on_greeting(TimePoint now, const Greeting& greeting, Duration round_trip) {
     boot_id_ = greeting.boot_id;
     channel_ = context_.hash(greeting.name);
     round_trip_ = round_trip;
+    speed_ = LinkSpeed(round_trip);
     tokens_.returned = greeting.token;
     last_heard_ = now;
     bytes_limit_ = std::min(bytes_limit_, bytes_first);
     begun_.reset();  // pieces end with their connection
 }
 
-Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message) const {
+// LZ4 is cheap, and was chosen on purpose. Release 0.3 takes no pieces, and so no small trial.
+bool Batches::may_skip_compression(const Outgoing& message) const {
+    const bool is_call = message.kind != Kind::message && message.traffic == Traffic::application;
+    return is_call && context_.compression == CompressionMethod::lzw &&
+           dialect_of(boot_id_) == Dialect::extended;
+}
+
+std::size_t Batches::next_bytes_limit() const {
+    if (speed_.plain_bytes_max() == 0 || queue_.empty()) return bytes_limit_;
+    const Outgoing& first = queue_.messages().begin()->second;
+    const bool goes_plain = may_skip_compression(first) && first.message.size() > compressed_from_bytes;
+    return goes_plain ? std::min(bytes_limit_, speed_.plain_bytes_max()) : bytes_limit_;
+}
+
+Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message,
+                          std::size_t bytes_limit) const {
     Record record{.number = ticket, .age = {}, .envelope = {}};
     if (message.stage == Stage::held) return record;  // we only ask whether it has been handled
     record.envelope = message.message;
@@ -24,24 +48,25 @@ Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message)
     if (dialect_of(boot_id_) == Dialect::basic) return record;
     record.bytes_before = begun_ && begun_->ticket == ticket ? begun_->bytes : 0;
     const BytesView rest = record.envelope.subspan(record.bytes_before);
-    record.envelope = rest.first(std::min(rest.size(), bytes_limit_));
+    record.envelope = rest.first(std::min(rest.size(), bytes_limit));
     record.bytes_after = rest.size() - record.envelope.size();
     return record;
 }
 
 Batches::Frame Batches::next(TimePoint now) {
-    // Compressing smaller messages would cost more time than all else that is done with them.
-    constexpr std::size_t compressed_from_bytes = 16 << 10;
+    const std::size_t bytes_limit = next_bytes_limit();
     tokens_.fresh = context_.next_token();
     Batch batch{.tokens = tokens_, .channel = channel_, .records = {}, .dialect = dialect_of(boot_id_)};
     tickets_.clear();
     bytes_ = 0;
     sent_ = now;
     std::optional<Begun> begun;
+    bool has_only_calls = !queue_.empty();
     for (auto& [ticket, message] : queue_.messages()) {
-        const Record record = record_of(now, ticket, message);
+        const Record record = record_of(now, ticket, message, bytes_limit);
         const std::size_t size = record.envelope.size();
-        if (tickets_.size() == Batch::records_max || (bytes_ > 0 && bytes_ + size > bytes_limit_)) break;
+        if (tickets_.size() == Batch::records_max || (bytes_ > 0 && bytes_ + size > bytes_limit)) break;
+        has_only_calls &= may_skip_compression(message);
         bytes_ += size;
         tickets_.push_back(ticket);
         batch.records.push_back(record);
@@ -51,7 +76,10 @@ Batches::Frame Batches::next(TimePoint now) {
         }
         note_sent(message);
     }
-    Frame frame{encode_frame(batch), bytes_ > tickets_.size() * compressed_from_bytes};
+    const std::size_t large_bytes = tickets_.size() * compressed_from_bytes;
+    follows_speed_ = has_only_calls && bytes_ >= large_bytes;
+    const bool is_plain = follows_speed_ && bytes_ <= speed_.plain_bytes_max();
+    Frame frame{encode_frame(batch, context_.buffers), bytes_ > large_bytes && !is_plain};
     // Release 0.3 takes no pieces, so we know nothing of the link's speed for such a message.
     const std::chrono::microseconds per_byte(bytes_ > bytes_limit_ ? 64 : 4);
     frame.transfer_time = per_byte * static_cast<Duration::rep>(frame.bytes.size());
@@ -75,6 +103,7 @@ Batches::Reception Batches::on_confirmation(TimePoint now, BytesView frame) {
     tokens_.returned = confirmed->tokens.fresh;
     last_heard_ = now;
     adapt_size(now - sent_);
+    if (follows_speed_) speed_.on_confirmed(bytes_, now - sent_);
     const auto begun = std::exchange(begun_, std::nullopt);
     for (std::size_t i = 0; i < confirmed->verdicts.size(); ++i) {
         const auto verdict = static_cast<Verdict>(confirmed->verdicts[i]);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "messaging/context.hpp"
+#include "messaging/link_speed.hpp"
 #include "messaging/message_queue.hpp"
 
 namespace memberlist::messaging {
@@ -48,7 +49,9 @@ private:
         std::size_t bytes = 0;  // that were sent
     };
 
-    Record record_of(TimePoint now, Ticket ticket, const Outgoing& message) const;
+    bool may_skip_compression(const Outgoing& message) const;
+    std::size_t next_bytes_limit() const;
+    Record record_of(TimePoint now, Ticket ticket, const Outgoing& message, std::size_t bytes_limit) const;
     void note_sent(Outgoing& message);
     void adapt_size(Duration took);
 
@@ -60,11 +63,13 @@ private:
     Tokens tokens_;
     TimePoint last_heard_{};
     std::size_t bytes_limit_ = bytes_first;
+    LinkSpeed speed_;
     std::optional<Begun> begun_;
     // The batch that is under way.
     std::vector<Ticket> tickets_;
     std::size_t bytes_ = 0;
     TimePoint sent_{};
+    bool follows_speed_ = false;  // `speed_` has decided about its compression
 };
 
 }  // namespace memberlist::messaging

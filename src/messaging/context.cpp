@@ -6,11 +6,13 @@
 
 namespace memberlist::messaging {
 
-Context::Context(const Config& config, const HashKey& key, Host& node, Telemetry sinks)
+Context::Context(const Config& config, const HashKey& key, Host& node, Telemetry sinks, SpareBuffers spares)
     : name(config.name),
       limits(config.limits),
       tcp_timeout(config.tcp_timeout),
       probe_timeout(config.probe_timeout),
+      compression(config.compression),
+      buffers(std::move(spares)),
       hash_key(key),
       host(node),
       telemetry(std::move(sinks)) {}

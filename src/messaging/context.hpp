@@ -10,6 +10,7 @@
 #include "base/fork.hpp"
 #include "base/keyed_hash.hpp"
 #include "base/log_limit.hpp"
+#include "base/spare_buffers.hpp"
 #include "base/telemetry.hpp"
 #include "memberlist/config.hpp"
 #include "messaging/frames.hpp"
@@ -21,7 +22,7 @@ namespace memberlist::messaging {
 class Context {
 public:
     // `node` outlives this object.
-    Context(const Config& config, const HashKey& key, Host& node, Telemetry sinks);
+    Context(const Config& config, const HashKey& key, Host& node, Telemetry sinks, SpareBuffers spares = {});
 
     // In microseconds since 1970; at least 1.
     std::uint64_t time_of_day() const;
@@ -41,6 +42,8 @@ public:
     const NodeLimits limits;
     const Duration tcp_timeout;
     const Duration probe_timeout;
+    const CompressionMethod compression;
+    const SpareBuffers buffers;
     const HashKey hash_key;
     Host& host;
     const Telemetry telemetry;

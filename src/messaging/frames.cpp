@@ -20,9 +20,9 @@ constexpr std::uint64_t boot_id_mark_mask = 0xffffff;
 constexpr std::int64_t no_age = std::numeric_limits<std::int64_t>::min();
 constexpr Duration age_max = std::chrono::hours(2 * 365 * 24);
 
-Bytes begin_frame(std::uint64_t first, std::uint64_t second, std::size_t more_bytes) {
-    Bytes frame;
-    frame.reserve(frame_head_bytes + more_bytes);
+Bytes begin_frame(std::uint64_t first, std::uint64_t second, std::size_t more_bytes,
+                  const SpareBuffers& buffers = {}) {
+    Bytes frame = buffers.take(frame_head_bytes + more_bytes);
     wire::append_u64(first, frame);
     wire::append_u64(second, frame);
     return frame;
@@ -67,13 +67,13 @@ Bytes encode_frame(const Greeting& greeting) {
     return frame;
 }
 
-Bytes encode_frame(const Batch& batch) {
+Bytes encode_frame(const Batch& batch, const SpareBuffers& buffers) {
     std::size_t bytes = batch_head_bytes - frame_head_bytes;
     for (const Record& record : batch.records)
         bytes += record_head_bytes + extension_bytes + record.envelope.size();
     const bool is_extended = batch.dialect == Dialect::extended;
-    Bytes frame =
-        begin_frame(is_extended ? ~batch.tokens.returned : batch.tokens.returned, batch.tokens.fresh, bytes);
+    Bytes frame = begin_frame(is_extended ? ~batch.tokens.returned : batch.tokens.returned,
+                              batch.tokens.fresh, bytes, buffers);
     wire::append_u64(batch.channel, frame);
     for (const Record& record : batch.records) {
         wire::append_u64(record.number, frame);

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/spare_buffers.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/time.hpp"
 
@@ -76,7 +77,7 @@ struct Confirmation {
 };
 
 Bytes encode_frame(const Greeting& greeting);
-Bytes encode_frame(const Batch& batch);
+Bytes encode_frame(const Batch& batch, const SpareBuffers& buffers = {});
 Bytes encode_frame(const Confirmation& confirmation);
 
 // nullopt: malformed.

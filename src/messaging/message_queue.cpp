@@ -10,7 +10,7 @@ void MessageQueue::add(Ticket ticket, Outgoing message) {
 void MessageQueue::end(Ticket ticket, Outcome outcome) {
     const auto found = messages_.find(ticket);
     if (found == messages_.end()) return;
-    const Outgoing& message = found->second;
+    Outgoing& message = found->second;
     outcome.operation = message.operation;
     outcome.ticket = ticket;
     outcome.kind = message.kind;
@@ -19,6 +19,7 @@ void MessageQueue::end(Ticket ticket, Outcome outcome) {
     if ((outcome.error.code && !message.is_duplicate) || message.operation != OpId{})
         outcomes_.push_back(std::move(outcome));
     deadlines_.erase({message.deadline, ticket});
+    buffers_.give_back(message.message);
     messages_.erase(found);
 }
 

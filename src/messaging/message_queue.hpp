@@ -84,7 +84,8 @@ public:
     using Messages = std::map<Ticket, Outgoing>;
 
     // `outcomes` outlives this object. A success that no operation waits for is not added to it.
-    explicit MessageQueue(std::deque<Outcome>& outcomes) : outcomes_(outcomes) {}
+    explicit MessageQueue(std::deque<Outcome>& outcomes, SpareBuffers buffers = {})
+        : outcomes_(outcomes), buffers_(std::move(buffers)) {}
 
     void add(Ticket ticket, Outgoing message);
     // Ignores a ticket that is not queued.
@@ -110,6 +111,7 @@ public:
 
 private:
     std::deque<Outcome>& outcomes_;
+    SpareBuffers buffers_;  // gets the memory of messages that have ended
     Messages messages_;
     std::set<std::pair<TimePoint, Ticket>> deadlines_;
 };

@@ -28,11 +28,7 @@ Path choose_path(const MessageFacts& message, const LinkFacts& link) {
     const bool is_background = message.traffic == Traffic::background && message.kind != Kind::answer;
     if (message.mode == SendMode::packet || is_background) return Path::packet;
 
-    if (!needs_connection(message, link)) {
-        const bool is_worth_a_batch =
-            link.reach == Reach::connected && message.open_calls > unbatched_calls_max;
-        return is_worth_a_batch ? Path::stream : Path::packet;
-    }
+    if (!needs_connection(message, link)) return Path::packet;
     if (link.reach == Reach::packets_only || link.reach == Reach::one_shot_streams) return Path::packet;
     if (link.reach != Reach::stalled || message.kind == Kind::message) return Path::stream;
     // Somebody waits for a call, so it goes around a stalled connection. A lost request is

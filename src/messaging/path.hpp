@@ -54,9 +54,7 @@ enum class Path : std::uint8_t {
     none,
 };
 
-// Above this many open calls to a member, batches on an open connection are cheaper than packets.
-inline constexpr std::size_t unbatched_calls_max = 8;
-// Above this many, their packets could fill the member's socket buffer.
+// Above this many open calls to a member, their packets could fill the member's socket buffer.
 inline constexpr std::size_t calls_in_packets_max = 64;
 
 Path choose_path(const MessageFacts& message, const LinkFacts& link);

@@ -254,9 +254,10 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
         case Link::Step::ping: return !one_shots_.empty() || open_stream(now, wire, step);
         case Link::Step::send_one_shots: return one_shots_.send(now, wire);
         case Link::Step::send_batch: {
-            const Batches::Frame frame = batches_.next(now);
+            Batches::Frame frame = batches_.next(now);
             link_.on_batch_sent(now, frame.transfer_time);
             wire.send_frame(connection_.value_or(StreamId{}), frame.bytes, frame.may_compress);
+            commons_.context.buffers.give_back(frame.bytes);
             break;
         }
         case Link::Step::close_silent:

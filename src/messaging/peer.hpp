@@ -65,7 +65,7 @@ private:
 
     PeerCommons& commons_;
     Node member_;
-    MessageQueue queue_{commons_.outcomes};
+    MessageQueue queue_{commons_.outcomes, commons_.context.buffers};
     Capabilities capabilities_;
     Link link_{capabilities_, commons_.context.probe_timeout};
     Batches batches_{commons_.context, queue_};

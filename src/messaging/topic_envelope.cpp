@@ -95,9 +95,8 @@ Result<TopicEnvelope> decode_topic_envelope(BytesView message) {
     return envelope;
 }
 
-Bytes encode_topic_envelope(const TopicEnvelope& envelope) {
-    Bytes out;
-    out.reserve(topic_overhead(envelope) + envelope.payload.size());
+Bytes encode_topic_envelope(const TopicEnvelope& envelope, const SpareBuffers& buffers) {
+    Bytes out = buffers.take(topic_overhead(envelope) + envelope.payload.size());
     encode_head({.kind = envelope.number ? kind_broadcast : std::uint8_t{envelope.part.role},
                  .topic_bytes = envelope.topic.size(),
                  .key_bytes = envelope.key.size(),

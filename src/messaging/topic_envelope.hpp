@@ -6,6 +6,7 @@
 #include <span>
 #include <string_view>
 
+#include "base/spare_buffers.hpp"
 #include "memberlist/bytes.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
@@ -43,7 +44,7 @@ bool has_topic_envelope(BytesView message);
 Result<TopicEnvelope> decode_topic_envelope(BytesView message);
 
 // The lengths of topic, key and sender must have been checked.
-Bytes encode_topic_envelope(const TopicEnvelope& envelope);
+Bytes encode_topic_envelope(const TopicEnvelope& envelope, const SpareBuffers& buffers = {});
 
 // A caller that tells failures apart chooses even numbers.
 inline bool understands_verdicts(std::uint64_t call) { return call % 2 == 0; }

@@ -45,6 +45,7 @@ private:
     void on_connected(StreamId id) override;
     bool may_read(StreamId id) override;
     void on_data(StreamId id, BytesView data) override;
+    void reuse(Bytes& sent) override { observer().reuse(sent); }
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
 

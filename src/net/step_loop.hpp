@@ -96,6 +96,7 @@ private:
                                         FunctionRef<void(StreamId)> adopt) override;
     void on_connected(StreamId id) override;
     void on_data(StreamId id, BytesView data) override;
+    void reuse(Bytes& sent) override { endpoint_.buffers().give_back(sent); }
     void on_end(StreamId id) override;
     void on_closed(StreamId id, std::error_code error) override;
     void on_refused(const SocketAddress& to) override;

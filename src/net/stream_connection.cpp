@@ -78,6 +78,7 @@ void StreamConnection::take_data(const std::error_code&) {
         is_one_way_ = false;
         observer_.on_data(id_, BytesView(read_buffer_).first(static_cast<std::size_t>(size)));
         if (is_closed_) return;
+        if (static_cast<std::size_t>(size) < read_buffer_.size()) break;  // another read would find nothing
     }
     if (!is_finishing_) wait_for_data();
 }
@@ -87,16 +88,32 @@ void StreamConnection::write(Bytes data) {
     if (unsent_.size() == 1) write_next();
 }
 
+// The system usually takes all bytes in one call. Asio would make a call for each 64 KiB, and a
+// turn of its loop after each.
 void StreamConnection::write_next() {
     // Without a socket, the dial has failed, and close_soon() reports that.
-    if (socket_.is_open()) socket_.write(unsent_.front(), while_open<&StreamConnection::on_written>());
+    for (; socket_.is_open() && !unsent_.empty(); forget_sent()) {
+        const BytesView data = unsent_.front();
+        const std::ptrdiff_t sent = os::send_some(socket_.handle(), data);
+        if (sent < 0) {
+            const std::error_code error = os::last_socket_error();
+            if (error != std::errc::operation_would_block) return close_soon(error);
+        }
+        const BytesView rest = data.subspan(sent < 0 ? 0 : static_cast<std::size_t>(sent));
+        if (!rest.empty()) return socket_.write(rest, while_open<&StreamConnection::on_written>());
+    }
+}
+
+void StreamConnection::forget_sent() {
+    observer_.reuse(unsent_.front());
+    unsent_.pop_front();
 }
 
 void StreamConnection::on_written(const std::error_code& error) {
     if (error) return close(error);
-    unsent_.pop_front();
-    if (!unsent_.empty()) return write_next();
-    if (is_finishing_) close({});
+    forget_sent();
+    write_next();
+    if (is_finishing_ && unsent_.empty()) close({});
 }
 
 void StreamConnection::finish(std::optional<Duration> wanted_for) {

@@ -29,6 +29,8 @@ public:
         // The last report: dialing failed, the stream broke, or finish() is done (without an
         // error).
         virtual void on_closed(StreamId id, std::error_code error) = 0;
+        // May take the memory of data that has been sent. This is no report, so write() may call it.
+        virtual void reuse(Bytes& /*sent*/) {}
     };
 
     // `read_buffer` is used only while data is being delivered, so all streams of a strand can
@@ -55,6 +57,7 @@ private:
     void on_connect(const std::error_code& error);
     void take_data(const std::error_code& error);
     void write_next();
+    void forget_sent();
     void on_written(const std::error_code& error);
     void close(const std::error_code& reason);
     void close_soon(std::error_code reason);

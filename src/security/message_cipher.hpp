@@ -34,6 +34,8 @@ public:
 
     // Whether the keyring has a key right now. Go: evaluated per message.
     bool is_enabled() const;
+    // How many keys open() may have to try.
+    std::size_t key_count() { return current_keys().open.size(); }
 
     // Appends the sealed message to `out`; neither input may point into `out`. Errors, after which
     // the message must not be sent and `out` is unchanged:

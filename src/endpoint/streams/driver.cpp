@@ -92,7 +92,8 @@ void StreamDriver::send_kept(TimePoint now, StreamId id, BytesView payload, bool
     if (session == nullptr || session->state != SessionState::resting) return;
     // The shell does not report how a write progresses, so its size has to tell.
     table_.renew_deadline(id, now + 2 * config_.streams.timeout + slowest_transfer_time(payload.size()));
-    Bytes message;
+    constexpr std::size_t user_header_bytes_max = 32;
+    Bytes message = config_.frame.buffers.take(user_header_bytes_max + payload.size());
     wire::encode_user_stream(payload, message);
     session->outgoing.emplace(may_compress ? config_.frame : kept_frame_, cipher_, session->role,
                               std::move(message));
@@ -198,6 +199,7 @@ void StreamDriver::on_deadline(TimePoint now, Actions& out) {
         abort(*id, out);
     }
     state_blocks_.expire(now);
+    config_.frame.buffers.expire(now);
     state_relay_.advance(now, *this, out);
     if (const auto id = work_.front()) run(now, *id, out);
 }

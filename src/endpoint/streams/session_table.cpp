@@ -113,6 +113,9 @@ Result<bool> Outgoing::advance(TimePoint now, core::Swim& swim, StateBlocks& blo
         if (!swim.encode(*state_)) return false;
         framed_.emplace(config_, cipher_, std::move(state_->message), role_,
                         wire::KnownParts{std::move(blocks_), std::move(state_->part_ends)});
+        // A member list always shrinks, but the application's state may be compressed already.
+        const bool is_mostly_user_state = state_->user_state.size() > 4 * swim.state().members.bytes();
+        if (is_mostly_user_state && !state_->is_in_parts) framed_->skip_futile_compression();
         state_.reset();
     }
     return framed_->advance();

@@ -25,6 +25,12 @@ void StreamHandle::send_local_state(bool join) {
     session_.outgoing.emplace(driver_.config_.frame, driver_.cipher_, session_.role, core::LocalState(join));
 }
 
+void StreamHandle::report_kept(BytesView message) {
+    Bytes copy = driver_.config_.frame.buffers.take(message.size());
+    append(copy, message);
+    out_.push(KeptReport{id_, session_.is_accepted(), session_.peer, std::move(copy)});
+}
+
 void StreamHandle::renew_deadline() {
     driver_.table_.renew_deadline(id_, now_ + driver_.config_.streams.timeout);
 }

@@ -40,9 +40,7 @@ public:
     // Ends an operation of the application.
     void report(Finish finish) { out_.push(std::move(finish)); }
     // Hands a message of a kept stream to the shell.
-    void report_kept(BytesView message) {
-        out_.push(KeptReport{id_, session_.is_accepted(), session_.peer, to_bytes(message)});
-    }
+    void report_kept(BytesView message);
 
 private:
     StreamDriver& driver_;
