@@ -281,11 +281,11 @@ void Messenger::on_kept(endpoint::KeptReport& report) {
         core_.inbox().on_closed(report.id);
         core_.outbox().on_closed(now, report.id, report.end);
     } else if (report.is_accepted) {
-        core_.inbox().on_frame(now, report.id, report.from, report.message);
+        core_.inbox().on_frame(now, report.id, report.from, report.message());
     } else {
-        core_.outbox().on_frame(now, report.id, report.message);
+        core_.outbox().on_frame(now, report.id, report.message());
     }
-    context_.buffers.give_back(report.message);
+    context_.buffers.give_back(report.buffer);
     wake();
 }
 

@@ -81,8 +81,11 @@ struct KeptReport {
     StreamId id;
     bool is_accepted = false;
     SocketAddress from{};
-    Bytes message{};
+    Bytes buffer{};  // ends with the message
+    std::size_t message_bytes = 0;
     Error end{Errc::ok};  // a code of zero means that it is still open
+
+    BytesView message() const { return BytesView(buffer).last(message_bytes); }
 };
 
 using Action = std::variant<SendDatagram, Connect, WriteStream, FinishStream, AbortStream, ResolveSeed,

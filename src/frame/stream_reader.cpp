@@ -206,6 +206,14 @@ void StreamReader::note_type(BytesView message) {
     if (!message.empty() && !has_type(message, wire::MessageType::compress)) message_type_ = message.front();
 }
 
+Bytes StreamReader::take_ending_with(BytesView part) {
+    if (part.empty()) return {};
+    if (!plaintext_.empty() && &plaintext_.back() == &part.back()) return std::exchange(plaintext_, {});
+    Bytes copy = config_.buffers.take(part.size());
+    append(copy, part);
+    return copy;
+}
+
 void StreamReader::give_back_memory() {
     stage_ = Stage::done;
     opening_.reset();

@@ -42,6 +42,10 @@ public:
     // long as the peer takes to read an answer.
     void give_back_memory();
 
+    // Hands over the decrypted bytes if they end with `part` of the message, and else a copy of
+    // `part`. The message's views must not be used afterwards.
+    Bytes take_ending_with(BytesView part);
+
     // The length announced by the header of an encrypted message. Returned once per stream, as soon
     // as it is known.
     std::optional<std::size_t> take_announced_bytes() {

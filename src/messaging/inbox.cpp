@@ -54,9 +54,8 @@ std::optional<Verdict> Inbox::read_record(TimePoint now, Connection& connection,
 
     UserMessage message{{}, connection.from};
     std::optional<Assembly>& assembly = connection.assembly;
-    if (record.envelope.size() == record.total_bytes()) {
-        message.payload = to_bytes(record.envelope);
-    } else {
+    const bool is_whole = record.envelope.size() == record.total_bytes();
+    if (!is_whole) {
         // Room for the whole is set aside at once. Otherwise, halves could fill it, and none end.
         if (record.bytes_before == 0) {
             assembly.reset();
@@ -75,7 +74,8 @@ std::optional<Verdict> Inbox::read_record(TimePoint now, Connection& connection,
     // The two clocks may differ in speed.
     if (record.age)
         arrival.first_sent = connection.answered - *record.age - std::chrono::abs(*record.age) / 1'024;
-    const auto verdict = receiver_.on_message(now, message, arrival);
+    const auto verdict = is_whole ? receiver_.on_record(now, record.envelope, connection.from, arrival)
+                                  : receiver_.on_message(now, message, arrival);
     if (verdict == Verdict::accepted || verdict == Verdict::held) last = id.number;
     if (verdict && verdict != Verdict::full) context_.counters.count<&Stats::user_messages_received>();
     return verdict;

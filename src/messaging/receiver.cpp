@@ -5,6 +5,17 @@
 
 namespace memberlist::messaging {
 
+namespace {
+
+// Moving a large payload within its memory takes a tenth of the time of copying it to new memory.
+Bytes take_payload(const TopicEnvelope& envelope, Bytes& owned) {
+    if (owned.empty()) return to_bytes(envelope.payload);
+    owned.erase(owned.begin(), owned.end() - std::ssize(envelope.payload));
+    return std::move(owned);
+}
+
+}  // namespace
+
 bool Receiver::on_user_message(TimePoint now, UserMessage& message) {
     if (const auto preface = decode_preface(message.payload)) {
         announced_ = {message.from, preface->message_bytes, preface->addressee == context_.name,
@@ -22,19 +33,21 @@ bool Receiver::on_user_message(TimePoint now, UserMessage& message) {
     return true;
 }
 
-std::optional<Verdict> Receiver::on_message(TimePoint now, UserMessage& message, const Arrival& arrival) {
-    if (const auto number = decode_number_message(message.payload)) {
+std::optional<Verdict> Receiver::receive(TimePoint now, BytesView bytes, UserMessage& message,
+                                         const Arrival& arrival) {
+    if (const auto number = decode_number_message(bytes)) {
         if (!broadcasts_.numbers().on_message(now, *number))
             context_.drop({Errc::limit_exceeded, std::string(number->sender)}, message.from);
         return Verdict::accepted;
     }
-    const auto envelope = decode_topic_envelope(message.payload);
+    const auto envelope = decode_topic_envelope(bytes);
     if (!envelope) {
         context_.drop(envelope.error(), message.from);
         return Verdict::accepted;
     }
     const bool is_broadcast = envelope->number.has_value();
     if (is_broadcast && envelope->sender == context_.name) return Verdict::accepted;  // our own
+    if (is_broadcast && message.payload.empty()) message.payload = to_bytes(bytes);   // to be passed on
     const auto member = context_.host.find_member(envelope->sender);
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
     // A request in the name of a member that has left is from its next process, whose address we do
@@ -66,11 +79,7 @@ Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envel
                                     : envelope.number ? SenderEvidence::relayed
                                                       : SenderEvidence::name,
                         .is_broadcast = envelope.number.has_value()};
-    // Moving a large payload within its memory takes a tenth of the time of copying it to new
-    // memory.
-    const auto envelope_bytes = static_cast<std::ptrdiff_t>(message.payload.size() - envelope.payload.size());
-    message.payload.erase(message.payload.begin(), message.payload.begin() + envelope_bytes);
-    opened.payload = std::move(message.payload);
+    opened.payload = take_payload(envelope, message.payload);
     const Traffic traffic = context_.host.traffic_of(opened.topic);
     Delivery delivery{std::move(opened), envelope.part, traffic, message.from, now, arrival.record};
     if (envelope.part.is_answer()) {

@@ -29,7 +29,15 @@ public:
     // For what came in a packet or on a one-shot stream. Returns false if it was a mere preface.
     bool on_user_message(TimePoint now, UserMessage& message);
     // May take the payload. Returns nullopt if the sender is unknown.
-    std::optional<Verdict> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {});
+    std::optional<Verdict> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {}) {
+        return receive(now, message.payload, message, arrival);
+    }
+    // The same for a message that lies whole in a batch. It copies only the payload.
+    std::optional<Verdict> on_record(TimePoint now, BytesView bytes, const SocketAddress& from,
+                                     const Arrival& arrival) {
+        UserMessage borrowed{{}, from};
+        return receive(now, bytes, borrowed, arrival);
+    }
     // Calls one handler or completion. Returns false if none was waiting.
     bool deliver_next(TimePoint now) { return deliver(now, deliveries_.take(now)); }
     // The same for what has come from this sender.
@@ -57,6 +65,9 @@ private:
     std::deque<Departed>::iterator find_departed(std::string_view member);
     void forget(const std::deque<Departed>::iterator& departed);
     bool deliver(TimePoint now, std::optional<Delivery> next);
+    // `message` either owns `bytes`, or is empty and belongs to a record.
+    std::optional<Verdict> receive(TimePoint now, BytesView bytes, UserMessage& message,
+                                   const Arrival& arrival);
     Verdict enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
                     const Arrival& arrival);
 

@@ -26,9 +26,11 @@ void StreamHandle::send_local_state(bool join) {
 }
 
 void StreamHandle::report_kept(BytesView message) {
-    Bytes copy = driver_.config_.frame.buffers.take(message.size());
-    append(copy, message);
-    out_.push(KeptReport{id_, session_.is_accepted(), session_.peer, std::move(copy)});
+    out_.push(KeptReport{.id = id_,
+                         .is_accepted = session_.is_accepted(),
+                         .from = session_.peer,
+                         .buffer = session_.reader.take_ending_with(message),
+                         .message_bytes = message.size()});
 }
 
 void StreamHandle::renew_deadline() {

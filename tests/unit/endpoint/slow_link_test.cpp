@@ -48,7 +48,7 @@ TEST_CASE("a kept stream is read while its bytes come at a sane rate, but no lon
     const StreamId id = node.accept_kept();
     for (int i = 0; i < 2; ++i) {
         CHECK(node.trickle(id, 20'000) >= 200s);
-        REQUIRE(node.asked<KeptReport>().back().message.size() == node.payload.size());
+        REQUIRE(node.asked<KeptReport>().back().message().size() == node.payload.size());
         node.endpoint.send_kept(node.now, id, Bytes(1), false, node.out);
     }
     CHECK(node.trickle(id, 1'000) == StreamLimits().kept_timeout());
