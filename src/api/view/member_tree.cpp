@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/view/owner_score.hpp"
+#include "base/assert.hpp"
 
 namespace memberlist::api {
 
@@ -35,7 +36,9 @@ std::size_t MemberTree::chunk_of(std::string_view name) const {
 
 std::vector<MemberTree::Entry>& MemberTree::own_entries(std::size_t chunk, std::uint64_t edition) {
     auto& held = chunks_[chunk];
-    if (held->edition != edition) held = std::make_shared<Chunk>(Chunk{edition, held->entries});
+    if (held->edition != edition) held = std::make_shared<Chunk>(edition, held->entries);
+    // Only readers create Nodes, and no reader has seen a chunk of the current edition.
+    MEMBERLIST_ASSERT(held->nodes.load() == nullptr);
     return held->entries;
 }
 
@@ -53,7 +56,7 @@ std::optional<MemberTree::Entry> MemberTree::put(core::CompactNode node, std::ui
     const bool is_behind_a_full_chunk = !chunks_.empty() && chunk_size(chunks() - 1) == chunk_max &&
                                         is_before(chunks_.back()->entries.back(), entry.name());
     if (chunks_.empty() || is_behind_a_full_chunk) {
-        chunks_.push_back(std::make_shared<Chunk>(Chunk{edition, {entry}}));
+        chunks_.push_back(std::make_shared<Chunk>(edition, std::vector{entry}));
         count(entry);
         return std::nullopt;
     }
@@ -106,7 +109,7 @@ void MemberTree::discount(const Entry& entry) {
 void MemberTree::split(std::size_t chunk, std::uint64_t edition) {
     auto& lower = own_entries(chunk, edition);
     const auto middle = lower.begin() + static_cast<std::ptrdiff_t>(lower.size() / 2);
-    auto upper = std::make_shared<Chunk>(Chunk{edition, {middle, lower.end()}});
+    auto upper = std::make_shared<Chunk>(edition, std::vector<Entry>(middle, lower.end()));
     chunks_.insert(chunks_.begin() + static_cast<std::ptrdiff_t>(chunk) + 1, std::move(upper));
     lower.erase(middle, lower.end());
     lower.shrink_to_fit();
@@ -122,19 +125,14 @@ bool MemberTree::merge_with_next(std::size_t chunk, std::uint64_t edition) {
     return true;
 }
 
-// `released` is declared before the lock so that it is destroyed after the lock is released.
-void KeptNodes::remove_holder() {
-    if (--holders_ > 0) return;
-    Nodes released;
-    const std::lock_guard lock(mutex_);
-    // Another thread may have taken a new snapshot of this tree, and a reference into it.
-    if (holders_ == 0) released.swap(nodes_);
-}
-
-const Node& KeptNodes::node_of(const core::CompactNode& entry) {
-    const std::lock_guard lock(mutex_);
-    const auto kept = nodes_.find(&entry);
-    return kept != nodes_.end() ? kept->second : nodes_.emplace(&entry, entry.to_node()).first->second;
+// Threads that get here at once each create the Nodes, and all use those of the first to finish.
+// No thread waits for another, so the child of a fork() cannot hang here.
+const MemberTree::Nodes& MemberTree::Chunk::create_nodes() {
+    auto ours = std::make_unique<Nodes>();
+    ours->reserve(entries.size());
+    for (const Entry& entry : entries) ours->push_back(entry.to_node());
+    const Nodes* first = nullptr;
+    return nodes.compare_exchange_strong(first, ours.get()) ? *ours.release() : *first;
 }
 
 }  // namespace memberlist::api

@@ -8,8 +8,11 @@
 // chunks that together fit half a chunk are merged, so there are O(n / chunk_max) chunks after any
 // sequence of edits.
 //
+// Entries are compact. The Nodes that Members::Iterator refers to are created for a whole chunk at
+// the first access, and live as long as that chunk, so all trees that share it share them.
+//
 // If an allocation fails, the tree stays valid, and the edit was made completely or not at all. A
-// shared tree must not be changed. Not thread-safe.
+// shared tree must not be changed. Any number of threads may read it.
 #pragma once
 
 #include <atomic>
@@ -19,40 +22,12 @@
 #include <optional>
 #include <span>
 #include <string_view>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
-#include "base/fork.hpp"
 #include "core/state/compact_node.hpp"
 
 namespace memberlist::api {
-
-// The Nodes that the references of Members::Iterator refer to.
-//
-// A MemberTree stores compact entries. A Node is created when its entry is first accessed, and all
-// are released when the last Members that holds the tree is destroyed. Nothing is allocated before
-// the first access. Thread-safe.
-class KeptNodes {
-public:
-    KeptNodes() = default;
-    // The copy of a tree has no holders yet, so it keeps nothing.
-    KeptNodes(const KeptNodes&) {}
-    KeptNodes& operator=(const KeptNodes&) = delete;
-    ~KeptNodes() = default;
-
-    void add_holder() { ++holders_; }
-    void remove_holder();
-
-    // Valid until the last holder is removed. `entry` must not change until then.
-    const Node& node_of(const core::CompactNode& entry);
-
-private:
-    using Nodes = std::unordered_map<const core::CompactNode*, Node>;
-
-    std::atomic<std::size_t> holders_{0};
-    Mutex mutex_;  // guards `nodes_`
-    Nodes nodes_;
-};
 
 class MemberTree {
 public:
@@ -79,13 +54,26 @@ public:
     std::span<const Entry> entries_of(std::size_t chunk) const { return chunks_[chunk]->entries; }
     const Entry& at(std::size_t chunk, std::size_t index) const { return chunks_[chunk]->entries[index]; }
 
-    // For the Members that share this tree.
-    KeptNodes& kept_nodes() const { return kept_nodes_; }
+    // The entry as a Node. Only for a shared tree, because its chunks never change again.
+    const Node& node_at(std::size_t chunk, std::size_t index) const {
+        const Nodes* const nodes = chunks_[chunk]->nodes.load(std::memory_order_acquire);
+        return (nodes != nullptr ? *nodes : chunks_[chunk]->create_nodes())[index];
+    }
 
 private:
+    using Nodes = std::vector<Node>;
     struct Chunk {
+        Chunk(std::uint64_t created_in, std::vector<Entry> sorted)
+            : edition(created_in), entries(std::move(sorted)) {}
+        Chunk(const Chunk&) = delete;
+        Chunk& operator=(const Chunk&) = delete;
+        ~Chunk() { delete nodes.load(); }
+
+        const Nodes& create_nodes();
+
         std::uint64_t edition;
         std::vector<Entry> entries;
+        std::atomic<const Nodes*> nodes{nullptr};  // owned; set at most once
     };
 
     std::size_t chunk_of(std::string_view name) const;
@@ -99,7 +87,6 @@ private:
     std::size_t size_ = 0;
     std::size_t suspects_ = 0;
     std::size_t unreachable_ = 0;
-    mutable KeptNodes kept_nodes_;
 };
 
 }  // namespace memberlist::api

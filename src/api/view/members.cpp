@@ -23,20 +23,11 @@ Entries from_first_with_score(Entries entries, std::uint64_t of_key, std::uint64
 }  // namespace
 
 Members::Members() : Members(std::make_shared<api::MemberTree>(), 0) {}
-Members::Members(const Members& other) noexcept : Members(other.tree_, other.sequence_) {}
 Members::Members(std::shared_ptr<const api::MemberTree> tree, std::uint64_t sequence)
-    : tree_(std::move(tree)), sequence_(sequence) {
-    tree_->kept_nodes().add_holder();
-}
-
-Members& Members::operator=(const Members& other) noexcept {
-    Members copy(other);
-    tree_.swap(copy.tree_);
-    sequence_ = copy.sequence_;
-    return *this;
-}
-
-Members::~Members() { tree_->kept_nodes().remove_holder(); }
+    : tree_(std::move(tree)), sequence_(sequence) {}
+Members::Members(const Members& other) noexcept = default;
+Members& Members::operator=(const Members& other) noexcept = default;
+Members::~Members() = default;
 
 std::size_t Members::size() const { return tree_->size(); }
 std::size_t Members::suspects() const { return tree_->suspects(); }
@@ -81,9 +72,7 @@ std::vector<Node> Members::owners(std::string_view key, std::size_t count,
 Members::Iterator Members::begin() const& { return {tree_.get(), 0}; }
 Members::Iterator Members::end() const& { return {tree_.get(), tree_->chunks()}; }
 
-const Node& Members::Iterator::operator*() const {
-    return tree_->kept_nodes().node_of(tree_->at(chunk_, index_));
-}
+const Node& Members::Iterator::operator*() const { return tree_->node_at(chunk_, index_); }
 
 Node Members::CopyingIterator::operator*() const { return tree_->at(chunk_, index_).to_node(); }
 

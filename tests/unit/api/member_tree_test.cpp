@@ -19,6 +19,7 @@ core::CompactNode entry(std::string_view name, std::uint32_t incarnation = 1,
 
 using Content = std::map<std::string, std::uint32_t>;
 
+// Creates the Nodes, so the next edit needs a new edition.
 Content content(const MemberTree& tree) {
     Content content;
     std::string last;
@@ -30,6 +31,8 @@ Content content(const MemberTree& tree) {
             REQUIRE(last < entry.name());
             last = entry.name();
             content[last] = entry.incarnation;
+            const Node& node = tree.node_at(chunk, i);
+            REQUIRE((node.name == last && node.incarnation == entry.incarnation));
         }
     }
     return content;
@@ -55,6 +58,7 @@ TEST_CASE("a member tree holds what was put into it, and its copies stay unchang
         if (step % 1'000 == 0) {
             held.emplace_back(tree, expected);
             ++edition;
+            CHECK(content(tree) == expected);  // so the next edits meet chunks that have Nodes
         }
     }
     CHECK(content(tree) == expected);

@@ -31,6 +31,18 @@ void apply(api::MemberView& view, Event event) {
     view.apply({.sequence = view.members().sequence() + 1, .event = std::move(event)}, core::MemberTable());
 }
 
+void join_chunks(api::MemberView& view, std::size_t chunks) {
+    const core::MemberTable none;
+    for (std::size_t i = 1; i <= chunks * api::MemberTree::chunk_max; ++i)
+        view.apply({.sequence = i, .event = NodeJoined{node(std::to_string(100'000 + i))}}, none);
+}
+
+std::vector<const Node*> references(const Members& members) {
+    std::vector<const Node*> nodes;
+    for (const Node& member : members) nodes.push_back(&member);
+    return nodes;
+}
+
 }  // namespace
 
 TEST_CASE("the view follows joins and leaves") {
@@ -108,7 +120,7 @@ TEST_CASE("a member is found by its name, as it is now") {
     CHECK_FALSE(nobody.find("a"));
 }
 
-TEST_CASE("a list needs memory only for references, and only until its last copy is gone") {
+TEST_CASE("a list needs memory only for references, and later lists share it") {
     api::MemberView view;
     apply(view, NodeJoined{node("a")});  // so short that a Node needs no memory of its own
     apply(view, NodeJoined{node("b")});
@@ -129,7 +141,39 @@ TEST_CASE("a list needs memory only for references, and only until its last copy
     CHECK_FALSE(allocates(look));
     members = Members();
     members = view.members();
-    CHECK(allocates(look));
+    CHECK_FALSE(allocates(look));
+}
+
+TEST_CASE("a loop sees each change, and references into an earlier list see none") {
+    api::MemberView view;
+    join_chunks(view, 2);
+    const Members before = view.members();
+    const std::vector<const Node*> earlier = references(before);
+    const std::string name = earlier.front()->name;
+    for (const char* meta : {"new", "newer"}) {
+        apply(view, NodeUpdated{node(name, NodeState::alive, meta), {}});
+        const Members after = view.members();
+        CHECK(as_text(after.begin()->meta) == meta);
+        CHECK(references(after).back() == earlier.back());  // its chunk has not changed
+    }
+    CHECK(references(before) == earlier);
+    CHECK(earlier.front()->meta.empty());
+}
+
+TEST_CASE("threads that loop over a new list at once get the same Nodes", "[loopback]") {
+    api::MemberView view;
+    join_chunks(view, 40);
+    const Members members = view.members();
+    std::vector<const Node*> theirs;
+    std::atomic<bool> has_started{false};
+    std::thread reader([&] {
+        has_started = true;
+        theirs = references(members);
+    });
+    while (!has_started) std::this_thread::yield();
+    const std::vector<const Node*> ours = references(members);
+    reader.join();
+    CHECK((ours == theirs));
 }
 
 TEST_CASE("the list shares what members say about themselves with the node's own table") {
