@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "memberlist/bytes.hpp"
+#include "wire/big_endian.hpp"
 
 namespace memberlist::tables {
 
@@ -30,6 +31,11 @@ struct Record {
 void append_record(const Record& record, Bytes& out);
 // Removes the first record from `records`. nullopt: there is no whole one.
 std::optional<Record> take_record(BytesView& records);
+// The key of the first record, which must be whole.
+inline std::string_view first_key_of(BytesView records) {
+    return as_text(
+        records.subspan(Record::head_bytes, wire::read_u16(records.subspan(sizeof(Record::version)))));
+}
 
 struct Section {
     static constexpr std::size_t head_bytes = 35;

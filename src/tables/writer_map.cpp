@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <bit>
+#include <limits>
+#include <utility>
+
+#include "wire/big_endian.hpp"
 
 namespace memberlist::tables {
 
@@ -14,7 +18,46 @@ std::size_t block_bytes_for(std::size_t map_bytes) {
     return std::max<std::size_t>(2'048, std::size_t{8} << std::bit_width(map_bytes) / 2);
 }
 
+// As `a < b`. Most keys are short, so a call of memcmp() would cost more than the comparison itself.
+constexpr auto is_below = [](std::string_view a, std::string_view b) {
+    constexpr std::size_t word = sizeof(std::uint64_t);
+    const std::size_t common = std::min(a.size(), b.size());
+    if (common < word) return a < b;
+    // The last word may overlap the one before it.
+    for (std::size_t at = 0;; at = std::min(at + word, common - word)) {
+        const std::uint64_t of_a = wire::read_u64(as_bytes(a).subspan(at));
+        const std::uint64_t of_b = wire::read_u64(as_bytes(b).subspan(at));
+        if (of_a != of_b) return of_a < of_b;
+        if (at + word == common) return a.size() < b.size();
+    }
+};
+
+// Removes the records whose keys are below `key` from the sorted `records`, and returns them.
+BytesView take_below(BytesView& records, std::string_view key) {
+    const BytesView all = records;
+    while (!records.empty() && is_below(first_key_of(records), key)) take_record(records);
+    return all.first(all.size() - records.size());
+}
+
 }  // namespace
+
+struct WriterMap::Block {
+    using Offset = std::uint16_t;
+
+    std::string_view first_key;
+    Bytes records;                // at least one
+    std::vector<Offset> offsets;  // where each record begins
+    std::uint64_t newest = 0;
+    Totals totals;
+
+    // The records whose keys are not below `key`.
+    BytesView records_from(std::string_view key) const {
+        const BytesView all = records;
+        const auto key_at = [&](Offset offset) { return first_key_of(all.subspan(offset)); };
+        const auto found = std::ranges::lower_bound(offsets, key, is_below, key_at);
+        return all.subspan(found == offsets.end() ? all.size() : *found);
+    }
+};
 
 // Fills a map with records and whole blocks, in the order of their keys.
 class WriterMap::Builder {
@@ -26,12 +69,27 @@ public:
     }
 
     void add(const Record& record) { append_record(record, pending_); }
-    void add(const SharedBlock& block) {
+    void add(std::span<const SharedBlock> blocks) {
         // A block that has shrunk takes in its neighbor, or blocks would get ever smaller.
-        if (!pending_.empty() && pending_.size() + block->records.size() < 2 * block_bytes_)
-            return append(pending_, block->records);
-        flush();
-        adopt(block);
+        for (; !blocks.empty() && !pending_.empty(); blocks = blocks.subspan(1)) {
+            if (pending_.size() + blocks.front()->records.size() >= 2 * block_bytes_) break;
+            append(pending_, blocks.front()->records);
+        }
+        if (!blocks.empty()) flush();
+        for (const SharedBlock& block : blocks) adopt(block);
+    }
+    // Adds the records of both. Those in `fresh` replace those of their keys in `old`.
+    void merge(const Block& old, BytesView fresh) {
+        if (pending_.empty()) pending_.reserve(old.records.size() + fresh.size());
+        BytesView rest = old.records;
+        while (auto record = take_record(fresh)) {
+            const BytesView from_key = old.records_from(record->key);
+            append(pending_, rest.first(rest.size() - from_key.size()));
+            add(*record);
+            rest = from_key;
+            if (!rest.empty() && first_key_of(rest) == record->key) take_record(rest);
+        }
+        append(pending_, rest);
     }
     WriterMap finish() {
         flush();
@@ -43,18 +101,24 @@ private:
         for (BytesView rest = pending_; !rest.empty();) adopt(take_block(rest));
         pending_.clear();
     }
-    SharedBlock take_block(BytesView& rest) const {
+    SharedBlock take_block(BytesView& rest) {
         const BytesView all = rest;
         auto block = std::make_shared<Block>();
-        while (const auto record = take_record(rest)) {
+        offsets_.clear();
+        std::size_t taken = 0;
+        // GCC would copy a const `record` through memory, which makes this loop much slower.
+        while (auto record = take_record(rest)) {
+            offsets_.push_back(static_cast<Block::Offset>(taken));
             block->newest = std::max(block->newest, record->version);
             if (record->value) ++block->totals.entries;
             (record->value ? block->totals.entry_bytes : block->totals.tombstone_bytes) += record->bytes();
-            if (all.size() - rest.size() >= block_bytes_ && rest.size() >= block_bytes_) break;
+            taken += record->bytes();
+            const bool is_full = taken >= block_bytes_ && rest.size() >= block_bytes_;
+            if (is_full || taken > std::numeric_limits<Block::Offset>::max()) break;
         }
-        block->records = to_bytes(all.first(all.size() - rest.size()));
-        BytesView kept = block->records;
-        block->first_key = take_record(kept).value_or(Record{}).key;
+        block->records = to_bytes(all.first(taken));
+        block->offsets = offsets_;
+        block->first_key = first_key_of(block->records);
         return block;
     }
     void adopt(const SharedBlock& block) {
@@ -67,12 +131,17 @@ private:
     WriterMap map_;
     const std::size_t block_bytes_;
     Bytes pending_;
+    std::vector<Block::Offset> offsets_;  // a block gets a copy, which has no room to spare
 };
 
 // Walks through the records of blocks.
 class WriterMap::Cursor {
 public:
-    explicit Cursor(std::span<const SharedBlock> blocks) : blocks_(blocks) { advance(); }
+    // `first`: records that come before the blocks.
+    explicit Cursor(std::span<const SharedBlock> blocks, BytesView first = {})
+        : blocks_(blocks), rest_(first) {
+        advance();
+    }
 
     explicit operator bool() const { return !record_.key.empty(); }
     const Record& operator*() const { return record_; }
@@ -97,24 +166,18 @@ private:
 
 WriterMap WriterMap::with(BytesView records, std::uint64_t version) const {
     Builder builder(*this, floor_, version);
-    auto fresh = take_record(records);
-    for (std::size_t i = 0; i < blocks_.size(); ++i) {
-        const auto is_in_block = [&](std::string_view key) {
-            return i + 1 == blocks_.size() || key < blocks_[i + 1]->first_key;
-        };
-        if (!fresh || !is_in_block(fresh->key)) {
-            builder.add(blocks_[i]);
-            continue;
-        }
-        Cursor old{std::span(blocks_).subspan(i, 1)};
-        for (; fresh && is_in_block(fresh->key); fresh = take_record(records)) {
-            for (; old && old->key < fresh->key; old.advance()) builder.add(*old);
-            if (old && old->key == fresh->key) old.advance();
-            builder.add(*fresh);
-        }
-        for (; old; old.advance()) builder.add(*old);
+    const std::span blocks(blocks_);
+    std::size_t next = 0;  // the first block that the builder lacks
+    while (!records.empty() && next < blocks.size()) {
+        const std::size_t changed = block_of(first_key_of(records));
+        builder.add(blocks.subspan(next, changed - next));
+        next = changed + 1;
+        const BytesView fresh =
+            next < blocks.size() ? take_below(records, blocks[next]->first_key) : std::exchange(records, {});
+        builder.merge(*blocks[changed], fresh);
     }
-    for (; fresh; fresh = take_record(records)) builder.add(*fresh);
+    builder.add(blocks.subspan(next));
+    while (auto record = take_record(records)) builder.add(*record);  // if there is no block yet
     WriterMap map = builder.finish();
     // No clock decides this. A replica that has missed so many erasures gets a snapshot instead.
     while (map.tombstone_bytes() > std::max(tombstone_bytes_min, map.bytes() / 8))
@@ -137,21 +200,23 @@ WriterMap WriterMap::without_older_tombstones() const {
 }
 
 std::optional<std::string_view> WriterMap::find(std::string_view key) const {
-    std::optional<std::string_view> found;
-    visit_from(key, [&](std::string_view first, std::string_view value) {
-        if (first == key) found = value;
-        return false;
-    });
-    return found;
+    if (blocks_.empty()) return std::nullopt;
+    BytesView records = blocks_[block_of(key)]->records_from(key);
+    auto record = take_record(records);
+    return record && record->key == key ? record->value : std::nullopt;
+}
+
+// The last block whose first key is not above `key`, or block 0. There must be one.
+std::size_t WriterMap::block_of(std::string_view key) const {
+    const auto others = std::span(blocks_).subspan(1);
+    return static_cast<std::size_t>(std::ranges::upper_bound(others, key, is_below, &Block::first_key) -
+                                    others.begin());
 }
 
 WriterMap::Cursor WriterMap::seek(std::string_view first) const {
-    auto block = std::ranges::upper_bound(blocks_, first, {}, &Block::first_key);
-    if (block != blocks_.begin()) --block;
-    const auto skipped = static_cast<std::size_t>(block - blocks_.begin());
-    Cursor cursor{std::span(blocks_).subspan(skipped)};
-    while (cursor && cursor->key < first) cursor.advance();
-    return cursor;
+    if (blocks_.empty()) return Cursor(blocks_);
+    const std::size_t block = block_of(first);
+    return Cursor(std::span(blocks_).subspan(block + 1), blocks_[block]->records_from(first));
 }
 
 void WriterMap::visit_from(std::string_view first,

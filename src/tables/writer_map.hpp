@@ -2,6 +2,7 @@
 //
 // The records are kept as they travel, in blocks of a few kilobytes. A changed map shares the
 // untouched blocks with its predecessor, which makes snapshots free and their comparison quick.
+// A lookup is a binary search, for which each block has an index of two bytes per record.
 #pragma once
 
 #include <memory>
@@ -54,16 +55,12 @@ private:
         std::size_t entry_bytes = 0;
         std::size_t tombstone_bytes = 0;
     };
-    struct Block {
-        Bytes records;  // at least one
-        std::string_view first_key;
-        std::uint64_t newest = 0;
-        Totals totals;
-    };
+    struct Block;
     using SharedBlock = std::shared_ptr<const Block>;
     class Builder;
     class Cursor;
 
+    std::size_t block_of(std::string_view key) const;
     Cursor seek(std::string_view first) const;
     WriterMap without_older_tombstones() const;
 
