@@ -75,6 +75,20 @@ TEST_CASE("keys are ordered by their unsigned bytes, whatever their lengths and 
     }
 }
 
+TEST_CASE("a write copies only the entries near its key") {
+    MapChanges all;
+    for (int i = 10'000; i < 15'000; ++i) all[std::to_string(i)] = "old";
+    const WriterMap before = changed_by(WriterMap("a", 1), all);
+    const WriterMap after = changed_by(before, {{"12500", "new"}});
+    std::size_t copied = 0;
+    for (const auto& [key, value] : all) {
+        if (before.find(key).value().data() != after.find(key).value().data()) ++copied;
+    }
+    CHECK(copied < all.size() / 10);
+    CHECK(before.find("12500") == "old");
+    CHECK(after.find("12500") == "new");
+}
+
 TEST_CASE("an entry is found behind one that is too long for the index of a block") {
     for (const std::size_t record_bytes : {65'535U, 65'536U, 200'000U}) {
         INFO(record_bytes << " bytes");
