@@ -80,7 +80,7 @@ func (n *Node) askForGreeting(m *member, to memberlist.Address) {
 		return
 	}
 	defer n.streams.release()
-	data, err := frameStream(&n.config, []byte(keepRequest))
+	data, err := new(streamBuffers).frameStream(&n.config, []byte(keepRequest))
 	if err != nil {
 		return
 	}

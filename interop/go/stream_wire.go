@@ -10,6 +10,7 @@ import (
 	"crypto/cipher"
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/memberlist"
@@ -26,22 +27,42 @@ const (
 	encryptionUnpadded = 1
 )
 
-// encodeStream returns what follows the label.
-func encodeStream(config *memberlist.Config, message []byte) ([]byte, error) {
-	data, err := pack(streamUser, struct{ UserMsgLen int }{len(message)})
+// A small message may get any buffers of the pool, and only its own size counts as held.
+const maxPooledMessageBytes = 128 << 10
+
+// streamBuffers hold the stages of one outgoing stream. They are reused, because allocating and
+// collecting them costs more than the encryption.
+type streamBuffers struct{ message, plain, sealed []byte }
+
+var streamBufferPool = sync.Pool{New: func() any { return new(streamBuffers) }}
+
+// recycle ends the use of the buffers, and of all that their methods have returned.
+func (b *streamBuffers) recycle() {
+	if len(b.message) <= maxPooledMessageBytes {
+		streamBufferPool.Put(b)
+	}
+}
+
+// encodeStream returns what follows the label in the stream of b.message.
+func (b *streamBuffers) encodeStream(config *memberlist.Config) ([]byte, error) {
+	data, err := pack(streamUser, struct{ UserMsgLen int }{len(b.message)})
 	if err != nil {
 		return nil, err
 	}
-	return frameStream(config, append(data, message...))
+	b.plain = append(append(b.plain[:0], data...), b.message...)
+	return b.frameStream(config, b.plain)
 }
 
 // frameStream compresses and encrypts one of memberlist's messages, as the configuration says.
-func frameStream(config *memberlist.Config, data []byte) ([]byte, error) {
+func (b *streamBuffers) frameStream(config *memberlist.Config, data []byte) ([]byte, error) {
 	data, err := compress(config, data)
 	if err != nil || !encrypts(config) {
 		return data, err
 	}
-	return encrypt(config, data, func(size int) []byte { return be.AppendUint32([]byte{streamEncrypted}, uint32(size)) })
+	b.sealed, err = encrypt(config, data, func(size int) []byte {
+		return be.AppendUint32(append(b.sealed[:0], streamEncrypted), uint32(size))
+	})
+	return b.sealed, err
 }
 
 func pack(messageType byte, fields any) ([]byte, error) {

@@ -53,16 +53,18 @@ func (n *Node) sendOnStream(ctx context.Context, l *lane, to memberlist.Address,
 	if !acquireAll(ctx, places) {
 		return context.Cause(ctx)
 	}
-	message := e.encode()
-	if !n.hold(message) {
+	buffers := streamBufferPool.Get().(*streamBuffers)
+	buffers.message = e.appendTo(buffers.message[:0])
+	if !n.hold(buffers.message) {
 		releaseAll(places)
 		return ErrBusy
 	}
 	// A transport's dial cannot be canceled, so a stream keeps its places when its caller gives up.
 	done := make(chan error, 1)
 	go func() {
-		err := n.writeStream(l, to, message)
-		n.release(message)
+		err := n.writeStream(l, to, buffers)
+		n.release(buffers.message)
+		buffers.recycle()
 		releaseAll(places)
 		done <- err
 	}()
@@ -106,9 +108,9 @@ func releaseAll(places []semaphore) {
 	}
 }
 
-func (n *Node) writeStream(l *lane, to memberlist.Address, message []byte) error {
+func (n *Node) writeStream(l *lane, to memberlist.Address, buffers *streamBuffers) error {
 	// This comes before the dial, because the receiver's timeout begins with the connection.
-	data, err := encodeStream(&n.config, message)
+	data, err := buffers.encodeStream(&n.config)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -34,10 +35,44 @@ func TestAStreamIsCompressedOnlyIfThatShrinksIt(t *testing.T) {
 	random := make([]byte, len(large))
 	rand.Read(random)
 	for message, most := range map[string]int{large: 300, string(random): len(random) + 20} {
-		if data, err := encodeStream(memberlist.DefaultLANConfig(), []byte(message)); err != nil || len(data) > most {
+		buffers := streamBuffers{message: []byte(message)}
+		if data, err := buffers.encodeStream(memberlist.DefaultLANConfig()); err != nil || len(data) > most {
 			t.Fatalf("got %d bytes and %v, expected at most %d", len(data), err, most)
 		}
 	}
+}
+
+func TestStreamsFollowEnableCompression(t *testing.T) {
+	for _, compresses := range []bool{false, true} {
+		simulate(t, func(w *network) {
+			setting := func(c *memberlist.Config) { c.EnableCompression = compresses }
+			a, _ := w.start("a", Options{}, quiet, setting), w.start("b", answersAfter(0), quiet, setting)
+			link := w.throttle("b", 0)
+			const size = 64_000
+			_, err := a.Request(w.within(time.Second), "b", "work", make([]byte, size))
+			w.ok(err)
+			expect(w, []bool{link.bytes.Load() < size}, compresses)
+		})
+	}
+}
+
+func TestOverlappingStreamsKeepTheirOwnBytes(t *testing.T) {
+	simulate(t, func(w *network) {
+		settings := func(c *memberlist.Config) { c.EnableCompression, c.SecretKey = false, make([]byte, 16) }
+		a, _ := w.start("a", Options{}, settings), w.start("b", answersAfter(0), settings)
+		w.throttle("b", time.Microsecond)
+		ctx := w.within(time.Minute)
+		var callers sync.WaitGroup
+		for i := range 3 * maxStreamsPerMember {
+			callers.Go(func() {
+				payload := strings.Repeat(rand.Text(), 200-i)
+				if reply, err := a.Request(ctx, "b", "work", []byte(payload)); string(reply) != payload {
+					w.Errorf("request %d got other bytes and %v", i, err)
+				}
+			})
+		}
+		callers.Wait()
+	})
 }
 
 func TestAFrozenMemberTakesLittleRoomAndGivesItBack(t *testing.T) {

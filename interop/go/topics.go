@@ -189,8 +189,10 @@ type envelope struct {
 	payload            []byte
 }
 
-func (e envelope) encode() []byte {
-	out := append([]byte(magic), envelopeVersion, e.kind, byte(len(e.topic)), byte(len(e.key)))
+func (e envelope) encode() []byte { return e.appendTo(nil) }
+
+func (e envelope) appendTo(out []byte) []byte {
+	out = append(append(out, magic...), envelopeVersion, e.kind, byte(len(e.topic)), byte(len(e.key)))
 	out = be.AppendUint16(out, uint16(len(e.sender)))
 	out = be.AppendUint64(out, e.number)
 	out = append(append(append(out, e.topic...), e.key...), e.sender...)
