@@ -1,6 +1,6 @@
 // rpc-peer is one side of net/rpc over TLS or of memberlist's SendReliable, the baselines for
 // requests and reliable messages in scripts/bench --live. It has the arguments, input and output of
-// tests/bench/live/requests.cpp.
+// tests/bench/live/requests.cpp. payloads.go has further baselines.
 package main
 
 import (
@@ -39,10 +39,14 @@ func (r *Responder) Get(_ string, reply *[]byte) error {
 	return nil
 }
 
-func must[T any](value T, err error) T {
+func check(err error) {
 	if err != nil {
 		log.Fatal(err)
 	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
 	return value
 }
 
@@ -93,6 +97,10 @@ func main() {
 	args := os.Args
 	if len(args) < 6 {
 		log.Fatal("rpc-peer: unknown arguments")
+	}
+	if args[1] == "payloads" {
+		runPayloads(args[2:])
+		return
 	}
 	config, replyBytes, address := tlsConfig(args[2]), must(strconv.Atoi(args[3])), net.JoinHostPort(args[4], args[5])
 	onLine := func() {}

@@ -14,6 +14,7 @@ import clusters
 import detection
 import kernel
 import lost_hosts
+import payloads
 import peers
 import single
 import streams
@@ -32,6 +33,7 @@ ROWS = {
     "table": peers.measure_table,
     "messages": single.measure_messages,
     "requests": calls.measure_requests,
+    "payloads": payloads.measure_payloads,
     "start": single.measure_start,
     "streams": streams.measure_streams,
     "tables": tables.measure_tables,
@@ -74,6 +76,7 @@ def parse_options():
     parser.add_argument("--bin", type=pathlib.Path, required=True)
     parser.add_argument("--only", action="append", metavar="NAME")
     parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--release", nargs=2, metavar=("VERSION", "PROGRAM"))
     options = parser.parse_args()
     known = {*ROWS, *(name.partition("-")[0] for name in ROWS)}
     if unknown := set(options.only or ()) - known:
@@ -117,7 +120,7 @@ def main():
             page.write("benchmarks-live", results)
 
     with tempfile.TemporaryDirectory() as folder:
-        bench = Bench(QUICK if options.quick else Plan(), options.bin.resolve(), pathlib.Path(folder))
+        bench = Bench(QUICK if options.quick else Plan(), options.bin.resolve(), pathlib.Path(folder), options.release)
         failed = [name for name in ROWS if is_wanted(name, options) and not measure(name, bench, save)]
     if results:
         print(running_nodes.section(results))  # after a quick run, with fewer nodes than it says

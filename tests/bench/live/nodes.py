@@ -15,7 +15,8 @@ from processes import ENVIRONMENT, Failed, kill, start, wait_until
 PROGRAMS = {"C++": "memberlist-agent", "Go": "go-peer"}
 RUST_PROGRAMS = {"foca": "foca-peer", "al8n": "al8n-peer"}  # built only where there is Rust
 TABLE_PROGRAMS = {"tables": "live_tables", "chitchat": "chitchat-peer"}
-EXECUTABLES = PROGRAMS | RUST_PROGRAMS | TABLE_PROGRAMS
+PLAIN_GO = "plain Go"  # stands for Go where memory is compared
+EXECUTABLES = PROGRAMS | RUST_PROGRAMS | TABLE_PROGRAMS | {PLAIN_GO: "plain-peer"}
 PORT = 7946
 SEEDS = 8  # the first nodes; every other node joins one of them
 BATCH = 25  # nodes that start at the same time

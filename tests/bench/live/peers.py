@@ -7,7 +7,7 @@ import subprocess
 import time
 
 import kernel
-from nodes import PORT, PROGRAMS, RUST_PROGRAMS, Cluster
+from nodes import PLAIN_GO, PORT, PROGRAMS, RUST_PROGRAMS, Cluster
 from plan import figure
 from processes import Failed, kill, start, wait_until
 from single import KEY, NODE_CORE, PACKETS, PAYLOAD, SENDER, Crowd, send, wire
@@ -95,7 +95,7 @@ def measure_rest(bench):
     """Measures an idle cluster of each kind, all at the same time."""
     size, seconds, windows = bench.plan.rest
     with contextlib.ExitStack() as stack:
-        clusters = {kind: stack.enter_context(Cluster(bench, kind)).grow(size) for kind in built_kinds(bench)}
+        clusters = {kind: stack.enter_context(Cluster(bench, kind)).grow(size) for kind in (*built_kinds(bench), PLAIN_GO)}
         wait_until("all nodes list each other",
                    lambda: all(node.members() == size for nodes in clusters.values() for node in nodes), 120)
         time.sleep(seconds / 2)  # for the rest of the gossip
@@ -109,8 +109,8 @@ def measure_rest(bench):
                     for before, after in itertools.pairwise(totals)]
         return {kind: {"rest": {"cpu": figure("ms", [60e3 * rate for rate in rates(kind, 1)]),
                                 "wake-ups": figure("", rates(kind, 2)),
-                                "memory": figure("MB", [node.memory_mb() for node in nodes])}}
-                for kind, nodes in clusters.items()}
+                                "memory": figure("MB", [node.memory_mb() for node in clusters[PLAIN_GO if kind == "Go" else kind]])}}
+                for kind in built_kinds(bench)}
 
 
 def totals_of(clusters):
@@ -123,7 +123,7 @@ def totals_of(clusters):
 def measure_table(bench):
     """Measures the private memory of a node that has learned of many members in a push/pull."""
     members, seconds = bench.plan.table
-    with Cluster(bench, "C++", arguments=["--compression", "none"]) as cpp, Cluster(bench, "Go", arguments=["--compression", "none"]) as go:
+    with Cluster(bench, "C++", arguments=["--compression", "none"]) as cpp, Cluster(bench, PLAIN_GO, arguments=["--compression", "none"]) as go:
         nodes = [*cpp.grow(1), *go.grow(1)]
         for node in nodes:
             Crowd(members).introduce(PORT, PAYLOAD[:64], host=node.host)
@@ -131,4 +131,4 @@ def measure_table(bench):
         time.sleep(seconds)
         if any(node.members() != members + 1 for node in nodes):
             raise Failed("a node has lost members")
-        return {node.kind: {"table": figure("MB", [kernel.private_memory_mb(node.process.pid)])} for node in nodes}
+        return {kind: {"table": figure("MB", [kernel.private_memory_mb(node.process.pid)])} for kind, node in zip(PROGRAMS, nodes)}

@@ -35,6 +35,7 @@ class Plan:
     lost_hosts: tuple = (8, 100, 7)  # nodes of a small and a large cluster, losses per median
     seed: tuple = (5_000, 200, 3)  # members, simultaneous joins, rounds
     reliable_batches: int = 12
+    payloads: tuple = (11, 0.12)  # rounds, seconds of processor time in each
 
 
 # Only shows that everything works. In so small a cluster, gossip reaches all nodes at once.
@@ -42,7 +43,7 @@ QUICK = Plan(profile="local", rounds=1, round_ms=100, crowd=10, starts=1, sizes=
              changes_seconds=1, many=4, many_seconds=0.2, steps_runs=1, steps_members=20_000, ping_rounds=1, rest=(3, 0.3, 1),
              table=(10, 0), requests_seconds=0.5, requests_long_seconds=0.5, tables=(3, 100, 1, 1), push_pull_seconds=0.3,
              detection=(3, 4, 1), detection_idle_seconds=0.5, seed=(100, 5, 1), reliable_batches=1, lost_hosts=(3, 4, 1),
-             steady_writes=(3, 1))
+             steady_writes=(3, 1), payloads=(1, 0.002))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,6 +52,7 @@ class Bench:
     plan: Plan
     programs: pathlib.Path
     folder: pathlib.Path  # for files of the nodes
+    release: list[str] | None = None  # a version, and its build of live_payloads
 
     @property
     def errors(self):

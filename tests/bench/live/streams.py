@@ -32,8 +32,8 @@ def metadata(member: int) -> str:
     return f"role:storage;zone:europe-{member % 3};version:1.24.{member % 7};id:{random.Random(member).randbytes(10).hex()}"[:64]
 
 
-def push_pull(bench: Bench, members: range) -> bytes:
-    return encoded(bench, "push-pull", "--join",
+def push_pull(bench: Bench, members: range, *flags: str) -> bytes:
+    return encoded(bench, "push-pull", "--join", *flags,
                    *(f"--member=Name=member-{i:05},Addr={host(i)},Port={PORT},Incarnation=1,Meta={metadata(i)}" for i in members))
 
 

@@ -52,13 +52,36 @@ The times for 100 nodes are medians of four changes, and the bytes are from one 
 table. C++ nodes send up to four bytes more per ping and ack, because their numbers are unguessable. Go's count from 1, and become as long
 after 18 hours.
 """
+PAYLOADS = """\
+`scripts/bench --live --only payloads` measures the CPU time of one operation, at both ends and with the kernel's. The columns after the two
+times are ratios to the peer, so **above 1, the peer is faster**.
+
+{table}
+
+Each end is a process on one core, with the default allocator. The nodes use `own_cluster()` with AES-256, without periodic push/pulls. One
+blocking caller sends records of orders over loopback, and compares each reply with its request. `net/rpc` uses one TLS connection, and does
+not compress. The TCP echo shows the limit: it only encrypts, with AES-256-GCM on a blocking socket. [Our Go package](../interop/go/README.md)
+runs with and without `EnableCompression`. The members do not change during the loop. The table is that of a single node, and its values have
+32 bytes.
+
+After a warm-up, the programs take {rounds} turns. The figures are medians of the times, and of each turn's ratios. Wake-ups make up much of a
+small request's time, so those ratios depend on the machine and its load.
+"""
+# For each work: what it is, and the peer.
+PAYLOAD_LINES = {
+    **{size: (f"echo of JSON, {size}", "`net/rpc`") for size in ("100 B", "1 kB", "4 kB", "64 kB", "1 MB")},
+    "push-pull": ("push/pull, 1 MB of random bytes", "Go's `Join()`"),
+    "members": ("loop over `snapshot()`, 1,000 members", "Go's `Members()`"),
+    "read": ("table of 10,000 entries: `entries(key)`", "our Go package"),
+    "write": ("table of 10,000 entries: `set()`", "our Go package"),
+}
 MEMORY = """\
 
 The run with 2,000 nodes lasts three minutes, or less if memory runs short.
 
 [Performance](../performance.md#memory) gives the resident memory of one process. These two measures are lower: the proportional set size
 (PSS) divides shared program code among the processes, and private memory leaves it out. The last row is a single run, with 64 bytes of
-metadata and no compression.
+metadata and no compression. Go is the same plain node as there.
 
 {table}
 """
@@ -172,7 +195,21 @@ def origins(results: dict) -> list[dict]:
 
 def summary(results: dict) -> dict[str, str]:
     columns = by_column(results)
-    return {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES))}
+    parts = {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES))}
+    if "payloads" in results:
+        parts["payloads"] = payloads_section(results["payloads"]["figures"])
+    return parts
+
+
+def payloads_section(figures: dict) -> str:
+    columns = {name: column["payloads"] for name, column in figures.items()}
+    peer = columns.pop("Go")
+    lines = [f"| Work | Peer | Peer's time | C++ time | {' | '.join(columns)} |", "|---|---|" + "---:|" * (2 + len(columns))]
+    for work, labels in PAYLOAD_LINES.items():
+        cells = [*labels, shown(peer, f"{work}/cpu"), shown(columns["C++"], f"{work}/cpu")]
+        cells += [f"{column[work]['ratio']['median']:.2f}" if work in column else "" for column in columns.values()]
+        lines.append(f"| {' | '.join(cells)} |")
+    return PAYLOADS.format(table="\n".join(lines), rounds=peer["members"]["cpu"]["count"])
 
 
 def reference(results: dict) -> str:

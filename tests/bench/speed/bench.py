@@ -69,10 +69,10 @@ def resident_mb(pid):
 
 
 def measure_memory(options):
-    """Returns {members: [MB of memberlist-agent, MB of go-peer]}."""
+    """Returns {members: [MB of memberlist-agent, MB of plain-peer]}."""
     result = {}
     for members in (0, 1_000, 10_000, 100_000):
-        for program in ("memberlist-agent", "go-peer"):
+        for program in ("memberlist-agent", "plain-peer"):
             port = 30_000 + os.getpid() % 1_000 + len(result)
             node = subprocess.Popen([f"{options.bin}/{program}", "--name", "n0", "--bind", f"127.0.0.1:{port}", "--compression", "none"],
                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -131,7 +131,7 @@ def main():
     options = parser.parse_args()
     if options.instructions:
         return check_instructions(options)
-    circumstances = files.circumstances(pathlib.Path(options.bin, "go-peer"))
+    circumstances = files.circumstances(pathlib.Path(options.bin, "plain-peer"))
     if options.memory:
         page.write("benchmarks", files.load("benchmarks") | {"memory_circumstances": circumstances, "memory": measure_memory(options)})
         return 0

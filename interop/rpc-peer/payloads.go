@@ -1,0 +1,167 @@
+// `rpc-peer payloads` has the arguments, input and output of tests/bench/live/payloads.cpp. Of its
+// tasks, members and push-pull use memberlist alone, and echo uses net/rpc. Our Go package does read
+// and write, and two more echoes: package-echo and uncompressed-echo.
+
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/rpc"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+	"memberlist-cpp/cluster"
+)
+
+const (
+	tableEntries = 10_000
+	keyStride    = 7_919
+	valueBytes   = 32
+)
+
+// operation returns the number of bytes that it has handled.
+type operation func() int
+
+type setup struct {
+	key, host, port string
+	payload         []byte
+	isCaller        bool
+}
+
+func (s setup) address() string { return net.JoinHostPort(s.host, s.port) }
+
+func (s setup) config() *memberlist.Config {
+	config := memberlist.DefaultLANConfig()
+	config.Name, config.BindAddr, config.BindPort = serverName, s.host, must(strconv.Atoi(s.port))
+	if s.isCaller {
+		config.Name, config.BindPort = "caller", 0
+	}
+	config.PushPullInterval, config.LogOutput = 0, io.Discard
+	check(cluster.UseOwnCluster(config, "bench", must(base64.StdEncoding.DecodeString(s.key))))
+	return config
+}
+
+func (s setup) verified(received []byte) int {
+	if !bytes.Equal(received, s.payload) {
+		log.Fatal("rpc-peer: the payload has changed on its way")
+	}
+	return len(received)
+}
+
+func (*Responder) Echo(request []byte, reply *[]byte) error {
+	*reply = request
+	return nil
+}
+
+func rpcEcho(s setup) operation {
+	if !s.isCaller {
+		answer(must(tls.Listen("tcp", s.address(), tlsConfig(s.key))), 0)
+		return nil
+	}
+	client := rpc.NewClient(must(tls.Dial("tcp", s.address(), tlsConfig(s.key))))
+	return func() int {
+		var reply []byte
+		check(client.Call("Responder.Echo", s.payload, &reply))
+		return s.verified(reply)
+	}
+}
+
+func packageEcho(s setup, compresses bool) operation {
+	config := s.config()
+	config.EnableCompression = compresses
+	node := must(cluster.Create(config, cluster.Options{OnRequest: map[string]cluster.Handler{
+		"echo": func(_ context.Context, request cluster.Message) ([]byte, error) { return request.Payload, nil },
+	}}))
+	if s.isCaller {
+		must(node.Join([]string{s.address()}))
+	}
+	return func() int {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		defer cancel()
+		return s.verified(must(node.Request(ctx, serverName, "echo", s.payload)))
+	}
+}
+
+// state is a delegate whose state is the payload.
+type state struct {
+	counter
+	setup
+}
+
+func (s state) LocalState(bool) []byte { return bytes.Clone(s.payload) }
+
+func (s state) MergeRemoteState(remote []byte, _ bool) { succeeded.Add(uint64(s.verified(remote))) }
+
+func pushPull(s setup) operation {
+	config := s.config()
+	config.Delegate = state{setup: s}
+	node := must(memberlist.Create(config))
+	return func() int {
+		must(node.Join([]string{s.address()}))
+		return int(succeeded.Swap(0))
+	}
+}
+
+func loopOverMembers(s setup) operation {
+	node := must(memberlist.Create(s.config()))
+	return func() (size int) {
+		for _, member := range node.Members() {
+			size += len(member.Meta)
+		}
+		return size
+	}
+}
+
+func useTable(s setup, writes bool) operation {
+	table := must(must(cluster.Create(s.config(), cluster.Options{})).Table("bench"))
+	keys, values, step := make([]string, tableEntries), string(s.payload), 0
+	for i := range keys {
+		keys[i] = "service-" + strconv.Itoa(tableEntries+i)
+		check(table.Set(keys[i], values[i:][:valueBytes]))
+	}
+	return func() int {
+		step++
+		key := keys[step*keyStride%tableEntries]
+		if !writes {
+			return len(table.Entries(key)[0].Value)
+		}
+		check(table.Set(key, values[step%(len(values)-valueBytes):][:valueBytes]))
+		return valueBytes
+	}
+}
+
+var payloadTasks = map[string]func(setup) operation{
+	"echo":              rpcEcho,
+	"package-echo":      func(s setup) operation { return packageEcho(s, true) },
+	"uncompressed-echo": func(s setup) operation { return packageEcho(s, false) },
+	"push-pull":         pushPull,
+	"members":           loopOverMembers,
+	"read":              func(s setup) operation { return useTable(s, false) },
+	"write":             func(s setup) operation { return useTable(s, true) },
+}
+
+func runPayloads(args []string) {
+	if len(args) != 6 || payloadTasks[args[0]] == nil {
+		log.Fatal("rpc-peer: unknown arguments")
+	}
+	operate := payloadTasks[args[0]](setup{
+		isCaller: args[1] == "caller", key: args[2], payload: must(os.ReadFile(args[3])), host: args[4], port: args[5],
+	})
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		size := 0
+		for range must(strconv.Atoi(lines.Text())) {
+			size += operate()
+		}
+		fmt.Println(size)
+	}
+}
