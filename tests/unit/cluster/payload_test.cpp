@@ -47,7 +47,7 @@ TEST_CASE("a removed key stops working at once on an open connection", "[request
     Pair pair;
     const Bytes payload(5'000, 1);
     REQUIRE(pair.echo(payload));
-    REQUIRE(pair.anna.keyring()->replace(std::vector{Bytes(32, 2)}));
+    REQUIRE(pair.anna.keyring()->replace(std::vector<Bytes>{Bytes(32, 2)}));
     CHECK_FALSE(pair.echo(payload));
     CHECK(pair.handled == 1);
 }
