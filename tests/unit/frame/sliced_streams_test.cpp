@@ -148,6 +148,26 @@ TEST_CASE("packets and other streams pass while a large message is in progress",
     CHECK(encoded == message);
 }
 
+TEST_CASE("each key that is tried counts towards a slice", "[frame][stream][slices]") {
+    const Bytes stream = Peer(sealed_config()).stream(user_message(3'000), StreamRole::dialed);
+    auto config = sealed_config();
+    config.keyring = Keyring::create(Bytes(16, 9), std::vector<Bytes>{golden_key(16)}).value();
+    std::size_t calls = 0;
+    CHECK(read(config, StreamRole::accepted, stream, 1'000, &calls).message == user_message(3'000));
+    CHECK(calls == 2);
+}
+
+TEST_CASE("the bytes that a reader hands over end with the payload", "[frame][stream]") {
+    Peer peer(sealed_config());
+    Bytes message;
+    wire::encode_user_stream(as_bytes("payload"), message);
+    append(message, as_bytes(GENERATE(as<std::string>(), "", "trailing")));
+    auto reader = peer.stream_reader(StreamRole::accepted);
+    const auto user =
+        std::get<wire::UserData>(reader.feed(peer.stream(message, StreamRole::dialed)).value().value());
+    CHECK(as_text(reader.take_ending_with(user.payload)).ends_with("payload"));
+}
+
 TEST_CASE("a framed message may be moved between its slices", "[frame][stream][slices]") {
     auto config = sealed_config("blah");
     config.compression = wire::Compression::lzw;

@@ -114,5 +114,21 @@ TEST_CASE("LZW returns when the link slows down, but not after a busy moment", "
     CHECK(line.send(1) == 60);
 }
 
+TEST_CASE("a burst that was fast permits only a small plain batch", "[messaging]") {
+    LinkSpeed speed;
+    speed.on_confirmed(1'000'000, 10ms);
+    speed.on_confirmed(LinkSpeed::trial_bytes, 1us);
+    CHECK(speed.plain_bytes_max() == 4 * LinkSpeed::trial_bytes);
+}
+
+TEST_CASE("a long pause of the member counts against its link for half a minute of work", "[messaging]") {
+    LinkSpeed speed;
+    speed.on_confirmed(1'000'000, 10ms);
+    speed.on_confirmed(LinkSpeed::trial_bytes, 1min);
+    CHECK(speed.plain_bytes_max() == 0);
+    for (int i = 0; i < 3300; ++i) speed.on_confirmed(1'000'000, 10ms);
+    CHECK(speed.plain_bytes_max() == LinkSpeed::trial_bytes);
+}
+
 }  // namespace
 }  // namespace memberlist::messaging::link_speed_test

@@ -1,5 +1,6 @@
 // Messages on topics between real nodes.
 #include <future>
+#include <random>
 
 #include "messaging/topic_envelope.hpp"
 #include "unit/net/hand_clock.hpp"
@@ -278,4 +279,21 @@ TEST_CASE("a leave that runs out of time during a handler still sends that handl
     caller.shutdown();
     CHECK(has_ended);
     CHECK_FALSE(result.get());
+}
+
+TEST_CASE("a message that the system takes only in parts arrives intact", "[net]") {
+    std::mt19937 random(1);
+    std::string noise(8 << 20, '\0');
+    for (char& byte : noise) byte = static_cast<char>(random());
+    Inbox inbox;
+    LoopbackNode a("a");
+    LoopbackNode b("b");
+    REQUIRE(b->join({a.address()}));
+    REQUIRE(a.events().wait_for_join("b"));
+    a->on_message("chat", inbox.handler());
+    // A connection would cut it into pieces that the system takes whole.
+    const Bytes message = messaging::encode_topic_envelope(
+        {.topic = "chat", .sender = "b", .number = {}, .key = {}, .payload = as_bytes(noise)});
+    REQUIRE(b->send_reliable(a->local_node(), message, patience));
+    CHECK(inbox.wait_for(noise).sender.name == "b");
 }
