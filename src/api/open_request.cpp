@@ -22,7 +22,7 @@ OpenRequest::~OpenRequest() { give_up(); }
 void OpenRequest::give_up() try {
     if (is_answered_) return;
     const char* const refusal = refusal_;
-    std::ignore = refusal != nullptr ? fail(refusal) : end(messaging::Verdict::dropped, {});
+    std::ignore = refusal != nullptr ? fail(refusal) : end(messaging::StatusCode::dropped, {});
 } catch (const std::bad_alloc&) {  // the caller times out
 }
 
@@ -59,15 +59,15 @@ void OpenRequest::on_reply_refused(RunningNode& node, const Error& why) {
                });
 }
 
-Result<void> OpenRequest::end(messaging::Verdict verdict, std::string_view text) {
+Result<void> OpenRequest::end(messaging::StatusCode status, std::string_view text) {
     const auto node = node_.lock();
     if (node == nullptr) return Errc::shutting_down;
     if (auto running = node->check_running(); !running) return running;
     if (is_answered_.exchange(true)) return answered_already();
     Messenger& messenger = node->messenger();
-    messenger.submit([&messenger, id = id_, verdict,
+    messenger.submit([&messenger, id = id_, status,
                       cut = std::string(text.substr(0, messaging::failure_text_bytes_max))](TimePoint now) {
-        messenger.core().responder().fail(now, id, verdict, cut);
+        messenger.core().responder().fail(now, id, status, cut);
     });
     return {};
 }

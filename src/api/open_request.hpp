@@ -28,11 +28,11 @@ public:
 
     // See TopicRequest.
     Result<void> reply(BytesView answer);
-    Result<void> fail(std::string_view text) { return end(messaging::Verdict::failed, text); }
+    Result<void> fail(std::string_view text) { return end(messaging::StatusCode::failed, text); }
     std::optional<Duration> time_left() const;
 
 private:
-    Result<void> end(messaging::Verdict verdict, std::string_view text);
+    Result<void> end(messaging::StatusCode status, std::string_view text);
     void on_reply_refused(RunningNode& node, const Error& why);
     void give_up();
 

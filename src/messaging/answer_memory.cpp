@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
 namespace {
@@ -47,12 +49,14 @@ void AnswerMemory::forget_oldest() {
 }
 
 // A pause of the process ends one period at most, because duplicates may wait in its socket.
-void AnswerMemory::on_deadline(TimePoint now, FunctionRef<bool(Ticket)> is_any_queued_up_to) {
+void AnswerMemory::on_deadline(TimePoint now, FunctionRef<bool(MessageId)> is_any_queued_up_to) {
+    MEMBERLIST_ASSERT(entries_.size() <= order_.size() && of_earlier_period_ <= order_.size());
+    MEMBERLIST_ASSERT(bytes_ <= bytes_max_ && entries_.empty() == (bytes_ == 0));
     if (now < next_deadline()) return;
     // On a slow link, the refusal of a late repeat would end a call whose answer is still to come.
     const auto newest =
         of_earlier_period_ > 0 ? entries_.find(order_[of_earlier_period_ - 1]) : entries_.end();
-    if (newest != entries_.end() && is_any_queued_up_to(newest->second.ticket)) {
+    if (newest != entries_.end() && is_any_queued_up_to(newest->second.message_id)) {
         period_end_ = now + period;
         return;
     }

@@ -21,7 +21,7 @@ public:
         std::string sender;
         Bytes answer;  // empty if it cannot have been lost
         Traffic traffic = Traffic::application;
-        Ticket ticket = 0;  // of its answer, if that was queued
+        MessageId message_id = 0;  // of its answer, if that was queued
     };
 
     explicit AnswerMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -35,7 +35,7 @@ public:
     bool may_have_forgotten(TimePoint first_sent) const { return first_sent <= forgotten_until_; }
     void visit_since(TimePoint time, FunctionRef<void(RequestId, const Entry&)> visit) const;
 
-    void on_deadline(TimePoint now, FunctionRef<bool(Ticket)> is_any_queued_up_to);
+    void on_deadline(TimePoint now, FunctionRef<bool(MessageId)> is_any_queued_up_to);
     TimePoint next_deadline() const { return order_.empty() ? TimePoint::max() : period_end_; }
 
 private:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
 namespace {
@@ -38,15 +40,16 @@ std::size_t Batches::next_bytes_limit() const {
     return goes_plain ? std::min(bytes_limit_, speed_.plain_bytes_max()) : bytes_limit_;
 }
 
-Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message,
+Record Batches::record_of(TimePoint now, MessageId message_id, const Outgoing& message,
                           std::size_t bytes_limit) const {
-    Record record{.number = ticket, .age = {}, .envelope = {}};
+    Record record{.number = message_id, .age = {}, .envelope = {}};
     if (message.stage == Stage::held) return record;  // we only ask whether it has been handled
     record.envelope = message.message;
     record.time_left = message.time_left(now);
     if (message.kind == Kind::repeat) record.age = last_heard_ - message.first_sent;
     if (dialect_of(boot_id_) == Dialect::basic) return record;
-    record.bytes_before = begun_ && begun_->ticket == ticket ? begun_->bytes : 0;
+    record.bytes_before = begun_ && begun_->message_id == message_id ? begun_->bytes : 0;
+    MEMBERLIST_ASSERT(record.bytes_before <= record.envelope.size());
     const BytesView rest = record.envelope.subspan(record.bytes_before);
     record.envelope = rest.first(std::min(rest.size(), bytes_limit));
     record.bytes_after = rest.size() - record.envelope.size();
@@ -54,29 +57,32 @@ Record Batches::record_of(TimePoint now, Ticket ticket, const Outgoing& message,
 }
 
 Batches::Frame Batches::next(TimePoint now) {
+    MEMBERLIST_ASSERT(boot_id_ != 0);
+    MEMBERLIST_ASSERT(bytes_limit_ >= bytes_min && bytes_limit_ <= bytes_max);
+    MEMBERLIST_ASSERT(!begun_ || dialect_of(boot_id_) == Dialect::extended);
     const std::size_t bytes_limit = next_bytes_limit();
     tokens_.fresh = context_.next_token();
     Batch batch{.tokens = tokens_, .channel = channel_, .records = {}, .dialect = dialect_of(boot_id_)};
-    tickets_.clear();
+    message_ids_.clear();
     bytes_ = 0;
     sent_ = now;
     std::optional<Begun> begun;
     bool has_only_calls = !queue_.empty();
-    for (auto& [ticket, message] : queue_.messages()) {
-        const Record record = record_of(now, ticket, message, bytes_limit);
+    for (auto& [message_id, message] : queue_.messages()) {
+        const Record record = record_of(now, message_id, message, bytes_limit);
         const std::size_t size = record.envelope.size();
-        if (tickets_.size() == Batch::records_max || (bytes_ > 0 && bytes_ + size > bytes_limit)) break;
+        if (message_ids_.size() == Batch::records_max || (bytes_ > 0 && bytes_ + size > bytes_limit)) break;
         has_only_calls &= may_skip_compression(message);
         bytes_ += size;
-        tickets_.push_back(ticket);
+        message_ids_.push_back(message_id);
         batch.records.push_back(record);
         if (record.bytes_after > 0) {
-            begun = {ticket, record.bytes_before + size};
+            begun = {message_id, record.bytes_before + size};
             break;
         }
         note_sent(message);
     }
-    const std::size_t large_bytes = tickets_.size() * compressed_from_bytes;
+    const std::size_t large_bytes = message_ids_.size() * compressed_from_bytes;
     follows_speed_ = has_only_calls && bytes_ >= large_bytes;
     const bool is_plain = follows_speed_ && bytes_ <= speed_.plain_bytes_max();
     Frame frame{encode_frame(batch, context_.buffers), bytes_ > large_bytes && !is_plain};
@@ -95,30 +101,31 @@ void Batches::note_sent(Outgoing& message) {
         context_.counters.count<&Stats::requests_repeated>();
 }
 
-Batches::Reception Batches::on_confirmation(TimePoint now, BytesView frame) {
+BatchResult Batches::on_confirmation(TimePoint now, BytesView frame) {
     const auto confirmed = decode_confirmation(frame);
     if (!confirmed || confirmed->tokens.returned != tokens_.fresh ||
-        confirmed->verdicts.size() > tickets_.size())
-        return Reception::malformed;
+        confirmed->statuses.size() > message_ids_.size())
+        return BatchResult::malformed;
     tokens_.returned = confirmed->tokens.fresh;
     last_heard_ = now;
     adapt_size(now - sent_);
     if (follows_speed_) speed_.on_confirmed(bytes_, now - sent_);
     const auto begun = std::exchange(begun_, std::nullopt);
-    for (std::size_t i = 0; i < confirmed->verdicts.size(); ++i) {
-        const auto verdict = static_cast<Verdict>(confirmed->verdicts[i]);
-        if (verdict == Verdict::full) return Reception::full;
-        if (verdict == Verdict::piece) {
+    for (std::size_t i = 0; i < confirmed->statuses.size(); ++i) {
+        const auto status = static_cast<StatusCode>(confirmed->statuses[i]);
+        if (status == StatusCode::full) return BatchResult::full;
+        if (status == StatusCode::piece) {
             begun_ = begun;
-            return begun ? Reception::piece : Reception::malformed;
+            return begun ? BatchResult::piece : BatchResult::malformed;
         }
-        if (verdict != Verdict::held) {
-            queue_.end(tickets_[i], {.boot_id = boot_id_, .verdict = verdict});
-        } else if (const auto held = queue_.messages().find(tickets_[i]); held != queue_.messages().end()) {
+        if (status != StatusCode::held) {
+            queue_.end(message_ids_[i], {.boot_id = boot_id_, .status = status});
+        } else if (const auto held = queue_.messages().find(message_ids_[i]);
+                   held != queue_.messages().end()) {
             held->second.stage = Stage::held;
         }
     }
-    return confirmed->verdicts.empty() && !tickets_.empty() ? Reception::refused : Reception::taken;
+    return confirmed->statuses.empty() && !message_ids_.empty() ? BatchResult::refused : BatchResult::taken;
 }
 
 // The connection idles for a round trip between batches, so a batch must take several of them. A

@@ -12,6 +12,15 @@
 
 namespace memberlist::messaging {
 
+// What a confirmation says about its batch as a whole.
+enum class BatchResult : std::uint8_t {
+    malformed,
+    taken,    ///< At least one whole message, or the batch was empty.
+    piece,    ///< Only the part of a message.
+    full,     ///< The member has no room for the next message.
+    refused,  ///< The member does not list us.
+};
+
 class Batches {
 public:
     static constexpr std::size_t bytes_min = 16 << 10;
@@ -23,13 +32,6 @@ public:
         bool may_compress = false;
         Duration transfer_time{};  ///< At most, on a link that works.
     };
-    enum class Reception : std::uint8_t {
-        malformed,
-        taken,    ///< At least one whole message, or the batch was empty.
-        piece,    ///< Only the part of a message.
-        full,     ///< The member has no room for the next message.
-        refused,  ///< The member does not list us.
-    };
 
     // Both outlive this object.
     Batches(Context& context, MessageQueue& queue) : context_(context), queue_(queue) {}
@@ -37,7 +39,7 @@ public:
     // A new connection, whose greeting took `round_trip`.
     void on_greeting(TimePoint now, const Greeting& greeting, Duration round_trip);
     Frame next(TimePoint now);
-    Reception on_confirmation(TimePoint now, BytesView frame);
+    BatchResult on_confirmation(TimePoint now, BytesView frame);
     // The link may have become much slower.
     void on_silence() { bytes_limit_ = bytes_min; }
     // Whether the member holds pieces, which the next batch completes or discards.
@@ -45,13 +47,14 @@ public:
 
 private:
     struct Begun {
-        Ticket ticket = 0;
+        MessageId message_id = 0;
         std::size_t bytes = 0;  // that were sent
     };
 
     bool may_skip_compression(const Outgoing& message) const;
     std::size_t next_bytes_limit() const;
-    Record record_of(TimePoint now, Ticket ticket, const Outgoing& message, std::size_t bytes_limit) const;
+    Record record_of(TimePoint now, MessageId message_id, const Outgoing& message,
+                     std::size_t bytes_limit) const;
     void note_sent(Outgoing& message);
     void adapt_size(Duration took);
 
@@ -66,7 +69,7 @@ private:
     LinkSpeed speed_;
     std::optional<Begun> begun_;
     // The batch that is under way.
-    std::vector<Ticket> tickets_;
+    std::vector<MessageId> message_ids_;
     std::size_t bytes_ = 0;
     TimePoint sent_{};
     bool follows_speed_ = false;  // `speed_` has decided about its compression

@@ -9,11 +9,11 @@ void Broadcasts::add(TimePoint now, Bytes message, Quota::Share share) {
     numbers_.on_broadcast(now);
     const TopicEnvelope envelope = decode_topic_envelope(message).value();
     std::string slot = envelope.key.empty() ? std::string() : name_in_queue(envelope);
-    Ticket ticket = ++last_ticket_;
-    if (!slot.empty()) ticket = by_slot_.emplace(slot, ticket).first->second;
-    const auto replaced = backlog_.find(ticket);
+    MessageId message_id = ++last_message_id_;
+    if (!slot.empty()) message_id = by_slot_.emplace(slot, message_id).first->second;
+    const auto replaced = backlog_.find(message_id);
     const TimePoint since = replaced != backlog_.end() ? replaced->second.since : now;
-    backlog_[ticket] = {std::move(message), std::move(share), std::move(slot), since};
+    backlog_[message_id] = {std::move(message), std::move(share), std::move(slot), since};
     update();
 }
 
@@ -29,12 +29,12 @@ void Broadcasts::admit() {
     while (!backlog_.empty() && owed.bytes < owed_bytes_max_ &&
            owed.messages <= context_.limits.broadcasts / 4) {
         if (!under_way_.empty() && numbers_.last() - under_way_.begin()->first >= numbers_under_way) return;
-        auto& [ticket, waiting] = *backlog_.begin();
+        auto& [message_id, waiting] = *backlog_.begin();
         const std::uint64_t number = numbers_.next();
         set_envelope_number(waiting.message, number);
         gossip_.add_own(last_step_, decode_topic_envelope(waiting.message).value(), waiting.message,
                         OpId{number});
-        under_way_.emplace(number, UnderWay{.ticket = ticket, .bytes = waiting.message.size()});
+        under_way_.emplace(number, UnderWay{.message_id = message_id, .bytes = waiting.message.size()});
         ++owed.messages;
         owed.bytes += waiting.message.size();
         by_slot_.erase(waiting.slot);
@@ -102,10 +102,10 @@ void Broadcasts::forget(const std::string& member) {
     stale_senders_.erase(member);
 }
 
-bool Broadcasts::has_any_up_to(Ticket ticket) const {
+bool Broadcasts::has_any_up_to(MessageId message_id) const {
     if (numbers_.is_muted()) return false;
-    return (!backlog_.empty() && backlog_.begin()->first <= ticket) ||
-           (!under_way_.empty() && under_way_.begin()->second.ticket <= ticket);
+    return (!backlog_.empty() && backlog_.begin()->first <= message_id) ||
+           (!under_way_.empty() && under_way_.begin()->second.message_id <= message_id);
 }
 
 std::size_t Broadcasts::drop_unsent() {

@@ -40,9 +40,9 @@ public:
     // Tells the log, once a minute, if broadcasts are late or dropped. Call it after each step.
     void warn_if_behind(TimePoint now);
 
-    Ticket last_ticket() const { return last_ticket_; }
+    MessageId last_message_id() const { return last_message_id_; }
     // Whether one of ours has not been gossiped often enough yet.
-    bool has_any_up_to(Ticket ticket) const;
+    bool has_any_up_to(MessageId message_id) const;
     // Counts those of ours that have never been sent as dropped. Returns how many.
     std::size_t drop_unsent();
 
@@ -56,7 +56,7 @@ private:
         TimePoint since;
     };
     struct UnderWay {
-        Ticket ticket = 0;
+        MessageId message_id = 0;
         std::size_t bytes = 0;
         std::uint32_t transmits = 0;
     };
@@ -68,11 +68,11 @@ private:
     const std::size_t owed_bytes_max_;
     TopicBroadcasts gossip_;
     TopicNumbers numbers_;
-    std::map<Ticket, Waiting> backlog_;
-    std::map<std::string, Ticket> by_slot_;
+    std::map<MessageId, Waiting> backlog_;
+    std::map<std::string, MessageId> by_slot_;
     std::map<std::uint64_t, UnderWay> under_way_;  // by number
     std::vector<OpId> finished_;                   // reused
-    Ticket last_ticket_ = 0;
+    MessageId last_message_id_ = 0;
     std::uint64_t unsent_dropped_ = 0;
     TimePoint last_step_{};
     TimePoint silent_until_{};  // no warning comes earlier

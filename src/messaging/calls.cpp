@@ -3,26 +3,27 @@
 #include <algorithm>
 #include <new>
 
+#include "base/assert.hpp"
 #include "memberlist/text.hpp"
 
 namespace memberlist::messaging {
 
 namespace {
 
-Error error_of(Verdict verdict, const std::string& member, BytesView text = {}) {
-    switch (verdict) {
-        case Verdict::no_handler:
+Error error_of(StatusCode status, const std::string& member, BytesView text = {}) {
+    switch (status) {
+        case StatusCode::no_handler:
             return about_member(Errc::unhandled_topic, member, " has no handler for this request");
-        case Verdict::leaving:
+        case StatusCode::leaving:
             return about_member(Errc::unknown_node, member, " is leaving, and has not handled the request");
-        case Verdict::forgotten:
+        case StatusCode::forgotten:
             return about_member(Errc::no_response, member, " has restarted, or has forgotten the request");
-        case Verdict::dropped:
+        case StatusCode::dropped:
             return about_member(Errc::no_response, member, " has dropped the request without an answer");
-        case Verdict::overloaded:
+        case StatusCode::overloaded:
             return about_member(Errc::limit_exceeded, member,
                                 " is overloaded, and has not handled the request");
-        default: break;  // later releases may know more verdicts
+        default: break;  // later releases may know more status codes
     }
     return {Errc::remote_error, render_text(as_text(text), failure_text_bytes_max, TextForm::printable)};
 }
@@ -41,10 +42,11 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
                          of_member == count_by_member_.end() ? 1 : of_member->second + 1))
         return Error{Errc::limit_exceeded, "too many requests are open; see limits.open_calls"};
     const OpId operation = request.operation;
+    MEMBERLIST_ASSERT(!open_.contains(operation));
     Call fresh{.member = request.to,
                .topic = std::string(decode_topic_envelope(request.message).value().topic),
                .traffic = request.traffic,
-               .number = context_.next_token() << 1,  // see understands_verdicts()
+               .number = context_.next_token() << 1,  // see understands_status_codes()
                .started = now,
                .deadline = request.deadline};
     set_envelope_number(request.message, fresh.number);
@@ -59,7 +61,7 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
         }
         by_number_.emplace(call.number, operation);
         schedule(operation, call, now + std::min(context_.probe_timeout * 2 / 5, (call.deadline - now) / 3));
-        call.ticket = outbox_.add(now, std::move(request));
+        call.message_id = outbox_.add(now, std::move(request));
     } catch (const std::bad_alloc&) {
         end(operation, Errc::limit_exceeded);
     }
@@ -70,6 +72,8 @@ bool Calls::end(OpId operation, Error error, Bytes reply) {
     auto ended = open_.extract(operation);
     if (ended.empty()) return false;
     Call& call = ended.mapped();
+    MEMBERLIST_ASSERT(count_by_member_.at(call.member.name) > 0);
+    MEMBERLIST_ASSERT(count_by_member_.at(call.member.name) <= open_.size() + 1);
     by_number_.erase(call.number);
     timers_.cancel(call.timer);
     if (--count_by_member_.at(call.member.name) == 0) count_by_member_.erase(call.member.name);
@@ -78,7 +82,7 @@ bool Calls::end(OpId operation, Error error, Bytes reply) {
         if (error.code) context_.counters.count<&Stats::requests_failed>();
     }
     context_.host.finish(operation, std::move(error), std::move(reply));
-    if (call.ticket != 0) outbox_.withdraw(call.member.name, call.ticket, Errc::operation_canceled);
+    if (call.message_id != 0) outbox_.withdraw(call.member.name, call.message_id, Errc::operation_canceled);
     return true;
 }
 
@@ -96,13 +100,13 @@ void Calls::end_background() {
 // After a repeat has failed, the reply to the packet may still come.
 void Calls::on_outcome(const Outcome& outcome) {
     const auto found = open_.find(outcome.operation);
-    if (found == open_.end() || found->second.ticket != outcome.ticket) return;
+    if (found == open_.end() || found->second.message_id != outcome.message_id) return;
     Call& call = found->second;
-    call.ticket = 0;
+    call.message_id = 0;
     call.boot_id = outcome.boot_id;
     if (outcome.boot_id != 0) call.request = Bytes();
-    if (outcome.verdict != Verdict::accepted) {
-        end(outcome.operation, error_of(outcome.verdict, call.member.name));
+    if (outcome.status != StatusCode::accepted) {
+        end(outcome.operation, error_of(outcome.status, call.member.name));
     } else if (outcome.error.code && !call.is_repeated) {
         if (call.traffic == Traffic::application) context_.counters.count<&Stats::posts_failed>();
         end(outcome.operation, error_for_caller(call, outcome));
@@ -135,9 +139,10 @@ void Calls::on_answer(TimePoint now, CallPart part, TopicMessage answer) {
     Bytes& payload = answer.payload;
     Error error = Errc::ok;
     if (part.role == CallPart::failure) {
-        const auto verdict = payload.empty() ? Verdict::no_handler : static_cast<Verdict>(payload.front());
+        const auto status =
+            payload.empty() ? StatusCode::no_handler : static_cast<StatusCode>(payload.front());
         if (!payload.empty()) payload.erase(payload.begin());
-        error = error_of(verdict, call.member.name, payload);
+        error = error_of(status, call.member.name, payload);
     } else if (call.traffic == Traffic::application) {
         context_.telemetry.metrics.sample("memberlist.request_duration", now - call.started);
     }
@@ -177,14 +182,16 @@ void Calls::schedule(OpId operation, Call& call, TimePoint time) {
 }
 
 void Calls::on_deadline(TimePoint now) {
+    assert_invariants();
     // On a grid, so that all calls to a member share one check.
     const Duration interval = 2 * context_.probe_timeout;
     while (const auto operation = timers_.pop_due(now)) {
         Call& call = open_.at(*operation);
+        MEMBERLIST_ASSERT(call.boot_id == 0 || (call.request.empty() && call.message_id == 0));
         schedule(*operation, call, now + interval - now.time_since_epoch() % interval);
         if (now >= call.deadline) {
             end(*operation, call.has_member_left ? gone_error(call.member.name) : Errc::timed_out);
-        } else if (call.ticket == 0) {
+        } else if (call.message_id == 0) {
             check(now, *operation, call);
         }
     }
@@ -196,14 +203,20 @@ void Calls::check(TimePoint now, OpId operation, Call& call) {
         return;
     }
     call.is_repeated = true;
-    call.ticket = outbox_.add(now, {.to = call.member,
-                                    .message = call.request,
-                                    .mode = SendMode::stream,
-                                    .kind = Kind::repeat,
-                                    .traffic = call.traffic,
-                                    .deadline = call.deadline,
-                                    .operation = operation,
-                                    .first_sent = call.started});
+    call.message_id = outbox_.add(now, {.to = call.member,
+                                        .message = call.request,
+                                        .mode = SendMode::stream,
+                                        .kind = Kind::repeat,
+                                        .traffic = call.traffic,
+                                        .deadline = call.deadline,
+                                        .operation = operation,
+                                        .first_sent = call.started});
+}
+
+void Calls::assert_invariants() const {
+    MEMBERLIST_ASSERT(by_number_.size() == open_.size());
+    MEMBERLIST_ASSERT(timers_.size() <= open_.size());
+    MEMBERLIST_ASSERT(of_application_ <= open_.size());
 }
 
 }  // namespace memberlist::messaging

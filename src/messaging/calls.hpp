@@ -43,7 +43,7 @@ private:
         TimePoint started;
         TimePoint deadline;
         Bytes request{};            // while it may have to be repeated
-        Ticket ticket = 0;          // while it is queued
+        MessageId message_id = 0;   // while it is queued
         std::uint64_t boot_id = 0;  // of the member, once it has confirmed the request
         bool is_repeated = false;
         bool has_member_left = false;
@@ -53,6 +53,7 @@ private:
     static Error error_for_caller(const Call& call, const Outcome& failure);
     std::vector<OpId> calls_to(const std::string& member) const;
     void schedule(OpId operation, Call& call, TimePoint time);
+    void assert_invariants() const;
     void check(TimePoint now, OpId operation, Call& call);
 
     Context& context_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "base/lasting.hpp"
 
 namespace memberlist::messaging {
@@ -73,6 +74,8 @@ void Deliveries::add(Delivery delivery) {
 }
 
 std::optional<Delivery> Deliveries::take(TimePoint now) {
+    MEMBERLIST_ASSERT(size() >= prompt_.waiting.size() + lanes_.size());
+    MEMBERLIST_ASSERT(!lanes_.empty() || (size() == prompt_.waiting.size() && total_.bytes == prompt_.bytes));
     const bool is_contested = !prompt_.waiting.empty() && !lanes_.empty();
     if (contested_since_) {
         // Each delivery counts for something, in case that the clock stands still.
@@ -113,6 +116,7 @@ Delivery Deliveries::take_from(Lanes::iterator lane) {
 }
 
 Delivery Deliveries::pop(Lane& lane) {
+    MEMBERLIST_ASSERT(!lane.waiting.empty());
     Delivery delivery = std::move(lane.waiting.front());
     lane.waiting.pop_front();
     lane.bytes -= delivery.message.payload.size();
@@ -123,6 +127,8 @@ Delivery Deliveries::pop(Lane& lane) {
         --lane.held;
         records_.erase(*delivery.record);
     }
+    MEMBERLIST_ASSERT(lane.held <= lane.messages && lane.messages <= lane.waiting.size());
+    MEMBERLIST_ASSERT(!lane.waiting.empty() || lane.bytes == 0);
     return delivery;
 }
 

@@ -90,9 +90,9 @@ Bytes encode_frame(const Batch& batch, const SpareBuffers& buffers) {
 }
 
 Bytes encode_frame(const Confirmation& confirmation) {
-    const auto& [tokens, verdicts] = confirmation;
-    Bytes frame = begin_frame(tokens.returned, tokens.fresh, verdicts.size());
-    append(frame, verdicts);
+    const auto& [tokens, statuses] = confirmation;
+    Bytes frame = begin_frame(tokens.returned, tokens.fresh, statuses.size());
+    append(frame, statuses);
     return frame;
 }
 

@@ -14,7 +14,7 @@ namespace memberlist::messaging {
 
 // What the receiver did with a message. The values are those on the wire, and 1 to 6 concern
 // requests.
-enum class Verdict : std::uint8_t {
+enum class StatusCode : std::uint8_t {
     accepted = 0,
     no_handler = 1,
     leaving = 2,     ///< It was not handled.
@@ -73,7 +73,7 @@ struct Batch {
 
 struct Confirmation {
     Tokens tokens;
-    BytesView verdicts;  // a byte for each of the first records; the others are to be sent again
+    BytesView statuses;  // a byte for each of the first records; the others are to be sent again
 };
 
 Bytes encode_frame(const Greeting& greeting);

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
 void Inbox::on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame) {
+    MEMBERLIST_ASSERT(owed_.contains(id) || !connections_.contains(id) || !connections_.at(id).receipt);
     owed_.insert(id);
     const auto [entry, is_new] = connections_.try_emplace(id, Connection{from});
     if (is_new) return;
@@ -31,26 +34,26 @@ bool Inbox::are_pieces_valid(const Connection& connection, const Batch& batch) c
 void Inbox::read_batch(TimePoint now, Connection& connection, const Batch& batch) {
     Receipt receipt{
         .received = now, .token = batch.tokens.fresh, .channel = batch.channel, .dialect = batch.dialect};
-    receipt.verdicts.reserve(batch.records.size());
+    receipt.statuses.reserve(batch.records.size());
     receipt.numbers.reserve(batch.records.size());
-    std::optional<Verdict> verdict;
+    std::optional<StatusCode> status;
     for (const Record& record : batch.records) {
-        verdict = read_record(now, connection, {batch.channel, record.number}, record);
-        if (!verdict || (verdict == Verdict::full && batch.dialect == Dialect::basic)) break;
-        receipt.verdicts.push_back(static_cast<std::uint8_t>(*verdict));
+        status = read_record(now, connection, {batch.channel, record.number}, record);
+        if (!status || (status == StatusCode::full && batch.dialect == Dialect::basic)) break;
+        receipt.statuses.push_back(static_cast<std::uint8_t>(*status));
         receipt.numbers.push_back(record.number);
-        if (verdict == Verdict::full || verdict == Verdict::piece) break;
+        if (status == StatusCode::full || status == StatusCode::piece) break;
     }
-    if (verdict != Verdict::piece) connection.assembly.reset();  // its sender has given it up
+    if (status != StatusCode::piece) connection.assembly.reset();  // its sender has given it up
     connection.receipt = std::move(receipt);
 }
 
 // Returns nullopt if we do not list the sender.
-std::optional<Verdict> Inbox::read_record(TimePoint now, Connection& connection, RecordId id,
-                                          const Record& record) {
+std::optional<StatusCode> Inbox::read_record(TimePoint now, Connection& connection, RecordId id,
+                                             const Record& record) {
     std::uint64_t& last = last_number(id.channel);
     if (id.number <= last || record.total_bytes() == 0)
-        return deliveries_.holds(id) ? Verdict::held : Verdict::accepted;
+        return deliveries_.holds(id) ? StatusCode::held : StatusCode::accepted;
 
     UserMessage message{{}, connection.from};
     std::optional<Assembly>& assembly = connection.assembly;
@@ -62,10 +65,10 @@ std::optional<Verdict> Inbox::read_record(TimePoint now, Connection& connection,
             assembly = {id.number, record.total_bytes(),
                         assemblies_.take(connection.from.ip.to_string(), record.total_bytes())};
         }
-        if (!assembly || !assembly->share) return Verdict::full;
+        if (!assembly || !assembly->share) return StatusCode::full;
         assembly->bytes.reserve(assembly->total_bytes);
         append(assembly->bytes, record.envelope);
-        if (record.bytes_after > 0) return Verdict::piece;
+        if (record.bytes_after > 0) return StatusCode::piece;
         message.payload = std::move(assembly->bytes);
         assembly.reset();
     }
@@ -74,14 +77,15 @@ std::optional<Verdict> Inbox::read_record(TimePoint now, Connection& connection,
     // The two clocks may differ in speed.
     if (record.age)
         arrival.first_sent = connection.answered - *record.age - std::chrono::abs(*record.age) / 1'024;
-    const auto verdict = is_whole ? receiver_.on_record(now, record.envelope, connection.from, arrival)
-                                  : receiver_.on_message(now, message, arrival);
-    if (verdict == Verdict::accepted || verdict == Verdict::held) last = id.number;
-    if (verdict && verdict != Verdict::full) context_.counters.count<&Stats::user_messages_received>();
-    return verdict;
+    const auto status = is_whole ? receiver_.on_record(now, record.envelope, connection.from, arrival)
+                                 : receiver_.on_message(now, message, arrival);
+    if (status == StatusCode::accepted || status == StatusCode::held) last = id.number;
+    if (status && status != StatusCode::full) context_.counters.count<&Stats::user_messages_received>();
+    return status;
 }
 
 std::uint64_t& Inbox::last_number(std::uint64_t channel) {
+    MEMBERLIST_ASSERT(numbers_.size() <= channels_min);
     if (const auto known = numbers_.find(channel); known != numbers_.end()) return known->second;
     const auto older = older_numbers_.extract(channel);
     if (numbers_.size() == channels_min) older_numbers_ = std::exchange(numbers_, {});
@@ -89,17 +93,18 @@ std::uint64_t& Inbox::last_number(std::uint64_t channel) {
 }
 
 // Returns nullopt while the confirmation waits for handlers.
-std::optional<BytesView> Inbox::due_verdicts(TimePoint now, Receipt& receipt) const {
-    const BytesView all = receipt.verdicts;
+std::optional<BytesView> Inbox::due_statuses(TimePoint now, Receipt& receipt) const {
+    const BytesView all = receipt.statuses;
+    MEMBERLIST_ASSERT(receipt.numbers.size() == all.size() && receipt.settled <= all.size());
     for (std::size_t& i = receipt.settled; i < all.size(); ++i) {
-        if (static_cast<Verdict>(all[i]) != Verdict::held) continue;
+        if (static_cast<StatusCode>(all[i]) != StatusCode::held) continue;
         if (deliveries_.holds({receipt.channel, receipt.numbers[i]})) break;
-        receipt.verdicts[i] = static_cast<std::uint8_t>(Verdict::accepted);
+        receipt.statuses[i] = static_cast<std::uint8_t>(StatusCode::accepted);
     }
     if (receipt.settled == all.size()) return all;
     if (receipt.dialect == Dialect::extended && now - receipt.received >= confirm_extended_within) return all;
     if (now - receipt.received < confirm_within) return std::nullopt;
-    // A confirmation without verdicts would say that we do not list the sender.
+    // A confirmation without status codes would say that we do not list the sender.
     return receipt.settled > 0 ? std::optional(all.first(receipt.settled)) : std::nullopt;
 }
 
@@ -114,11 +119,11 @@ void Inbox::flush(TimePoint now, Wire& wire) {
         }
         Connection& connection = found->second;
         std::optional<Receipt>& receipt = connection.receipt;
-        const auto verdicts = receipt ? due_verdicts(now, *receipt) : BytesView();
-        if (!verdicts) continue;
+        const auto statuses = receipt ? due_statuses(now, *receipt) : BytesView();
+        if (!statuses) continue;
         connection.token = context_.next_token();
         const Bytes frame =
-            receipt ? encode_frame(Confirmation{{receipt->token, connection.token}, *verdicts})
+            receipt ? encode_frame(Confirmation{{receipt->token, connection.token}, *statuses})
                     : encode_frame(Greeting{
                           .token = connection.token, .boot_id = context_.boot_id(), .name = context_.name});
         connection.answered = now;

@@ -38,9 +38,9 @@ private:
         std::uint64_t token = 0;
         std::uint64_t channel = 0;
         Dialect dialect = Dialect::basic;
-        Bytes verdicts{};
-        std::vector<std::uint64_t> numbers{};  // of the records that have a verdict
-        std::size_t settled = 0;               // so many of the first verdicts are not `held`
+        Bytes statuses{};
+        std::vector<std::uint64_t> numbers{};  // of the records that have a status code
+        std::size_t settled = 0;               // so many of the first status codes are not `held`
     };
     // The first pieces of a message.
     struct Assembly {
@@ -59,10 +59,10 @@ private:
 
     bool are_pieces_valid(const Connection& connection, const Batch& batch) const;
     void read_batch(TimePoint now, Connection& connection, const Batch& batch);
-    std::optional<Verdict> read_record(TimePoint now, Connection& connection, RecordId id,
-                                       const Record& record);
+    std::optional<StatusCode> read_record(TimePoint now, Connection& connection, RecordId id,
+                                          const Record& record);
     std::uint64_t& last_number(std::uint64_t channel);
-    std::optional<BytesView> due_verdicts(TimePoint now, Receipt& receipt) const;
+    std::optional<BytesView> due_statuses(TimePoint now, Receipt& receipt) const;
 
     Context& context_;
     Receiver& receiver_;

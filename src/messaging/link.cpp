@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 
 namespace memberlist::messaging {
@@ -59,6 +60,7 @@ Reach Link::reach(TimePoint now) const {
 }
 
 Link::Step Link::next(TimePoint now, bool has_work) const {
+    assert_invariants();
     const bool may_begin = has_work && now >= paused_until_;
     switch (state_) {
         case State::closed:
@@ -97,18 +99,49 @@ void Link::enter(TimePoint now, State state) {
     transfer_time_ = Duration::zero();
 }
 
+void Link::on_dialed(TimePoint now) {
+    MEMBERLIST_ASSERT(state_ == State::closed);
+    enter(now, State::dialing);
+}
+
+void Link::on_connected(TimePoint now) {
+    MEMBERLIST_ASSERT(state_ == State::dialing);
+    enter(now, State::connected);
+}
+
 void Link::on_greeted(TimePoint now) {
+    MEMBERLIST_ASSERT(state_ == State::connected);
     enter(now, State::greeted);
     stop_avoiding();
     acks_ = 0;
 }
 
 void Link::on_batch_sent(TimePoint now, Duration transfer_time) {
+    MEMBERLIST_ASSERT(state_ == State::greeted || state_ == State::idle);
     enter(now, State::sending);
     transfer_time_ = transfer_time;
 }
 
+// The member decides when it sends a frame, so the state need not be `sending`.
+void Link::on_confirmed(TimePoint now) {
+    MEMBERLIST_ASSERT(is_open());
+    enter(now, State::idle);
+}
+
+void Link::on_no_work(TimePoint now) {
+    on_progress();
+    if (state_ == State::greeted) enter(now, State::idle);
+}
+
+void Link::on_abandoned(TimePoint now) { enter(now, State::closed); }
+
+void Link::on_ping_sent(TimePoint now) {
+    MEMBERLIST_ASSERT(state_ == State::hung_up);
+    enter(now, State::pinging);
+}
+
 Link::RetryDecision Link::on_closed(TimePoint now, std::error_code why) {
+    MEMBERLIST_ASSERT(has_connection());
     const State before = state_;
     enter(now, State::closed);
     if (before == State::connected && why == Errc::stream_closed) return on_hung_up(now);
@@ -138,6 +171,7 @@ Link::RetryDecision Link::on_hung_up(TimePoint now) {
 }
 
 Link::RetryDecision Link::on_ping_over(TimePoint now, bool is_acked) {
+    MEMBERLIST_ASSERT(state_ == State::pinging);
     enter(now, State::closed);
     if (!is_acked) return on_failure(now, true);
     ++acks_;
@@ -159,5 +193,11 @@ Link::RetryDecision Link::on_failure(TimePoint now, bool may_retry) {
 }
 
 void Link::avoid(TimePoint now) { avoided_until_ = now + avoid_times.longest; }
+
+void Link::assert_invariants() const {
+    MEMBERLIST_ASSERT(failures_ < link_failures_max);
+    MEMBERLIST_ASSERT(state_ == State::sending || transfer_time_ == Duration::zero());
+    MEMBERLIST_ASSERT(!is_open() || (member_.boot_id() != 0 && acks_ == 0));
+}
 
 }  // namespace memberlist::messaging

@@ -44,6 +44,9 @@ public:
     bool is_open() const {
         return state_ == State::greeted || state_ == State::sending || state_ == State::idle;
     }
+    bool has_connection() const {
+        return state_ == State::dialing || state_ == State::connected || is_open();
+    }
     Reach reach(TimePoint now) const;
     Step next(TimePoint now, bool has_work) const;
     // When reach(), next() or is_slow_dial() may change by themselves.
@@ -56,11 +59,18 @@ public:
     // A live member would probably have answered by now.
     bool is_slow_dial(TimePoint now) const;
 
-    // For the arrows above that need no judgment.
-    void enter(TimePoint now, State state);
+    // --- what happened ---
+    void on_dialed(TimePoint now);
+    void on_connected(TimePoint now);
     void on_greeted(TimePoint now);
     // `transfer_time`: how long its bytes may take on a link that works.
     void on_batch_sent(TimePoint now, Duration transfer_time);
+    void on_confirmed(TimePoint now);
+    // Nothing waits to be sent, so earlier failures no longer count, and a new connection is idle.
+    void on_no_work(TimePoint now);
+    // We have given up the connection or the ping ourselves, which is no failure of the member.
+    void on_abandoned(TimePoint now);
+    void on_ping_sent(TimePoint now);
     // The member has taken a whole message, or there is none left.
     void on_progress() { failures_ = acks_ = 0; }
     RetryDecision on_closed(TimePoint now, std::error_code why);
@@ -76,8 +86,10 @@ public:
     }
 
 private:
+    void enter(TimePoint now, State state);
     RetryDecision on_hung_up(TimePoint now);
     RetryDecision on_failure(TimePoint now, bool may_retry);
+    void assert_invariants() const;
     bool is_waiting() const;
     Duration stall_time() const { return 2 * probe_timeout_; }
     Duration silence_time() const;

@@ -10,18 +10,18 @@ void Loopback::advance(TimePoint now) {
     for (std::size_t i = 0; i < Outbox::sends_per_flush; ++i) {
         const auto next = messages.upper_bound(last_handed_);
         if (next == messages.end()) return;
-        const auto& [ticket, outgoing] = *next;
+        const auto& [message_id, outgoing] = *next;
         UserMessage message{outgoing.message, outgoing.to.address};
-        const auto verdict = receiver_.on_message(
-            now, message, {.record = RecordId{channel_, ticket}, .time_left = outgoing.time_left(now)});
-        if (verdict == Verdict::full) return;
-        last_handed_ = ticket;
+        const auto status = receiver_.on_message(
+            now, message, {.record = RecordId{channel_, message_id}, .time_left = outgoing.time_left(now)});
+        if (status == StatusCode::full) return;
+        last_handed_ = message_id;
         context_.counters.count<&Stats::user_messages_sent>();
         context_.counters.count<&Stats::user_messages_received>();
-        if (!verdict) {
+        if (!status) {
             queue_.end(last_handed_, {.error = Errc::shutting_down});  // we left long ago
-        } else if (verdict != Verdict::held) {
-            queue_.end(last_handed_, {.boot_id = context_.boot_id(), .verdict = *verdict});
+        } else if (status != StatusCode::held) {
+            queue_.end(last_handed_, {.boot_id = context_.boot_id(), .status = *status});
         }
     }
 }

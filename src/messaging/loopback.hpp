@@ -22,7 +22,7 @@ private:
     Receiver& receiver_;
     const Deliveries& deliveries_;
     const std::uint64_t channel_ = context_.hash(context_.name);
-    Ticket last_handed_ = 0;
+    MessageId last_handed_ = 0;
 };
 
 }  // namespace memberlist::messaging

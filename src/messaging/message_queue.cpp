@@ -1,24 +1,29 @@
 #include "messaging/message_queue.hpp"
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
-void MessageQueue::add(Ticket ticket, Outgoing message) {
-    if (message.deadline != TimePoint::max()) deadlines_.emplace(message.deadline, ticket);
-    messages_.emplace_hint(messages_.end(), ticket, std::move(message));
+void MessageQueue::add(MessageId message_id, Outgoing message) {
+    MEMBERLIST_ASSERT(!messages_.contains(message_id));
+    if (message.deadline != TimePoint::max()) deadlines_.emplace(message.deadline, message_id);
+    messages_.emplace_hint(messages_.end(), message_id, std::move(message));
 }
 
-void MessageQueue::end(Ticket ticket, Outcome outcome) {
-    const auto found = messages_.find(ticket);
+void MessageQueue::end(MessageId message_id, Outcome outcome) {
+    const auto found = messages_.find(message_id);
     if (found == messages_.end()) return;
     Outgoing& message = found->second;
+    MEMBERLIST_ASSERT(message.deadline == TimePoint::max() ||
+                      deadlines_.contains({message.deadline, message_id}));
     outcome.operation = message.operation;
-    outcome.ticket = ticket;
+    outcome.message_id = message_id;
     outcome.kind = message.kind;
     outcome.stage = message.stage;
     if (outcome.error.code) outcome.member = message.to.name;
     if ((outcome.error.code && !message.is_duplicate) || message.operation != OpId{})
         outcomes_.push_back(std::move(outcome));
-    deadlines_.erase({message.deadline, ticket});
+    deadlines_.erase({message.deadline, message_id});
     buffers_.give_back(message.message);
     messages_.erase(found);
 }
@@ -51,9 +56,10 @@ void MessageQueue::extend_assumed(TimePoint now, TimePoint later) {
     }
 }
 
-void MessageQueue::move_to(MessageQueue& other, Ticket ticket) {
-    auto entry = messages_.extract(ticket);
-    other.deadlines_.insert(deadlines_.extract({entry.mapped().deadline, ticket}));
+void MessageQueue::move_to(MessageQueue& other, MessageId message_id) {
+    auto entry = messages_.extract(message_id);
+    MEMBERLIST_ASSERT(!entry.empty() && entry.mapped().stage == Stage::unsent);
+    other.deadlines_.insert(deadlines_.extract({entry.mapped().deadline, message_id}));
     other.messages_.insert(std::move(entry));
 }
 

@@ -1,4 +1,4 @@
-// Outgoing: a message to one node. MessageQueue: such messages in the order of their tickets. Each
+// Outgoing: a message to one node. MessageQueue: such messages in the order of their ids. Each
 // one that leaves the queue leaves an Outcome. Not thread-safe.
 #pragma once
 
@@ -17,7 +17,7 @@
 namespace memberlist::messaging {
 
 // Numbers our messages from 1, in the order in which they were queued.
-using Ticket = std::uint64_t;
+using MessageId = std::uint64_t;
 
 enum class Stage : std::uint8_t {
     unsent,
@@ -70,26 +70,26 @@ struct Outgoing {
 
 struct Outcome {
     OpId operation{};
-    Ticket ticket = 0;
+    MessageId message_id = 0;
     std::string member{};       // only with an error
     Error error{Errc::ok};      // a code of zero means success
     std::uint64_t boot_id = 0;  // of the member, if it has confirmed the message
-    Verdict verdict = Verdict::accepted;
+    StatusCode status = StatusCode::accepted;
     Kind kind = Kind::message;
     Stage stage = Stage::unsent;
 };
 
 class MessageQueue {
 public:
-    using Messages = std::map<Ticket, Outgoing>;
+    using Messages = std::map<MessageId, Outgoing>;
 
     // `outcomes` outlives this object. A success that no operation waits for is not added to it.
     explicit MessageQueue(std::deque<Outcome>& outcomes, SpareBuffers buffers = {})
         : outcomes_(outcomes), buffers_(std::move(buffers)) {}
 
-    void add(Ticket ticket, Outgoing message);
-    // Ignores a ticket that is not queued.
-    void end(Ticket ticket, Outcome outcome);
+    void add(MessageId message_id, Outgoing message);
+    // Ignores a message id that is not queued.
+    void end(MessageId message_id, Outcome outcome);
     // Returns how many it has ended, without duplicates.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
     std::size_t fail_all(const Error& why) {
@@ -98,13 +98,15 @@ public:
     void expire(TimePoint now);
     // Moves the assumed deadlines that have passed to `later`.
     void extend_assumed(TimePoint now, TimePoint later);
-    // The ticket must be queued here.
-    void move_to(MessageQueue& other, Ticket ticket);
+    // The message id must be queued here.
+    void move_to(MessageQueue& other, MessageId message_id);
 
-    // The caller may change messages, but neither their deadlines nor the set of tickets.
+    // The caller may change messages, but neither their deadlines nor the set of ids.
     Messages& messages() { return messages_; }
     bool empty() const { return messages_.empty(); }
-    bool has_any_up_to(Ticket ticket) const { return !empty() && messages_.begin()->first <= ticket; }
+    bool has_any_up_to(MessageId message_id) const {
+        return !empty() && messages_.begin()->first <= message_id;
+    }
     TimePoint next_deadline() const {
         return deadlines_.empty() ? TimePoint::max() : deadlines_.begin()->first;
     }
@@ -113,7 +115,7 @@ private:
     std::deque<Outcome>& outcomes_;
     SpareBuffers buffers_;  // gets the memory of messages that have ended
     Messages messages_;
-    std::set<std::pair<TimePoint, Ticket>> deadlines_;
+    std::set<std::pair<TimePoint, MessageId>> deadlines_;
 };
 
 }  // namespace memberlist::messaging

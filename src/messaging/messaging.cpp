@@ -5,7 +5,8 @@
 namespace memberlist::messaging {
 
 void Messaging::send(TimePoint now, Outgoing message) {
-    if (message.operation != OpId{}) sends_[message.operation] = {message.to.name, outbox_.last_ticket() + 1};
+    if (message.operation != OpId{})
+        sends_[message.operation] = {message.to.name, outbox_.last_message_id() + 1};
     outbox_.add(now, std::move(message));
 }
 
@@ -20,7 +21,7 @@ Result<void> Messaging::request(TimePoint now, Outgoing message) {
 bool Messaging::cancel(OpId operation) {
     const auto send = sends_.find(operation);
     if (send == sends_.end()) return calls_.end(operation, Errc::operation_canceled);
-    outbox_.withdraw(send->second.member, send->second.ticket, Errc::operation_canceled);
+    outbox_.withdraw(send->second.member, send->second.message_id, Errc::operation_canceled);
     report_outcomes();
     return true;
 }
@@ -42,7 +43,8 @@ bool Messaging::has_work_for(Drain& drain) {
         const bool awaits_replies = !calls_.empty() || context_.host.may_redirect_requests();
         if (deliveries_.has_any_until(drain.began) || responder_.owes_answers() || awaits_replies)
             return true;
-        drain = {drain.began, drain.deadline, false, outbox_.last_ticket(), broadcasts_.last_ticket()};
+        drain = {drain.began, drain.deadline, false, outbox_.last_message_id(),
+                 broadcasts_.last_message_id()};
     }
     return (broadcasts_.has_any_up_to(drain.last_broadcast) && context_.host.member_count() > 1) ||
            outbox_.has_any_up_to(drain.last_message);
@@ -118,7 +120,8 @@ void Messaging::report_outcomes() {
 void Messaging::report(const Outcome& outcome) {
     if (outcome.operation != OpId{}) {
         const auto send = sends_.find(outcome.operation);
-        if (send == sends_.end() || send->second.ticket != outcome.ticket) return calls_.on_outcome(outcome);
+        if (send == sends_.end() || send->second.message_id != outcome.message_id)
+            return calls_.on_outcome(outcome);
         Error error = outcome.error;
         sends_.erase(send);
         return context_.host.finish(outcome.operation, std::move(error), {});

@@ -60,7 +60,7 @@ public:
 private:
     struct Send {
         std::string member;
-        Ticket ticket = 0;
+        MessageId message_id = 0;
     };
     // Handlers and requests come first, because they queue more. Later messages do not count, or a
     // node that keeps sending would never be done.
@@ -68,8 +68,8 @@ private:
         TimePoint began;
         TimePoint deadline;
         bool has_requests = true;
-        Ticket last_message = 0;
-        Ticket last_broadcast = 0;
+        MessageId last_message = 0;
+        MessageId last_broadcast = 0;
     };
 
     bool has_work_for(Drain& drain);

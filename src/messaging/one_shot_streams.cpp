@@ -1,5 +1,7 @@
 #include "messaging/one_shot_streams.hpp"
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
 bool OneShotStreams::send(TimePoint now, Wire& wire) {
@@ -8,13 +10,14 @@ bool OneShotStreams::send(TimePoint now, Wire& wire) {
         const auto next = queue_.messages().upper_bound(last_);
         if (next == queue_.messages().end()) break;
         if (!commons_.has_free_stream()) return !empty();
-        auto& [ticket, message] = *next;
-        last_ = ticket;
+        auto& [message_id, message] = *next;
+        MEMBERLIST_ASSERT(open_.size() < open_max && message.stage != Stage::handed_over);
+        last_ = message_id;
         message.stage = Stage::handed_over;
         const OpId stream =
             wire.send_one_shot(message.to, std::move(message.message), message.wanted_until());
         commons_.one_shots.emplace(stream, message.to.name);
-        open_.emplace(stream, ticket);
+        open_.emplace(stream, message_id);
         stalls_at_ = now + 2 * commons_.context.probe_timeout;
     }
     return true;
@@ -33,8 +36,8 @@ bool OneShotStreams::on_written(OpId stream, const Error& result) {
 // A stream that makes progress may finish, because Go logs one that breaks off.
 void OneShotStreams::cancel_unwanted(TimePoint now, Wire& wire) {
     if (now < stalls_at_) return;
-    for (const auto& [stream, ticket] : open_) {
-        if (!queue_.messages().contains(ticket)) wire.cancel_one_shot(stream);
+    for (const auto& [stream, message_id] : open_) {
+        if (!queue_.messages().contains(message_id)) wire.cancel_one_shot(stream);
     }
 }
 

@@ -28,8 +28,8 @@ public:
 private:
     PeerCommons& commons_;
     MessageQueue& queue_;
-    std::map<OpId, Ticket> open_;
-    Ticket last_ = 0;
+    std::map<OpId, MessageId> open_;
+    MessageId last_ = 0;
     TimePoint stalls_at_{};
 };
 

@@ -3,23 +3,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "messaging/topic_envelope.hpp"
 
 namespace memberlist::messaging {
 
-Ticket Outbox::add(TimePoint now, Outgoing message) {
-    const Ticket ticket = ++commons_.last_ticket;
+MessageId Outbox::add(TimePoint now, Outgoing message) {
+    const MessageId message_id = ++commons_.last_message_id;
     // What takes a packet even beside an open connection and after losses needs no Peer.
     const bool is_to_self = message.to.name == commons_.context.name;
     const LinkFacts best_for_streams{.reach = is_to_self ? Reach::self : Reach::connected,
                                      .is_congested = true};
     if (choose_path(message.facts(), best_for_streams) == Path::packet) {
-        commons_.packets.add(ticket, std::move(message));
+        commons_.packets.add(message_id, std::move(message));
     } else {
         Peer& peer = touch(entry_of(message.to));
-        peer.add(now, ticket, std::move(message));
+        peer.add(now, message_id, std::move(message));
     }
-    return ticket;
+    return message_id;
 }
 
 void Outbox::add_notice(TimePoint now, Node to, Bytes message) {
@@ -31,15 +32,15 @@ void Outbox::add_notice(TimePoint now, Node to, Bytes message) {
                   .share = std::move(share)});
 }
 
-void Outbox::withdraw(const std::string& member, Ticket ticket, const Error& why) {
-    commons_.packets.end(ticket, {.error = why});
-    commons_.local.end(ticket, {.error = why});
-    if (Peer* peer = touch(member)) peer->queue().end(ticket, {.error = why});
+void Outbox::withdraw(const std::string& member, MessageId message_id, const Error& why) {
+    commons_.packets.end(message_id, {.error = why});
+    commons_.local.end(message_id, {.error = why});
+    if (Peer* peer = touch(member)) peer->queue().end(message_id, {.error = why});
 }
 
 void Outbox::copy_to_packets() {
     for (auto& [name, entry] : peers_) {
-        for (const auto& [ticket, message] : entry.peer.queue().messages()) {
+        for (const auto& [message_id, message] : entry.peer.queue().messages()) {
             if (message.may_be_packet() && !message.is_duplicate) commons_.add_copy(message);
         }
     }
@@ -100,17 +101,19 @@ Peer* Outbox::touch(std::string_view member) {
 }
 
 void Outbox::flush(TimePoint now, Wire& wire) {
+    assert_invariants();
     MessageQueue& packets = commons_.packets;
     packets.expire(now);
     for (std::size_t i = 0; i < sends_per_flush && !packets.empty(); ++i) {
-        const auto& [ticket, packet] = *packets.messages().begin();
+        const auto& [message_id, packet] = *packets.messages().begin();
         wire.send_packet(packet.to, preface_of(now, packet), packet.message);
-        packets.end(ticket, {});
+        packets.end(message_id, {});
     }
     while (const auto entry = timers_.pop_due(now)) touch(**entry);
     for (std::size_t i = 0; i < sends_per_flush && !due_.empty(); ++i) {
         serve_starved(now, wire);
         Entry& entry = *due_.front();
+        MEMBERLIST_ASSERT(entry.is_due);
         advance(now, entry, wire);
         due_.pop_front();
         entry.is_due = false;
@@ -164,6 +167,7 @@ void Outbox::serve_starved(TimePoint now, Wire& wire) {
             touch(peers_.at(idle->second)).advance(now, wire, true);
         }
         Entry& entry = *starved_.front();
+        MEMBERLIST_ASSERT(entry.is_starved);
         touch(entry).advance(now, wire, false);
         starved_.pop_front();
         entry.is_starved = false;
@@ -177,10 +181,18 @@ TimePoint Outbox::next_deadline() const {
     return timers_.next().value_or(TimePoint::max());
 }
 
-bool Outbox::has_any_up_to(Ticket ticket) const {
-    return commons_.packets.has_any_up_to(ticket) || commons_.local.has_any_up_to(ticket) ||
-           std::ranges::any_of(
-               peers_, [&](const auto& entry) { return entry.second.peer.queue().has_any_up_to(ticket); });
+bool Outbox::has_any_up_to(MessageId message_id) const {
+    return commons_.packets.has_any_up_to(message_id) || commons_.local.has_any_up_to(message_id) ||
+           std::ranges::any_of(peers_, [&](const auto& entry) {
+               return entry.second.peer.queue().has_any_up_to(message_id);
+           });
+}
+
+void Outbox::assert_invariants() const {
+    MEMBERLIST_ASSERT(due_.size() <= peers_.size() && starved_.size() <= peers_.size());
+    MEMBERLIST_ASSERT(timers_.size() <= peers_.size() && commons_.connections.size() <= peers_.size());
+    MEMBERLIST_ASSERT(commons_.slow_dials.size() <= commons_.connections.size());
+    MEMBERLIST_ASSERT(commons_.slow_dials.size() <= PeerCommons::doubtful_streams_max);
 }
 
 }  // namespace memberlist::messaging

@@ -14,10 +14,10 @@ public:
 
     explicit Outbox(Context& context) : commons_(context) {}
 
-    Ticket add(TimePoint now, Outgoing message);
+    MessageId add(TimePoint now, Outgoing message);
     // Sends a packet of our own, unless too many wait.
     void add_notice(TimePoint now, Node to, Bytes message);
-    void withdraw(const std::string& member, Ticket ticket, const Error& why);
+    void withdraw(const std::string& member, MessageId message_id, const Error& why);
     // For a shutdown: copies the small messages that wait for connections into packets.
     void copy_to_packets();
     // Returns how many messages it has dropped.
@@ -39,8 +39,8 @@ public:
     // TimePoint::min() if it has work; max() if it has none in sight.
     TimePoint next_deadline() const;
 
-    Ticket last_ticket() const { return commons_.last_ticket; }
-    bool has_any_up_to(Ticket ticket) const;
+    MessageId last_message_id() const { return commons_.last_message_id; }
+    bool has_any_up_to(MessageId message_id) const;
     bool has_packets() const { return !commons_.packets.empty(); }
     // For the caller to empty.
     MessageQueue& local() { return commons_.local; }
@@ -64,6 +64,7 @@ private:
     Peer* touch(std::string_view member);
     Bytes preface_of(TimePoint now, const Outgoing& packet) const;
     void advance(TimePoint now, Entry& entry, Wire& wire);
+    void assert_invariants() const;
     void warn_of_redials();
     void serve_starved(TimePoint now, Wire& wire);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 
 namespace memberlist::messaging {
@@ -23,12 +24,12 @@ constexpr std::size_t bulk_bytes = 64 << 10;
 
 // --- paths ---------------------------------------------------------------------------------------
 
-void Peer::add(TimePoint now, Ticket ticket, Outgoing message) {
+void Peer::add(TimePoint now, MessageId message_id, Outgoing message) {
     if (message.to.address != member_.address) {
         on_gone(now, false);
         member_ = message.to;
     }
-    if (message.message.size() >= bulk_bytes) last_bulk_ = ticket;
+    if (message.message.size() >= bulk_bytes) last_bulk_ = message_id;
     // The greeting tells whether our packets can name their addressee, and lets us see restarts.
     const bool is_introduction =
         message.may_take_either_path() && message.takes_preface() && capabilities_.are_connections_unknown();
@@ -37,11 +38,11 @@ void Peer::add(TimePoint now, Ticket ticket, Outgoing message) {
 
     note_congestion(now, message);
     const Path path = choose_path(message.facts(), link_facts(now));
-    if (path == Path::local) return commons_.local.add(ticket, std::move(message));
-    if (path == Path::packet) return commons_.packets.add(ticket, std::move(message));
+    if (path == Path::local) return commons_.local.add(message_id, std::move(message));
+    if (path == Path::packet) return commons_.packets.add(message_id, std::move(message));
     if (path == Path::both) send_duplicate(message);
-    queue_.add(ticket, std::move(message));
-    if (path == Path::none) queue_.end(ticket, {.error = Errc::incompatible_protocol});
+    queue_.add(message_id, std::move(message));
+    if (path == Path::none) queue_.end(message_id, {.error = Errc::incompatible_protocol});
 }
 
 Reach Peer::reach(TimePoint now) const {
@@ -76,16 +77,16 @@ void Peer::reroute(TimePoint now) {
     const Reach current = link_.reach(now);
     if (std::exchange(routed_for_, current) == current) return;
     for (auto next = queue_.messages().begin(); next != queue_.messages().end();) {
-        auto& [ticket, message] = *next++;
+        auto& [message_id, message] = *next++;
         if (message.stage == Stage::handed_over) continue;
         MessageFacts facts = message.facts();
         facts.is_queued = true;
         const Path path = choose_path(facts, {.reach = current});
         if (path == Path::stream) continue;
         if (path == Path::none) {
-            queue_.end(ticket, {.error = Errc::incompatible_protocol});
+            queue_.end(message_id, {.error = Errc::incompatible_protocol});
         } else if (path == Path::packet && message.stage == Stage::unsent) {
-            queue_.move_to(commons_.packets, ticket);
+            queue_.move_to(commons_.packets, message_id);
         } else if (message.kind == Kind::answer) {
             send_duplicate(message);
         }
@@ -120,13 +121,14 @@ void Peer::give_up(TimePoint now, const Error& why) {
     wants_greeting_ = false;
     refusals_ = 0;
     abandon_connection();
-    link_.enter(now, Link::State::closed);
+    link_.on_abandoned(now);
 }
 
 // --- what the member did -------------------------------------------------------------------------
 
 void Peer::on_frame(TimePoint now, BytesView frame) {
-    if (link_.state() == Link::State::dialing) return link_.enter(now, Link::State::connected);
+    assert_invariants();
+    if (link_.state() == Link::State::dialing) return link_.on_connected(now);
     if (link_.state() == Link::State::connected) return on_greeting(now, frame);
     on_confirmation(now, frame);
 }
@@ -167,19 +169,19 @@ void Peer::on_process_known(const Capabilities& before) {
 }
 
 void Peer::on_confirmation(TimePoint now, BytesView frame) {
-    link_.enter(now, Link::State::idle);
-    const Batches::Reception reception = batches_.on_confirmation(now, frame);
+    link_.on_confirmed(now);
+    const BatchResult result = batches_.on_confirmation(now, frame);
     wants_greeting_ = batches_.has_begun_message();
-    switch (reception) {
-        case Batches::Reception::malformed:
+    switch (result) {
+        case BatchResult::malformed:
             return give_up(
                 now, about_member(Errc::malformed_message, member_.name, " has sent a malformed frame"));
         // Pieces are lost with their connection. If they counted as progress, a proxy that cuts
         // long connections would have us begin the same message forever.
-        case Batches::Reception::piece: return;
-        case Batches::Reception::taken: refusals_ = 0; break;
-        case Batches::Reception::full: link_.pause_until(now + retry_pause); break;
-        case Batches::Reception::refused:
+        case BatchResult::piece: return;
+        case BatchResult::taken: refusals_ = 0; break;
+        case BatchResult::full: link_.pause_until(now + retry_pause); break;
+        case BatchResult::refused:
             if (++refusals_ == refusals_max)
                 return give_up(
                     now, about_member(Errc::unknown_sender, member_.name, " does not list us as a member"));
@@ -191,7 +193,7 @@ void Peer::on_confirmation(TimePoint now, BytesView frame) {
 void Peer::on_closed(TimePoint now, const Error& why) {
     forget_connection();
     // Messaging::stop() counts what is queued.
-    if (why.code == Errc::shutting_down) return link_.enter(now, Link::State::closed);
+    if (why.code == Errc::shutting_down) return link_.on_abandoned(now);
     const Capabilities before = capabilities_;
     const Link::RetryDecision decision = link_.on_closed(now, why.code);
     if (capabilities_.lacks_connections()) on_process_known(before);
@@ -227,6 +229,7 @@ void Peer::on_setback(TimePoint now, Link::RetryDecision decision, const Error& 
 // --- sending -------------------------------------------------------------------------------------
 
 bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
+    assert_invariants();
     // Such a member tells its deadlines from its first connection on. The few answers that it asked
     // for before cannot pile up, so they wait for as long as the connection lasts.
     if (capabilities_.reads_prefaces() && link_.is_open())
@@ -240,20 +243,20 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
         on_closed(now, Errc::timed_out);
     }
     reroute(now);
-    if (!has_work()) link_.on_progress();
-    if (!has_work() && link_.state() == Link::State::greeted) link_.enter(now, Link::State::idle);
+    if (!has_work()) link_.on_no_work(now);
 
     const bool yields = must_yield && link_.state() == Link::State::idle && !batches_.has_begun_message();
     const Link::Step step = yields ? Link::Step::close : link_.next(now, has_work());
     switch (step) {
         case Link::Step::close:
             abandon_connection();
-            link_.enter(now, Link::State::closed);
+            link_.on_abandoned(now);
             return !has_work();
         case Link::Step::dial:
         case Link::Step::ping: return !one_shots_.empty() || open_stream(now, wire, step);
         case Link::Step::send_one_shots: return one_shots_.send(now, wire);
         case Link::Step::send_batch: {
+            MEMBERLIST_ASSERT(connection_.has_value());
             Batches::Frame frame = batches_.next(now);
             link_.on_batch_sent(now, frame.transfer_time);
             wire.send_frame(connection_.value_or(StreamId{}), frame.bytes, frame.may_compress);
@@ -267,6 +270,7 @@ bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
 }
 
 TimePoint Peer::next_deadline(TimePoint now) const {
+    assert_invariants();
     return std::min({queue_.next_deadline(), link_.next_deadline(now), one_shots_.next_deadline(now)});
 }
 
@@ -279,11 +283,11 @@ bool Peer::open_stream(TimePoint now, Wire& wire, Link::Step step) {
     if (step == Link::Step::ping) {
         ping_ = wire.ping_over_stream(member_, link_.ping_timeout());
         commons_.one_shots.emplace(ping_, member_.name);
-        link_.enter(now, Link::State::pinging);
+        link_.on_ping_sent(now);
     } else if (const auto dialed = wire.dial(member_)) {
         commons_.connections.emplace(*dialed, member_.name);
         connection_ = dialed;
-        link_.enter(now, Link::State::dialing);
+        link_.on_dialed(now);
         if (is_doubtful_) commons_.slow_dials.insert(*dialed);
     } else {
         give_up(now, {Errc::limit_exceeded, "too many streams are open"});
@@ -295,10 +299,12 @@ bool Peer::open_stream(TimePoint now, Wire& wire, Link::Step step) {
 void Peer::limit_slow_dial(TimePoint now) {
     if (!connection_ || commons_.slow_dials.contains(*connection_)) return;
     is_doubtful_ = true;
-    if (commons_.slow_dials.size() < PeerCommons::doubtful_streams_max)
-        return void(commons_.slow_dials.insert(*connection_));
+    if (commons_.slow_dials.size() < PeerCommons::doubtful_streams_max) {
+        commons_.slow_dials.insert(*connection_);
+        return;
+    }
     abandon_connection();
-    link_.enter(now, Link::State::closed);
+    link_.on_abandoned(now);
     if (!capabilities_.are_connections_unknown()) return;
     link_.avoid(now);  // TCP may be blocked
     wants_greeting_ = false;
@@ -314,6 +320,13 @@ void Peer::forget_connection() {
     commons_.connections.erase(*connection_);
     commons_.slow_dials.erase(*connection_);
     connection_.reset();
+}
+
+void Peer::assert_invariants() const {
+    MEMBERLIST_ASSERT(connection_.has_value() == link_.has_connection());
+    MEMBERLIST_ASSERT(!connection_ || commons_.connections.contains(*connection_));
+    MEMBERLIST_ASSERT(!connection_ || !link_.is_open() || !commons_.slow_dials.contains(*connection_));
+    MEMBERLIST_ASSERT(!link_.is_open() || !is_doubtful_);
 }
 
 }  // namespace memberlist::messaging

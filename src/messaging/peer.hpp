@@ -21,7 +21,7 @@ public:
     Peer(PeerCommons& commons, Node member) : commons_(commons), member_(std::move(member)) {}
 
     // Queues the message for the path that it takes.
-    void add(TimePoint now, Ticket ticket, Outgoing message);
+    void add(TimePoint now, MessageId message_id, Outgoing message);
     // Asks for a greeting, which names the member's process, even if there is nothing to send.
     void check_for_restart(TimePoint now);
     // Its incarnation has risen, perhaps because it has restarted.
@@ -60,6 +60,7 @@ private:
     void give_up(TimePoint now, const Error& why);
     bool open_stream(TimePoint now, Wire& wire, Link::Step step);
     void limit_slow_dial(TimePoint now);
+    void assert_invariants() const;
     void abandon_connection();
     void forget_connection();
 
@@ -79,7 +80,7 @@ private:
     Reach routed_for_ = Reach::dialable;  // the queue holds what takes a stream with this reach
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
     TimePoint congested_until_ = TimePoint::min();  // after a burst or a lost request
-    Ticket last_bulk_ = 0;
+    MessageId last_bulk_ = 0;
 };
 
 }  // namespace memberlist::messaging

@@ -23,16 +23,16 @@ struct PeerCommons {
     }
     // Queues a copy of the message among the packets.
     void add_copy(const Outgoing& message) {
-        packets.add(++last_ticket, {.to = message.to,
-                                    .message = message.message,
-                                    .kind = message.kind,
-                                    .traffic = message.traffic,
-                                    .fit = message.fit,
-                                    .deadline = message.deadline});
+        packets.add(++last_message_id, {.to = message.to,
+                                        .message = message.message,
+                                        .kind = message.kind,
+                                        .traffic = message.traffic,
+                                        .fit = message.fit,
+                                        .deadline = message.deadline});
     }
 
     Context& context;
-    Ticket last_ticket = 0;
+    MessageId last_message_id = 0;
     std::deque<Outcome> outcomes;
     std::deque<Restart> restarts;
     MessageQueue packets{outcomes};

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
 Quota::Share Quota::take(std::string_view receiver, std::size_t bytes) const {
@@ -36,6 +38,7 @@ Quota::Share::~Share() {
     if (accounts_ == nullptr) return;
     const std::lock_guard lock(accounts_->mutex);
     for (Amount* held : {&accounts_->total, &receiver_->second}) {
+        MEMBERLIST_ASSERT(held->messages > 0 && held->bytes >= bytes_);
         --held->messages;
         held->bytes -= bytes_;
     }

@@ -33,21 +33,21 @@ bool Receiver::on_user_message(TimePoint now, UserMessage& message) {
     return true;
 }
 
-std::optional<Verdict> Receiver::receive(TimePoint now, BytesView bytes, UserMessage& message,
-                                         const Arrival& arrival) {
+std::optional<StatusCode> Receiver::receive(TimePoint now, BytesView bytes, UserMessage& message,
+                                            const Arrival& arrival) {
     if (const auto number = decode_number_message(bytes)) {
         if (!broadcasts_.numbers().on_message(now, *number))
             context_.drop({Errc::limit_exceeded, std::string(number->sender)}, message.from);
-        return Verdict::accepted;
+        return StatusCode::accepted;
     }
     const auto envelope = decode_topic_envelope(bytes);
     if (!envelope) {
         context_.drop(envelope.error(), message.from);
-        return Verdict::accepted;
+        return StatusCode::accepted;
     }
     const bool is_broadcast = envelope->number.has_value();
-    if (is_broadcast && envelope->sender == context_.name) return Verdict::accepted;  // our own
-    if (is_broadcast && message.payload.empty()) message.payload = to_bytes(bytes);   // to be passed on
+    if (is_broadcast && envelope->sender == context_.name) return StatusCode::accepted;  // our own
+    if (is_broadcast && message.payload.empty()) message.payload = to_bytes(bytes);      // to be passed on
     const auto member = context_.host.find_member(envelope->sender);
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
     // A request in the name of a member that has left is from its next process, whose address we do
@@ -59,7 +59,7 @@ std::optional<Verdict> Receiver::receive(TimePoint now, BytesView bytes, UserMes
                context_.host.traffic_of(envelope->topic) == Traffic::application;
     };
     if (member || (has_left && !awaits_return())) {
-        if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return Verdict::accepted;
+        if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return StatusCode::accepted;
         return enqueue(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
     }
     // A broadcast comes again. If a failed member returns, we would deliver it twice.
@@ -69,8 +69,8 @@ std::optional<Verdict> Receiver::receive(TimePoint now, BytesView bytes, UserMes
     return std::nullopt;
 }
 
-Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
-                          const Arrival& arrival) {
+StatusCode Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
+                             const Arrival& arrival) {
     const bool is_at_home = sender.address.ip == message.from.ip;
     TopicMessage opened{.sender = std::move(sender),
                         .topic = std::string(envelope.topic),
@@ -83,22 +83,22 @@ Verdict Receiver::enqueue(TimePoint now, Node sender, const TopicEnvelope& envel
     const Traffic traffic = context_.host.traffic_of(opened.topic);
     Delivery delivery{std::move(opened), envelope.part, traffic, message.from, now, arrival.record};
     if (envelope.part.is_answer()) {
-        if (!calls_.awaits(envelope.part)) return Verdict::accepted;
+        if (!calls_.awaits(envelope.part)) return StatusCode::accepted;
     } else if (envelope.part.is_request()) {
         return responder_.on_request(now, std::move(delivery), arrival);
     }
     if (!deliveries_.has_room(delivery)) {
-        if (arrival.record) return Verdict::full;  // its sender tries again
+        if (arrival.record) return StatusCode::full;  // its sender tries again
         context_.drop({Errc::limit_exceeded, delivery.message.topic}, message.from);
         context_.log.write(
             LogLevel::warn,
             "messages of {node} are dropped, because 65536 messages or limits.held_bytes wait for handlers",
             {{"node", delivery.message.sender.name}});
-        return Verdict::full;
+        return StatusCode::full;
     }
-    const Verdict verdict = delivery.is_held() ? Verdict::held : Verdict::accepted;
+    const StatusCode status = delivery.is_held() ? StatusCode::held : StatusCode::accepted;
     deliveries_.add(std::move(delivery));
-    return verdict;
+    return status;
 }
 
 bool Receiver::deliver(TimePoint now, std::optional<Delivery> next) {

@@ -29,12 +29,12 @@ public:
     // For what came in a packet or on a one-shot stream. Returns false if it was a mere preface.
     bool on_user_message(TimePoint now, UserMessage& message);
     // May take the payload. Returns nullopt if the sender is unknown.
-    std::optional<Verdict> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {}) {
+    std::optional<StatusCode> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {}) {
         return receive(now, message.payload, message, arrival);
     }
     // The same for a message that lies whole in a batch. It copies only the payload.
-    std::optional<Verdict> on_record(TimePoint now, BytesView bytes, const SocketAddress& from,
-                                     const Arrival& arrival) {
+    std::optional<StatusCode> on_record(TimePoint now, BytesView bytes, const SocketAddress& from,
+                                        const Arrival& arrival) {
         UserMessage borrowed{{}, from};
         return receive(now, bytes, borrowed, arrival);
     }
@@ -66,10 +66,10 @@ private:
     void forget(const std::deque<Departed>::iterator& departed);
     bool deliver(TimePoint now, std::optional<Delivery> next);
     // `message` either owns `bytes`, or is empty and belongs to a record.
-    std::optional<Verdict> receive(TimePoint now, BytesView bytes, UserMessage& message,
-                                   const Arrival& arrival);
-    Verdict enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
-                    const Arrival& arrival);
+    std::optional<StatusCode> receive(TimePoint now, BytesView bytes, UserMessage& message,
+                                      const Arrival& arrival);
+    StatusCode enqueue(TimePoint now, Node sender, const TopicEnvelope& envelope, UserMessage& message,
+                       const Arrival& arrival);
 
     Context& context_;
     Broadcasts& broadcasts_;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/assert.hpp"
 #include "wire/limits.hpp"
 
 namespace memberlist::messaging {
@@ -42,6 +43,7 @@ void Relay::take(std::size_t overhead, std::size_t limit, std::uint32_t transmit
 }
 
 void Relay::expire(TimePoint now) {
+    MEMBERLIST_ASSERT(by_digest_.size() == last_seen_.size() && by_digest_.size() <= messages_max_);
     while (!first_seen_.empty() && now - first_seen_.front().time >= queue_time) {
         const std::size_t before = queue_.size();
         queue_.remove(std::to_string(first_seen_.front().digest));

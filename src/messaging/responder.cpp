@@ -4,13 +4,16 @@
 #include <limits>
 #include <new>
 
+#include "base/assert.hpp"
+
 namespace memberlist::messaging {
 
 namespace {
 
 // Other callers take every failure for a missing handler. They wait for our leave or their timeout.
-bool may_tell(Verdict verdict, RequestId id) {
-    return understands_verdicts(id.call) || verdict == Verdict::no_handler || verdict == Verdict::failed;
+bool may_tell(StatusCode status, RequestId id) {
+    return understands_status_codes(id.call) || status == StatusCode::no_handler ||
+           status == StatusCode::failed;
 }
 
 // For a caller that has not told us its own. A shorter one would refuse patient callers whom we
@@ -23,33 +26,33 @@ Duration assumed_timeout(const Context& context) {
 
 // --- until the handler ---------------------------------------------------------------------------
 
-Verdict Responder::judge(const Delivery& request, const Arrival& arrival) const {
+StatusCode Responder::judge(const Delivery& request, const Arrival& arrival) const {
     const std::string& sender = request.message.sender.name;
-    if (arrival.first_sent && memory_.may_have_forgotten(*arrival.first_sent)) return Verdict::forgotten;
-    if (is_draining_ || context_.host.has_left()) return Verdict::leaving;
+    if (arrival.first_sent && memory_.may_have_forgotten(*arrival.first_sent)) return StatusCode::forgotten;
+    if (is_draining_ || context_.host.has_left()) return StatusCode::leaving;
     // The handler of an earlier message may yet register one.
     const bool is_behind = request.traffic == Traffic::application && deliveries_.has_any_of(sender);
-    if (!is_behind && !context_.host.handles_requests(request.message.topic)) return Verdict::no_handler;
+    if (!is_behind && !context_.host.handles_requests(request.message.topic)) return StatusCode::no_handler;
     const Duration time_left = arrival.time_left.value_or(assumed_timeout(context_));
     if (!deliveries_.has_room(request) || deliveries_.is_overloaded(request, time_left))
-        return Verdict::overloaded;
-    return Verdict::accepted;
+        return StatusCode::overloaded;
+    return StatusCode::accepted;
 }
 
-Verdict Responder::on_request(TimePoint now, Delivery request, const Arrival& arrival) {
+StatusCode Responder::on_request(TimePoint now, Delivery request, const Arrival& arrival) {
     const RequestId id = id_of(request);
     const TopicMessage& message = request.message;
     has_callers_ |= request.traffic == Traffic::application && message.sender.name != context_.name;
-    if (is_known(now, id, message.sender, arrival)) return Verdict::accepted;
-    const Verdict verdict = judge(request, arrival);
-    if (verdict == Verdict::forgotten) return verdict;
-    if (verdict == Verdict::leaving || verdict == Verdict::no_handler) {
-        count_refusal(request.traffic, verdict);
-        if (verdict == Verdict::no_handler) context_.drop_unhandled(message.topic, request.from);
+    if (is_known(now, id, message.sender, arrival)) return StatusCode::accepted;
+    const StatusCode status = judge(request, arrival);
+    if (status == StatusCode::forgotten) return status;
+    if (status == StatusCode::leaving || status == StatusCode::no_handler) {
+        count_refusal(request.traffic, status);
+        if (status == StatusCode::no_handler) context_.drop_unhandled(message.topic, request.from);
         // In a packet, so that a stranger cannot make us dial.
-        if (!arrival.record && may_tell(verdict, id) && refusals_.take(now))
-            outbox_.add_notice(now, message.sender, failure(message.topic, id, verdict, {}));
-        return verdict;
+        if (!arrival.record && may_tell(status, id) && refusals_.take(now))
+            outbox_.add_notice(now, message.sender, failure(message.topic, id, status, {}));
+        return status;
     }
     const auto open = open_
                           .emplace(id, Open{.sender = message.sender,
@@ -63,15 +66,15 @@ Verdict Responder::on_request(TimePoint now, Delivery request, const Arrival& ar
     try {
         note_deadline(now, open, arrival);
         // An overload passes, so this refusal is an answer: a second copy must not be handled.
-        if (verdict == Verdict::overloaded) {
-            fail(now, id, verdict);
+        if (status == StatusCode::overloaded) {
+            fail(now, id, status);
         } else {
             deliveries_.add(std::move(request));
         }
     } catch (const std::bad_alloc&) {
-        fail(now, id, Verdict::overloaded);
+        fail(now, id, StatusCode::overloaded);
     }
-    return Verdict::accepted;
+    return StatusCode::accepted;
 }
 
 // After a repeat, the answer takes the connection, because packets may not get through.
@@ -108,14 +111,14 @@ void Responder::deliver(TimePoint now, Delivery request) {
     if (open == open_.end() || !open->second.is_queued) return;
     const std::optional<TimePoint> deadline = open->second.deadline;
     if (deadline && deliveries_.is_too_late(*deadline - now, *deadline - request.arrived))
-        return fail(now, id, Verdict::overloaded);
+        return fail(now, id, StatusCode::overloaded);
     open->second.is_queued = false;
     if (request.traffic == Traffic::application) deliveries_.note_handler(now);
     const SendMode mode =
         request.part.role == CallPart::stream_request ? SendMode::stream : SendMode::automatic;
     if (context_.host.handle_request(std::move(request.message), {id, mode, deadline})) return;
     context_.drop_unhandled(open->second.topic, request.from);
-    fail(now, id, Verdict::no_handler);
+    fail(now, id, StatusCode::no_handler);
 }
 
 // --- the end of a request ------------------------------------------------------------------------
@@ -132,31 +135,34 @@ void Responder::answer(TimePoint now, RequestId id, Outgoing reply) {
     if (reply.share && !reply.message.empty()) outbox_.add(now, std::move(reply));
 }
 
-void Responder::fail(TimePoint now, RequestId id, Verdict verdict, std::string_view text) {
+void Responder::fail(TimePoint now, RequestId id, StatusCode status, std::string_view text) {
+    MEMBERLIST_ASSERT(status >= StatusCode::no_handler && status <= StatusCode::overloaded);
     const auto found = open_.find(id);
     if (found == open_.end()) return;
     const Open& request = found->second;
-    count_refusal(request.traffic, verdict);
+    count_refusal(request.traffic, status);
     // The outbox would take an outdated address for a move.
     const auto member = context_.host.find_member(request.sender.name);
-    Outgoing notice{member ? member->to_node() : request.sender, failure(request.topic, id, verdict, text),
+    Outgoing notice{member ? member->to_node() : request.sender, failure(request.topic, id, status, text),
                     member ? SendMode::automatic : SendMode::packet, Kind::answer};
-    if (!may_tell(verdict, id)) notice.message.clear();
+    if (!may_tell(status, id)) notice.message.clear();
     notice.share = context_.packet_quota.take(notice.to.name, notice.message.size());
     answer(now, id, std::move(notice));
 }
 
-void Responder::count_refusal(Traffic traffic, Verdict verdict) {
-    if (traffic == Traffic::application && (verdict == Verdict::overloaded || verdict == Verdict::leaving))
+void Responder::count_refusal(Traffic traffic, StatusCode status) {
+    if (traffic == Traffic::application &&
+        (status == StatusCode::overloaded || status == StatusCode::leaving))
         context_.counters.count<&Stats::requests_refused>();
 }
 
-Bytes Responder::failure(std::string_view topic, RequestId id, Verdict verdict, std::string_view text) const {
+Bytes Responder::failure(std::string_view topic, RequestId id, StatusCode status,
+                         std::string_view text) const {
     Bytes payload;
-    if (verdict != Verdict::no_handler) payload.push_back(static_cast<std::uint8_t>(verdict));
-    // Callers that do not know this verdict show its text.
+    if (status != StatusCode::no_handler) payload.push_back(static_cast<std::uint8_t>(status));
+    // Callers that do not know this status code show its text.
     append(payload,
-           as_bytes(verdict == Verdict::overloaded ? "overloaded; the request was not handled" : text));
+           as_bytes(status == StatusCode::overloaded ? "overloaded; the request was not handled" : text));
     return encode_topic_envelope({.topic = topic,
                                   .sender = context_.name,
                                   .number = {},
@@ -167,9 +173,11 @@ Bytes Responder::failure(std::string_view topic, RequestId id, Verdict verdict, 
 
 void Responder::close(TimePoint now, Opens::iterator open, BytesView answer) {
     Open& request = open->second;
+    MEMBERLIST_ASSERT(!memory_.contains(open->first));
+    MEMBERLIST_ASSERT(request.deadline.has_value() == static_cast<bool>(request.expiry));
     if (request.may_come_again)
-        memory_.add(open->first,
-                    {now, request.sender.name, to_bytes(answer), request.traffic, outbox_.last_ticket() + 1});
+        memory_.add(open->first, {now, request.sender.name, to_bytes(answer), request.traffic,
+                                  outbox_.last_message_id() + 1});
     expiries_.cancel(request.expiry);
     if (request.traffic == Traffic::application) --of_application_;
     open_.erase(open);
@@ -177,8 +185,10 @@ void Responder::close(TimePoint now, Opens::iterator open, BytesView answer) {
 }
 
 void Responder::expire(TimePoint now) {
+    assert_invariants();
     while (const auto id = expiries_.pop_due(now)) {
         const auto open = open_.find(*id);
+        MEMBERLIST_ASSERT(open != open_.end());
         if (open->second.traffic == Traffic::application) context_.counters.count<&Stats::requests_expired>();
         close(now, open, {});
     }
@@ -186,7 +196,7 @@ void Responder::expire(TimePoint now) {
 
 void Responder::on_deadline(TimePoint now) {
     expire(now);
-    memory_.on_deadline(now, [&](Ticket ticket) { return outbox_.has_any_up_to(ticket); });
+    memory_.on_deadline(now, [&](MessageId message_id) { return outbox_.has_any_up_to(message_id); });
 }
 
 // The member may have been declared dead by mistake, so it is told, and gets what is answered.
@@ -194,7 +204,7 @@ void Responder::on_gone(TimePoint now, const std::string& member) {
     const std::uint64_t sender = context_.hash(member);
     for (auto next = open_.lower_bound({sender, 0}); next != open_.end() && next->first.sender == sender;) {
         const auto open = next++;
-        if (open->second.is_queued) fail(now, open->first, Verdict::dropped);
+        if (open->second.is_queued) fail(now, open->first, StatusCode::dropped);
     }
 }
 
@@ -207,7 +217,7 @@ void Responder::begin_drain(TimePoint now) {
     memory_.visit_since(now - repeat_time, [&](RequestId id, const AnswerMemory::Entry& entry) {
         const auto caller = context_.host.find_member(entry.sender);
         if (!caller || entry.answer.empty() || entry.traffic == Traffic::background ||
-            !understands_verdicts(id.call))
+            !understands_status_codes(id.call))
             return;
         outbox_.add(now, {.to = caller->to_node(),
                           .message = entry.answer,
@@ -231,8 +241,13 @@ bool Responder::owes_answers() const {
 void Responder::fail_all(TimePoint now) {
     for (auto next = open_.begin(); next != open_.end();) {
         const auto open = next++;
-        fail(now, open->first, open->second.is_queued ? Verdict::leaving : Verdict::dropped);
+        fail(now, open->first, open->second.is_queued ? StatusCode::leaving : StatusCode::dropped);
     }
+}
+
+void Responder::assert_invariants() const {
+    MEMBERLIST_ASSERT(of_application_ <= open_.size());
+    MEMBERLIST_ASSERT(expiries_.size() <= open_.size());
 }
 
 }  // namespace memberlist::messaging

@@ -22,12 +22,12 @@ public:
     void start(TimePoint now) { memory_.start(now); }
 
     // Queues the request for its handler, or refuses it.
-    Verdict on_request(TimePoint now, Delivery request, const Arrival& arrival);
+    StatusCode on_request(TimePoint now, Delivery request, const Arrival& arrival);
     // The request's turn has come.
     void deliver(TimePoint now, Delivery request);
     // Both ignore a request that is not open.
     void answer(TimePoint now, RequestId id, Outgoing reply);
-    void fail(TimePoint now, RequestId id, Verdict verdict, std::string_view text = {});
+    void fail(TimePoint now, RequestId id, StatusCode status, std::string_view text = {});
     void fail_all(TimePoint now);
     // Refuses the member's queued requests.
     void on_gone(TimePoint now, const std::string& member);
@@ -63,11 +63,12 @@ private:
         return {context_.hash(request.message.sender.name), request.part.call};
     }
     bool is_known(TimePoint now, RequestId id, const Node& sender, const Arrival& arrival);
-    Verdict judge(const Delivery& request, const Arrival& arrival) const;
+    StatusCode judge(const Delivery& request, const Arrival& arrival) const;
     void note_deadline(TimePoint now, Opens::iterator open, const Arrival& arrival);
-    void count_refusal(Traffic traffic, Verdict verdict);
-    Bytes failure(std::string_view topic, RequestId id, Verdict verdict, std::string_view text) const;
+    void count_refusal(Traffic traffic, StatusCode status);
+    Bytes failure(std::string_view topic, RequestId id, StatusCode status, std::string_view text) const;
     void close(TimePoint now, Opens::iterator open, BytesView answer);
+    void assert_invariants() const;
     void expire(TimePoint now);
 
     Context& context_;

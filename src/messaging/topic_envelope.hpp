@@ -47,7 +47,7 @@ Result<TopicEnvelope> decode_topic_envelope(BytesView message);
 Bytes encode_topic_envelope(const TopicEnvelope& envelope, const SpareBuffers& buffers = {});
 
 // A caller that tells failures apart chooses even numbers.
-inline bool understands_verdicts(std::uint64_t call) { return call % 2 == 0; }
+inline bool understands_status_codes(std::uint64_t call) { return call % 2 == 0; }
 
 // Changes the number of an encoded broadcast or request.
 void set_envelope_number(std::span<std::uint8_t> message, std::uint64_t number);

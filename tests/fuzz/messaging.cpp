@@ -59,7 +59,7 @@ void check_node(BytesView frame, const std::optional<Batch>& batch, bool is_exte
     take_turn();
     node.outbox().on_frame(now, StreamId{host.streams}, answering(host.last_frame, frame));
     take_turn();
-    for (const RequestId id : host.requests) node.responder().fail(now, id, Verdict::dropped);
+    for (const RequestId id : host.requests) node.responder().fail(now, id, StatusCode::dropped);
     node.stop();
     FUZZ_CHECK(host.finished.size() == 1 && node.responder().open_count() == 0);
 }

@@ -27,17 +27,17 @@ Content greeting_content(const messaging::Greeting& greeting) {
     return content;
 }
 
-// Has a field for each verdict that occurs, with the number of its records.
+// Has a field for each status code that occurs, with the number of its records.
 std::optional<Content> confirmation_content(BytesView frame) {
     const auto confirmation = messaging::decode_confirmation(frame);
-    if (!confirmation || confirmation->verdicts.size() > messaging::Batch::records_max) return std::nullopt;
+    if (!confirmation || confirmation->statuses.size() > messaging::Batch::records_max) return std::nullopt;
     std::map<std::uint8_t, std::uint64_t> counts;
-    for (const std::uint8_t verdict : confirmation->verdicts) {
-        if (verdict > static_cast<std::uint8_t>(messaging::Verdict::full)) return std::nullopt;
-        ++counts[verdict];
+    for (const std::uint8_t status : confirmation->statuses) {
+        if (status > static_cast<std::uint8_t>(messaging::StatusCode::full)) return std::nullopt;
+        ++counts[status];
     }
     Content content{"confirmation"};
-    for (const auto& [verdict, count] : counts) add_value(verdict_name(verdict), count, content);
+    for (const auto& [status, count] : counts) add_value(status_name(status), count, content);
     return content;
 }
 

@@ -87,8 +87,8 @@ Content head_content(const messaging::TopicEnvelope& envelope) {
 }
 
 void add_failure(BytesView payload, Content& content) {
-    constexpr auto implied = static_cast<std::uint8_t>(messaging::Verdict::no_handler);
-    add_value("Verdict", verdict_name(payload.empty() ? implied : payload[0]), content);
+    constexpr auto implied = static_cast<std::uint8_t>(messaging::StatusCode::no_handler);
+    add_value("Verdict", status_name(payload.empty() ? implied : payload[0]), content);
     if (payload.size() > 1) add_value("Error", as_text(payload.subspan(1)), content);
 }
 
@@ -139,19 +139,19 @@ std::optional<Content> topic_head_content(BytesView piece) {
     return content;
 }
 
-std::string_view verdict_name(std::uint8_t verdict) {
-    using messaging::Verdict;
-    switch (static_cast<Verdict>(verdict)) {
-        case Verdict::accepted: return "accepted";
-        case Verdict::no_handler: return "no-handler";
-        case Verdict::leaving: return "leaving";
-        case Verdict::forgotten: return "forgotten";
-        case Verdict::failed: return "failed";
-        case Verdict::dropped: return "dropped";
-        case Verdict::overloaded: return "overloaded";
-        case Verdict::held: return "held";
-        case Verdict::piece: return "piece";
-        case Verdict::full: return "full";
+std::string_view status_name(std::uint8_t status) {
+    using messaging::StatusCode;
+    switch (static_cast<StatusCode>(status)) {
+        case StatusCode::accepted: return "accepted";
+        case StatusCode::no_handler: return "no-handler";
+        case StatusCode::leaving: return "leaving";
+        case StatusCode::forgotten: return "forgotten";
+        case StatusCode::failed: return "failed";
+        case StatusCode::dropped: return "dropped";
+        case StatusCode::overloaded: return "overloaded";
+        case StatusCode::held: return "held";
+        case StatusCode::piece: return "piece";
+        case StatusCode::full: return "full";
     }
     return "unknown";
 }

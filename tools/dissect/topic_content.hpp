@@ -13,6 +13,6 @@ std::optional<Content> topic_content(BytesView message, TreeBudget& budget);
 std::optional<Content> topic_head_content(BytesView piece);
 
 // Returns "accepted", "no-handler" and so on, or "unknown".
-std::string_view verdict_name(std::uint8_t verdict);
+std::string_view status_name(std::uint8_t status);
 
 }  // namespace memberlist::tools

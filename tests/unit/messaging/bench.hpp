@@ -25,7 +25,7 @@ struct Bench {
         node.flush(now, host);
         node.advance(now);
     }
-    // Sends a batch on a new connection, and returns the verdicts.
+    // Sends a batch on a new connection, and returns the status codes.
     Bytes receive(const std::vector<Record>& records, bool knows_token = true) {
         const StreamId id{++host.streams};
         node.inbox().on_frame(now, id, {}, {});
@@ -33,7 +33,7 @@ struct Bench {
         const Tokens tokens{knows_token ? decode_greeting(host.last_frame).value().token : 2, 1};
         node.inbox().on_frame(now, id, {}, encode_frame(Batch{tokens, 7, records}));
         take_turn();
-        return to_bytes(decode_confirmation(host.last_frame).value().verdicts);
+        return to_bytes(decode_confirmation(host.last_frame).value().statuses);
     }
     static Node member(const std::string& name) {
         Node named;
@@ -49,10 +49,10 @@ struct Bench {
         take_turn();
     }
     Batch batch() const { return decode_batch(host.last_frame, 1).value(); }
-    void confirm(Verdict verdict) {
-        const Bytes verdicts{static_cast<std::uint8_t>(verdict)};
+    void confirm(StatusCode status) {
+        const Bytes statuses{static_cast<std::uint8_t>(status)};
         node.outbox().on_frame(now, StreamId{host.streams},
-                               encode_frame(Confirmation{{batch().tokens.fresh, 1}, verdicts}));
+                               encode_frame(Confirmation{{batch().tokens.fresh, 1}, statuses}));
         take_turn();
     }
     void hang_up() {
@@ -68,7 +68,7 @@ struct Bench {
         node.inbox().on_frame(now, StreamId{++host.streams}, {}, {});
         node.flush(now, host);
     }
-    // Returns no verdicts if no confirmation follows at once.
+    // Returns no status codes if no confirmation follows at once.
     Bytes receive_extended(const std::vector<Record>& records) {
         const Tokens tokens{decode_confirmation(host.last_frame).value().tokens.fresh, 1};
         host.last_frame.clear();
@@ -78,7 +78,7 @@ struct Bench {
     }
     Bytes flush_verdicts() {
         node.flush(now, host);
-        return to_bytes(decode_confirmation(host.last_frame).value_or(Confirmation{}).verdicts);
+        return to_bytes(decode_confirmation(host.last_frame).value_or(Confirmation{}).statuses);
     }
     void send(Bytes bytes) {
         node.send(

@@ -23,7 +23,7 @@ TEST_CASE_METHOD(Bench, "a repeat is refused if its request may have been forgot
         UserMessage packet{envelope({CallPart::request, call}), {}};
         node.receiver().on_message(now, packet);
         node.deliver_next(now);
-        node.responder().fail(now, host.requests.back(), Verdict::failed);
+        node.responder().fail(now, host.requests.back(), StatusCode::failed);
         now += 1ms;
     }
     const Bytes forgotten = envelope({CallPart::request, 1});
@@ -84,7 +84,7 @@ TEST_CASE_METHOD(Bench, "requests and answers take packets while the connection 
     CHECK(host.packets == 2);
 }
 
-TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches a new run of its caller") {
+TEST_CASE_METHOD(Bench, "an answer outlasts refused connections, and reaches its restarted caller") {
     const auto records_for = [&](std::uint64_t boot_id) {
         take_turn();
         host.last_frame.clear();
@@ -109,7 +109,7 @@ TEST_CASE_METHOD(Bench, "only callers that understand it are told that we are le
     node.begin_drain(now, now + 1s);
     const std::uint64_t call = GENERATE(1U, 2U);
     UserMessage packet{envelope({CallPart::request, call}), {}};
-    CHECK(node.receiver().on_message(now, packet) == Verdict::leaving);
+    CHECK(node.receiver().on_message(now, packet) == StatusCode::leaving);
     take_turn();
     CHECK(host.packets == call - 1);
 }

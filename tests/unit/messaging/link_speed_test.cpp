@@ -22,7 +22,7 @@ struct Line {
         batches.on_greeting(now, {1, boot_id, "b"}, round_trip);
     }
     void add(Kind kind, std::size_t bytes, Traffic traffic = Traffic::application) {
-        queue.add(++ticket, {.to = {}, .message = Bytes(bytes), .kind = kind, .traffic = traffic});
+        queue.add(++message_id, {.to = {}, .message = Bytes(bytes), .kind = kind, .traffic = traffic});
     }
     // Sends what is queued, and returns how many kB went plain.
     std::size_t flush() {
@@ -32,10 +32,10 @@ struct Line {
             now += 100us + std::ssize(frame.bytes) * (frame.may_compress ? 10ns + per_byte / 100 : per_byte);
             if (!frame.may_compress) plain += frame.bytes.size();
             const Batch batch = decode_batch(frame.bytes, 1).value();
-            Bytes verdicts(batch.records.size());
+            Bytes statuses(batch.records.size());
             if (batch.records.back().bytes_after > 0)
-                verdicts.back() = static_cast<std::uint8_t>(Verdict::piece);
-            batches.on_confirmation(now, encode_frame(Confirmation{{batch.tokens.fresh, 1}, verdicts}));
+                statuses.back() = static_cast<std::uint8_t>(StatusCode::piece);
+            batches.on_confirmation(now, encode_frame(Confirmation{{batch.tokens.fresh, 1}, statuses}));
         }
         return plain / 1000;
     }
@@ -50,7 +50,7 @@ struct Line {
 
     Duration per_byte = 8ns;
     TimePoint now{};
-    Ticket ticket = 0;
+    MessageId message_id = 0;
     test::MessagingHost host;
     Context context;
     std::deque<Outcome> outcomes;

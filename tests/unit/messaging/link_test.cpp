@@ -77,7 +77,7 @@ TEST_CASE("a refused dial keeps bursts in packets for five seconds, and longer o
     Link link(member, 500ms);
     TimePoint now{1h};
     for (const Duration avoided : {5s, 10s, 20s, 40s, 60s}) {
-        link.enter(now, Link::State::dialing);
+        link.on_dialed(now);
         link.on_closed(now, std::make_error_code(std::errc::connection_refused));
         now += avoided;
         CHECK(link.reach(now - 1ms) == Reach::packets_only);
@@ -101,7 +101,7 @@ TEST_CASE_METHOD(Bench, "a member lacks connections if it answers between hang-u
     if (is_rollback) {
         send(message);
         greet();
-        confirm(Verdict::accepted);
+        confirm(StatusCode::accepted);
         node.outbox().on_closed(now, StreamId{host.streams}, Errc::stream_closed);
     }
     send(message);
@@ -186,7 +186,7 @@ TEST_CASE_METHOD(Bench, "a connection that goes silent before its greeting is di
     take_turn();
     REQUIRE(host.streams == 2);
     greet();
-    confirm(Verdict::accepted);
+    confirm(StatusCode::accepted);
     CHECK(host.finished == std::vector{make_error_code(Errc::ok)});
 }
 
@@ -201,7 +201,7 @@ TEST_CASE_METHOD(Bench, "a large message goes in pieces that fit the speed of th
         sent += record.envelope.size();
         now += per_byte * static_cast<int>(record.envelope.size());
         take_turn();
-        confirm(record.bytes_after > 0 ? Verdict::piece : Verdict::accepted);
+        confirm(record.bytes_after > 0 ? StatusCode::piece : StatusCode::accepted);
     }
     CHECK(pieces == (per_byte == 1ns ? 7 : 957));
     CHECK(host.streams == 1);
@@ -213,7 +213,7 @@ TEST_CASE_METHOD(Bench, "pieces begin anew on each connection, but not forever")
     for (int i = 0; i < 4; ++i) {
         greet();
         CHECK(batch().records.at(0).bytes_before == 0);
-        confirm(Verdict::piece);
+        confirm(StatusCode::piece);
         node.outbox().on_closed(now, StreamId{host.streams}, Errc::stream_closed);
         now += 100ms;
     }
@@ -235,13 +235,13 @@ TEST_CASE_METHOD(Bench, "a send outlasts a full queue and a long wait for its ha
     send(message);
     greet();
     for (int i = 0; i < 40; ++i) {
-        confirm(i < 20 ? Verdict::full : Verdict::held);
+        confirm(i < 20 ? StatusCode::full : StatusCode::held);
         now += 1s;
         take_turn();
         CHECK(batch().records.at(0).envelope.empty() == (i >= 20));
     }
     CHECK(host.finished.empty());
-    confirm(Verdict::accepted);
+    confirm(StatusCode::accepted);
     CHECK(host.finished == std::vector{make_error_code(Errc::ok)});
 }
 
@@ -254,17 +254,16 @@ TEST_CASE_METHOD(Bench, "a request is remembered for as long as its answer waits
     node.responder().answer(now, {context.hash("b"), 2}, std::move(reply));
     greet();
     for (int i = 0; i < 60; ++i) {
-        confirm(Verdict::full);
+        confirm(StatusCode::full);
         now += 1s;
         take_turn();
     }
     if (!is_answer_queued) {
-        confirm(Verdict::accepted);
+        confirm(StatusCode::accepted);
         now += AnswerMemory::period;
     }
-    const Verdict verdict = is_answer_queued ? Verdict::accepted : Verdict::forgotten;
-    CHECK(receive({{1, 2min, envelope({CallPart::request, 2})}}) ==
-          Bytes{static_cast<std::uint8_t>(verdict)});
+    const StatusCode status = is_answer_queued ? StatusCode::accepted : StatusCode::forgotten;
+    CHECK(receive({{1, 2min, envelope({CallPart::request, 2})}}) == Bytes{static_cast<std::uint8_t>(status)});
 }
 
 TEST_CASE_METHOD(Bench,
@@ -281,7 +280,7 @@ TEST_CASE_METHOD(Bench,
     greet();
     for (int i = 0; i < 60 && !batch().records.empty(); ++i) {
         now += 1s;
-        confirm(Verdict::piece);
+        confirm(StatusCode::piece);
     }
     CHECK(batch().records.empty() == is_told);
     CHECK(stats().requests_expired == (is_told ? 1 : 0));
@@ -341,7 +340,7 @@ TEST_CASE_METHOD(Bench, "dials of dead members leave places for a live one") {
     while (node.next_deadline() <= now) take_turn();
     send(message);
     greet();
-    confirm(Verdict::accepted);
+    confirm(StatusCode::accepted);
     CHECK(host.finished == std::vector{make_error_code(Errc::ok)});
 }
 

@@ -167,7 +167,7 @@ TEST_CASE_METHOD(Bench, "a request past its deadline is not handled, answered or
     CHECK_FALSE(node.is_drained(now));
     CHECK(stats().requests_unanswered == 2);
     now += 1s;
-    node.responder().fail(now, host.requests.at(0), Verdict::failed);
+    node.responder().fail(now, host.requests.at(0), StatusCode::failed);
     take_turn();
     CHECK((host.requests.size() == 1 && host.packets == 0 && host.streams == 1));
     CHECK((stats().requests_expired == 2 && stats().requests_unanswered == 0));
