@@ -43,17 +43,19 @@ void AnswerMemory::forget_oldest() {
     const auto oldest = entries_.extract(order_.front());
     order_.pop_front();
     if (of_earlier_period_ > 0) --of_earlier_period_;
-    if (oldest.empty()) return;  // there was no memory for it
+    if (oldest.empty()) return;  // add() ran out of memory for this entry
     bytes_ -= remembered_bytes(oldest.mapped());
     forgotten_until_ = std::max(forgotten_until_, oldest.mapped().time);
 }
 
-// A pause of the process ends one period at most, because duplicates may wait in its socket.
+// Forgets the entries of the earlier period. However long the process was paused, only one period
+// ends, because copies of recent requests may still wait in its socket.
 void AnswerMemory::on_deadline(TimePoint now, FunctionRef<bool(MessageId)> is_any_queued_up_to) {
     MEMBERLIST_ASSERT(entries_.size() <= order_.size() && of_earlier_period_ <= order_.size());
     MEMBERLIST_ASSERT(bytes_ <= bytes_max_ && entries_.empty() == (bytes_ == 0));
     if (now < next_deadline()) return;
-    // On a slow link, the refusal of a late repeat would end a call whose answer is still to come.
+    // Entries stay while their answers may still be queued. Otherwise, on a slow link, we would
+    // refuse a late repeat and so end a call whose answer is still to come.
     const auto newest =
         of_earlier_period_ > 0 ? entries_.find(order_[of_earlier_period_ - 1]) : entries_.end();
     if (newest != entries_.end() && is_any_queued_up_to(newest->second.message_id)) {

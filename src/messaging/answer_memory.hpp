@@ -1,5 +1,9 @@
 // AnswerMemory: the requests that are over but may come again, each with its answer if that may
 // have been lost. Bounded in time and bytes. Not thread-safe.
+//
+// An entry belongs to the current period, then to the earlier one, and is then forgotten. Each
+// entry is always in `order_` and counted in `bytes_`. After a failed allocation, `order_` may also
+// hold an id without an entry.
 #pragma once
 
 #include <deque>
@@ -19,18 +23,19 @@ public:
     struct Entry {
         TimePoint time;
         std::string sender;
-        Bytes answer;  // empty if it cannot have been lost
+        Bytes answer;  // empty unless it may have been lost in a packet
         Traffic traffic = Traffic::application;
         MessageId message_id = 0;  // of its answer, if that was queued
     };
 
     explicit AnswerMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
-    // An earlier run may have handled what was sent before.
+    // Requests first sent before `now` count as forgotten, because an earlier process of this node
+    // may have handled them.
     void start(TimePoint now) { forgotten_until_ = now - Duration(1); }
 
     void add(RequestId id, Entry entry);
     bool contains(RequestId id) const { return entries_.contains(id); }
-    // The request, which must be known, stays known.
+    // Moves the answer out. The request must be remembered, and stays so.
     Bytes take_answer(RequestId id);
     bool may_have_forgotten(TimePoint first_sent) const { return first_sent <= forgotten_until_; }
     void visit_since(TimePoint time, FunctionRef<void(RequestId, const Entry&)> visit) const;
@@ -39,7 +44,8 @@ public:
     TimePoint next_deadline() const { return order_.empty() ? TimePoint::max() : period_end_; }
 
 private:
-    // A sender chooses its numbers, but does not know the key.
+    // A sender chooses its call numbers, but cannot aim for collisions, because `id.sender` is a
+    // hash with our secret key.
     struct Hash {
         std::size_t operator()(const RequestId& id) const {
             return static_cast<std::size_t>(siphash::hash<1, 3>({id.sender, id.call}, {}));

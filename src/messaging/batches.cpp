@@ -23,10 +23,12 @@ void Batches::on_greeting(TimePoint now, const Greeting& greeting, Duration roun
     tokens_.returned = greeting.token;
     last_heard_ = now;
     bytes_limit_ = std::min(bytes_limit_, bytes_first);
-    begun_.reset();  // pieces end with their connection
+    begun_.reset();  // the member has discarded the pieces of the old connection
 }
 
-// LZ4 is cheap, and was chosen on purpose. Release 0.3 takes no pieces, and so no small trial.
+// Whether the message may go uncompressed on a fast link. Only LZW is worth skipping: LZ4 is cheap,
+// and the user chose it. The member must read pieces, which release 0.3 does not, because the
+// link's speed is first tried with a small piece.
 bool Batches::may_skip_compression(const Outgoing& message) const {
     const bool is_call = message.kind != Kind::message && message.traffic == Traffic::application;
     return is_call && context_.compression == CompressionMethod::lzw &&
@@ -43,7 +45,7 @@ std::size_t Batches::next_bytes_limit() const {
 Record Batches::record_of(TimePoint now, MessageId message_id, const Outgoing& message,
                           std::size_t bytes_limit) const {
     Record record{.number = message_id, .age = {}, .envelope = {}};
-    if (message.stage == Stage::held) return record;  // we only ask whether it has been handled
+    if (message.stage == Stage::held) return record;  // an empty record asks for its status
     record.envelope = message.message;
     record.time_left = message.time_left(now);
     if (message.kind == Kind::repeat) record.age = last_heard_ - message.first_sent;
@@ -86,7 +88,8 @@ Batches::Frame Batches::next(TimePoint now) {
     follows_speed_ = has_only_calls && bytes_ >= large_bytes;
     const bool is_plain = follows_speed_ && bytes_ <= speed_.plain_bytes_max();
     Frame frame{encode_frame(batch, context_.buffers), bytes_ > large_bytes && !is_plain};
-    // Release 0.3 takes no pieces, so we know nothing of the link's speed for such a message.
+    // A batch exceeds the limit only for release 0.3, which takes no pieces. Its size then does not
+    // reflect the link's speed, so we allow for a very slow link.
     const std::chrono::microseconds per_byte(bytes_ > bytes_limit_ ? 64 : 4);
     frame.transfer_time = per_byte * static_cast<Duration::rep>(frame.bytes.size());
     begun_ = begun;
@@ -128,8 +131,9 @@ BatchResult Batches::on_confirmation(TimePoint now, BytesView frame) {
     return confirmed->statuses.empty() && !message_ids_.empty() ? BatchResult::refused : BatchResult::taken;
 }
 
-// The connection idles for a round trip between batches, so a batch must take several of them. A
-// small batch that was quick says nothing about a large one, so the size at most quadruples.
+// Fits the size of batches to the time that the last one took. The connection idles for a round
+// trip between batches, so a batch should last several round trips. A small batch that was quick
+// says little about a large one, so the size at most quadruples.
 void Batches::adapt_size(Duration took) {
     using std::chrono::milliseconds;
     if (bytes_ < bytes_min / 2) return;

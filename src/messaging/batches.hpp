@@ -4,6 +4,11 @@
 // A batch holds what the connection has lately carried in a fifth of a second, and a larger message
 // goes in pieces. So confirmations show progress on a link of any speed, and little is committed to
 // a link that is full. Not thread-safe.
+//
+// After on_greeting(), next() and on_confirmation() take turns. These always hold:
+// - No batch is made before a greeting.
+// - The limit on a batch's size stays between `bytes_min` and `bytes_max`.
+// - At most one message is partly sent, and only to a member that reads pieces.
 #pragma once
 
 #include "messaging/context.hpp"
@@ -15,10 +20,10 @@ namespace memberlist::messaging {
 // What a confirmation says about its batch as a whole.
 enum class BatchResult : std::uint8_t {
     malformed,
-    taken,    ///< At least one whole message, or the batch was empty.
-    piece,    ///< Only the part of a message.
+    taken,    ///< The member took a whole message, or the batch was empty.
+    piece,    ///< The member took a piece of a message, and waits for the rest.
     full,     ///< The member has no room for the next message.
-    refused,  ///< The member does not list us.
+    refused,  ///< The receiver does not know us as a member.
 };
 
 class Batches {
@@ -30,17 +35,17 @@ public:
     struct Frame {
         Bytes bytes;
         bool may_compress = false;
-        Duration transfer_time{};  ///< At most, on a link that works.
+        Duration transfer_time{};  ///< The longest that sending takes on a link that works.
     };
 
     // Both outlive this object.
     Batches(Context& context, MessageQueue& queue) : context_(context), queue_(queue) {}
 
-    // A new connection, whose greeting took `round_trip`.
+    // Starts over on a new connection, whose greeting took `round_trip`.
     void on_greeting(TimePoint now, const Greeting& greeting, Duration round_trip);
     Frame next(TimePoint now);
     BatchResult on_confirmation(TimePoint now, BytesView frame);
-    // The link may have become much slower.
+    // A frame is overdue. The link may have become much slower, so batches start small again.
     void on_silence() { bytes_limit_ = bytes_min; }
     // Whether the member holds pieces, which the next batch completes or discards.
     bool has_begun_message() const { return begun_.has_value(); }
@@ -48,7 +53,7 @@ public:
 private:
     struct Begun {
         MessageId message_id = 0;
-        std::size_t bytes = 0;  // that were sent
+        std::size_t bytes = 0;  // how much of the message has been sent
     };
 
     bool may_skip_compression(const Outgoing& message) const;
@@ -72,7 +77,7 @@ private:
     std::vector<MessageId> message_ids_;
     std::size_t bytes_ = 0;
     TimePoint sent_{};
-    bool follows_speed_ = false;  // `speed_` has decided about its compression
+    bool follows_speed_ = false;  // `speed_` has decided whether to compress this batch
 };
 
 }  // namespace memberlist::messaging

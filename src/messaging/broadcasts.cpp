@@ -25,7 +25,8 @@ void Broadcasts::admit() {
         ++owed.messages;
         owed.bytes += ours.bytes;
     }
-    // Even a small queue keeps most of its room for the broadcasts of others.
+    // Our owed broadcasts take about a quarter of the gossip queue at most, so that even a small
+    // queue has room for those of others.
     while (!backlog_.empty() && owed.bytes < owed_bytes_max_ &&
            owed.messages <= context_.limits.broadcasts / 4) {
         if (!under_way_.empty() && numbers_.last() - under_way_.begin()->first >= numbers_under_way) return;
@@ -119,7 +120,8 @@ std::size_t Broadcasts::drop_unsent() {
     return count;
 }
 
-// Call it whenever a queue may have changed.
+// Forgets our finished broadcasts and refreshes the counters. Call it whenever a queue may have
+// changed.
 void Broadcasts::update() {
     gossip_.take_finished(finished_);
     for (const OpId number : finished_) under_way_.erase(static_cast<std::uint64_t>(number));

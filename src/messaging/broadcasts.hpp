@@ -1,10 +1,11 @@
 // Broadcasts: sends ours, and decides which of those that arrive are delivered.
 //
-// Ours wait in a backlog, oldest first. Only a few packets of them are owed at a time (see
-// TopicQueue). They share the queue with those of the other members, so all senders slow down to
-// what the cluster can carry, and none waits for spare repeats. A broadcast gets its number when it
-// leaves the backlog, so one that is replaced there uses up none. Not thread-safe, except where
-// TopicNumbers is.
+// A broadcast of ours waits in a backlog, oldest first, and is then under way until it leaves the
+// gossip queue. Only a few packets of ours at a time are "owed", which means that they lack their
+// first transmits (see TopicQueue). They share the queue with those of the other members, so all
+// senders slow down to what the cluster can carry, and none waits for optional repeats. A broadcast
+// gets its number when it leaves the backlog, so one that is replaced there uses up none. Not
+// thread-safe, except where TopicNumbers is.
 #pragma once
 
 #include <set>
@@ -16,7 +17,8 @@ namespace memberlist::messaging {
 
 class Broadcasts {
 public:
-    // Go programs and releases up to 0.2 tell 1,024 numbers apart.
+    // How far apart the numbers of our broadcasts in gossip may be. Go programs and releases up to
+    // 0.2 remember a sender's last 1,024 numbers, and drop older broadcasts.
     static constexpr std::uint64_t numbers_under_way = 1'000;
     static constexpr std::size_t owed_packets = 3;
 
@@ -27,11 +29,11 @@ public:
           gossip_(context.limits.broadcasts, message_bytes_max, context.hash_key),
           numbers_(context, outbox, gossip_) {}
 
-    // `message` is an encoded broadcast with any number.
+    // Queues an encoded broadcast of ours. Its number is overwritten when it leaves the backlog.
     void add(TimePoint now, Bytes message, Quota::Share share);
     // Returns whether to deliver a member's broadcast, and passes it on if it is news.
     bool accept(TimePoint now, const TopicEnvelope& envelope, const UserMessage& message);
-    // If the member returns, its numbers may start anywhere.
+    // Forgets the numbers seen from the member, because they may start anywhere if it returns.
     void forget(const std::string& member);
 
     // See TopicBroadcasts::take().
@@ -41,9 +43,9 @@ public:
     void warn_if_behind(TimePoint now);
 
     MessageId last_message_id() const { return last_message_id_; }
-    // Whether one of ours has not been gossiped often enough yet.
+    // Whether a broadcast of ours, up to this id, has not been gossiped often enough yet.
     bool has_any_up_to(MessageId message_id) const;
-    // Counts those of ours that have never been sent as dropped. Returns how many.
+    // Drops and counts our broadcasts that have never been sent. Returns how many.
     std::size_t drop_unsent();
 
     TopicNumbers& numbers() { return numbers_; }
@@ -71,13 +73,13 @@ private:
     std::map<MessageId, Waiting> backlog_;
     std::map<std::string, MessageId> by_slot_;
     std::map<std::uint64_t, UnderWay> under_way_;  // by number
-    std::vector<OpId> finished_;                   // reused
+    std::vector<OpId> finished_;                   // scratch space of update()
     MessageId last_message_id_ = 0;
     std::uint64_t unsent_dropped_ = 0;
     TimePoint last_step_{};
-    TimePoint silent_until_{};  // no warning comes earlier
+    TimePoint silent_until_{};  // warn_if_behind() logs nothing before this time
     std::uint64_t drops_reported_ = 0;
-    std::set<std::string, std::less<>> stale_senders_;  // for which the log has a warning
+    std::set<std::string, std::less<>> stale_senders_;  // senders that we have warned about
 };
 
 }  // namespace memberlist::messaging

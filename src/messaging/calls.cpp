@@ -46,7 +46,7 @@ Result<void> Calls::start(TimePoint now, Outgoing request) {
     Call fresh{.member = request.to,
                .topic = std::string(decode_topic_envelope(request.message).value().topic),
                .traffic = request.traffic,
-               .number = context_.next_token() << 1,  // see understands_status_codes()
+               .number = context_.next_token() << 1,  // even: understands_status_codes()
                .started = now,
                .deadline = request.deadline};
     set_envelope_number(request.message, fresh.number);
@@ -97,7 +97,8 @@ void Calls::end_background() {
     }
 }
 
-// After a repeat has failed, the reply to the packet may still come.
+// The request has left the outbox. A repeat that could not be sent does not end the call, because
+// the reply to the original packet may still come.
 void Calls::on_outcome(const Outcome& outcome) {
     const auto found = open_.find(outcome.operation);
     if (found == open_.end() || found->second.message_id != outcome.message_id) return;
@@ -113,8 +114,9 @@ void Calls::on_outcome(const Outcome& outcome) {
     }
 }
 
-// `unknown_node` and `limit_exceeded` tell the caller that the request was not handled, so that it
-// may ask another member.
+// Chooses the error for a request that failed in the outbox. `unknown_node` and `limit_exceeded`
+// tell the caller that it may safely ask another member, so they are only for a request that was
+// never sent.
 Error Calls::error_for_caller(const Call& call, const Outcome& failure) {
     const bool is_unsent = failure.stage == Stage::unsent;
     if (is_unsent && call.has_member_left)
@@ -129,7 +131,8 @@ Error Calls::error_for_caller(const Call& call, const Outcome& failure) {
     return about_member(Errc::no_response, call.member.name, " was not reached: " + failure.error.message());
 }
 
-// An answer that comes late or twice is no fault.
+// An answer without an open call is ignored and not counted, because answers may come late or
+// twice.
 void Calls::on_answer(TimePoint now, CallPart part, TopicMessage answer) {
     const auto found = by_number_.find(part.call);
     if (found == by_number_.end()) return;
@@ -158,7 +161,8 @@ std::vector<OpId> Calls::calls_to(const std::string& member) const {
     return operations;
 }
 
-// News of a leave may overtake the member's last replies.
+// Calls to a failed member are due at once. After a leave they get one more `probe_timeout`,
+// because the news may overtake the member's last replies.
 void Calls::on_gone(TimePoint now, const std::string& member, bool has_left) {
     for (const OpId operation : calls_to(member)) {
         Call& call = open_.at(operation);
@@ -183,7 +187,8 @@ void Calls::schedule(OpId operation, Call& call, TimePoint time) {
 
 void Calls::on_deadline(TimePoint now) {
     assert_invariants();
-    // On a grid, so that all calls to a member share one check.
+    // Timers fire at multiples of this interval, so that all calls to a member share one check for
+    // a restart.
     const Duration interval = 2 * context_.probe_timeout;
     while (const auto operation = timers_.pop_due(now)) {
         Call& call = open_.at(*operation);

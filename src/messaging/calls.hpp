@@ -3,6 +3,12 @@
 // A request that went out in a packet and is not answered soon is repeated on the connection. Once
 // the member has confirmed a request, we only keep checking that it has not restarted. Each call
 // ends with exactly one Host::finish(). Not thread-safe.
+//
+// An open call is queued (it has a `message_id`), sent but unconfirmed, or confirmed (it has a
+// `boot_id`). A repeat makes a sent call queued again. These always hold:
+// - A confirmed call is not queued, and keeps no copy of its request to repeat.
+// - Each open call has its own operation and number, and counts once for its member.
+// - A call has at most one timer, which ends with it.
 #pragma once
 
 #include <unordered_map>
@@ -42,8 +48,8 @@ private:
         std::uint64_t number = 0;
         TimePoint started;
         TimePoint deadline;
-        Bytes request{};            // while it may have to be repeated
-        MessageId message_id = 0;   // while it is queued
+        Bytes request{};            // a copy, while a repeat may be needed
+        MessageId message_id = 0;   // while the request is in the outbox
         std::uint64_t boot_id = 0;  // of the member, once it has confirmed the request
         bool is_repeated = false;
         bool has_member_left = false;
@@ -61,7 +67,7 @@ private:
     std::map<OpId, Call> open_;
     std::unordered_map<std::uint64_t, OpId> by_number_;
     std::map<std::string, std::size_t> count_by_member_;
-    std::size_t of_application_ = 0;  // among `open_`
+    std::size_t of_application_ = 0;  // open calls with Traffic::application
     DeadlineIndex<OpId> timers_;
 };
 

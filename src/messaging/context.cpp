@@ -38,7 +38,8 @@ void Context::count_drop(Errc reason) {
     drops_.count(reason);
 }
 
-// Background traffic goes to members that may not take part in it.
+// Only the application's topics count as drops. The library's own traffic, as of tables, routinely
+// reaches members that have no handler for it.
 void Context::drop_unhandled(const std::string& topic, const SocketAddress& from) {
     if (host.traffic_of(topic) == Traffic::application) drop({Errc::unhandled_topic, topic}, from);
 }

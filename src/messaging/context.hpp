@@ -27,9 +27,9 @@ public:
     // In microseconds since 1970; at least 1.
     std::uint64_t time_of_day() const;
     std::uint64_t hash(std::string_view text) const { return siphash::hash<1, 3>(secret_, text); }
-    // Returns a new number that only who has seen it can know. Never 0.
+    // Returns a new number that other nodes cannot guess. Never 0.
     std::uint64_t next_token();
-    // Tells this process of the node from all others. docs/internals/topics.md calls it the run.
+    // Tells this process of the node from earlier and later ones, so that members notice a restart.
     std::uint64_t boot_id() const { return boot_id_; }
 
     // Counts a received message that is not handled.
@@ -53,12 +53,14 @@ public:
     // NodeLimits::open_calls and NodeLimits::broadcasts state these limits.
     const Quota packet_quota{{.messages = 65'536, .bytes = 16 << 20}};
     const Quota stream_quota{{.messages = limits.open_calls, .bytes = limits.held_bytes}};
-    // Programs with a small limit on what others gossip may still broadcast in bursts.
+    // At least 1,024 of our broadcasts may wait, so that a program with a small `limits.broadcasts`
+    // can still send a burst.
     const Quota broadcast_quota{
         {.messages = std::max<std::size_t>(limits.broadcasts, 1'024), .bytes = 2 << 20}};
 
 private:
-    // Differs from run to run, even with a Config::random_seed.
+    // The key of hash(). It includes the time, so that tokens and the boot id differ after a
+    // restart even with a Config::random_seed.
     const HashKey secret_{siphash::hash<1, 3>(hash_key, name), time_of_day()};
     std::uint64_t tokens_ = 0;
     const std::uint64_t boot_id_ = extended_boot_id(next_token());

@@ -13,7 +13,8 @@ void Deliveries::Pace::on_handler(TimePoint now) {
     began_ = now;
 }
 
-// A batch may hold seconds of work, and what comes in packets has no order relative to it.
+// A packet takes its sender's second lane while messages of a batch wait in the first. A batch may
+// hold seconds of work, and no order is promised between it and packets.
 Deliveries::LaneId Deliveries::lane_for(const Delivery& delivery) const {
     LaneId id{delivery.message.sender.name, Track::main};
     if (delivery.record) return id;
@@ -23,7 +24,8 @@ Deliveries::LaneId Deliveries::lane_for(const Delivery& delivery) const {
     return id;
 }
 
-// An answer does not overtake the messages that its sender has posted before it.
+// Whether the delivery takes the prompt lane. An answer does so only if it overtakes no message
+// that its sender has posted before it.
 bool Deliveries::is_prompt(const Delivery& delivery) const {
     if (delivery.traffic == Traffic::background) return true;
     if (!delivery.part.is_answer()) return false;
@@ -47,18 +49,20 @@ bool Deliveries::is_overloaded(const Delivery& request, Duration time_left) cons
     const std::list<Delivery>& waiting = lane->second.waiting;
     const std::size_t ahead = std::min(size() - prompt_.waiting.size(), waiting.size() * lanes_.size());
     const Duration wait = pace_.per_handler() * static_cast<Duration::rep>(ahead);
-    // The other half is for the handler and the way back.
+    // A request may wait for half of its time. The rest is for the handler and the answer's way
+    // back.
     return wait > time_left / 2;
 }
 
-// Serving each request at its last moment would make every answer late. On a connection, an answer
-// takes a few turns, and each turn has a handler.
+// While others wait, a request needs time left for about four handlers: its answer takes a few
+// turns on a connection, and each turn runs a handler. Serving each request at its last moment
+// would make every answer late.
 bool Deliveries::is_too_late(Duration time_left, Duration timeout) const {
     return !lanes_.empty() && time_left < std::clamp(4 * pace_.per_handler(), timeout / 4, timeout / 2);
 }
 
 void Deliveries::add(Delivery delivery) {
-    // All memory is taken first, so that a lack of it changes nothing.
+    // All allocations come first, so that std::bad_alloc leaves the queue unchanged.
     std::set<RecordId> record;
     if (delivery.is_held()) record.insert(*delivery.record);
     std::list<Delivery> entry;
@@ -78,7 +82,8 @@ std::optional<Delivery> Deliveries::take(TimePoint now) {
     MEMBERLIST_ASSERT(!lanes_.empty() || (size() == prompt_.waiting.size() && total_.bytes == prompt_.bytes));
     const bool is_contested = !prompt_.waiting.empty() && !lanes_.empty();
     if (contested_since_) {
-        // Each delivery counts for something, in case that the clock stands still.
+        // A delivery counts as at least a microsecond, so that the lanes alternate even if the
+        // clock stands still.
         const Duration spent = std::max<Duration>(now - *contested_since_, std::chrono::microseconds(1));
         prompt_lead_ += prompt_lead_ <= Duration::zero() ? spent : -spent;
     }
@@ -93,7 +98,8 @@ std::optional<Delivery> Deliveries::take(TimePoint now) {
     return take_from(lane);
 }
 
-// An answer is in the prompt lane only if it came before all of its sender's waiting messages.
+// Looking in the prompt lane first keeps the sender's order: an answer is there only if it came
+// before all of that sender's waiting messages.
 std::optional<Delivery> Deliveries::take_of(const std::string& sender) {
     std::list<Delivery>& prompt = prompt_.waiting;
     const auto answer = std::ranges::find_if(prompt, [&](const Delivery& any) {
@@ -137,7 +143,7 @@ bool Deliveries::has_any_until(TimePoint time) const {
                                [&](const auto& lane) { return lane.second.waiting.front().arrived <= time; });
 }
 
-// Their records stay held, because they must never be confirmed.
+// `records_` is kept, so that the dropped messages are never confirmed as handled.
 std::size_t Deliveries::clear() {
     std::size_t messages = 0;
     for (const auto& [sender, lane] : lanes_) messages += lane.messages;

@@ -3,8 +3,12 @@
 //
 // Each sender has a lane, which keeps its order, and the lanes take turns. While messages of a
 // connection wait there, the sender's packets get a second lane. Answers to our requests and
-// background traffic have a lane that gets up to half of the time, so a member that is overloaded
-// can still make requests. Not thread-safe.
+// background traffic share the "prompt" lane, which gets up to half of the time, so a member that
+// is overloaded can still make requests. Not thread-safe.
+//
+// These always hold:
+// - A sender's lane exists only while something waits in it.
+// - The counts of a lane cover only what waits in it, and `total_` is the sum over all lanes.
 #pragma once
 
 #include <array>
@@ -40,7 +44,7 @@ struct Delivery {
     TimePoint arrived{};
     std::optional<RecordId> record{};  // as in Arrival
 
-    // Its sender waits until it has been handled.
+    // Whether this is a message whose sender waits for us to confirm that it has been handled.
     bool is_held() const { return record && part.role == CallPart::none; }
 };
 
@@ -56,18 +60,19 @@ public:
     bool is_overloaded(const Delivery& request, Duration time_left) const;
     // Whether a request that was taken should make way for those behind it.
     bool is_too_late(Duration time_left, Duration timeout) const;
-    // What was taken goes to a handler, and is not merely refused.
+    // Call it when a delivery goes to a handler, to measure the pace of handlers. A refusal takes
+    // no time, and must not count.
     void note_handler(TimePoint now) {
         if (!lanes_.empty()) pace_.on_handler(now);
     }
     void add(Delivery delivery);
     std::optional<Delivery> take(TimePoint now);
-    // Out of turn, and only what is for the application.
+    // Takes this sender's next delivery for the application, whichever lane has the turn.
     std::optional<Delivery> take_of(const std::string& sender);
 
     bool holds(RecordId record) const { return records_.contains(record); }
     bool has_any_of(const std::string& sender) const { return lanes_.contains({sender, Track::main}); }
-    // Whether one of the application's is left that had arrived by then.
+    // Whether a sender's lane still holds a delivery that had arrived by `time`.
     bool has_any_until(TimePoint time) const;
     std::size_t size() const { return total_.messages; }
     // Returns how many of the application's messages it has dropped.
@@ -77,7 +82,7 @@ private:
     struct Lane {
         std::list<Delivery> waiting;
         std::size_t bytes = 0;
-        std::size_t messages = 0;  // as opposed to requests and answers
+        std::size_t messages = 0;  // plain messages, without requests and answers
         std::size_t held = 0;
     };
     enum class Track : std::uint8_t { main, packets };
@@ -88,7 +93,8 @@ private:
     class Pace {
     public:
         void on_handler(TimePoint now);
-        // The faster of two measurements, so that one pause does not count. Zero before that.
+        // The faster of the last two measurements, so that one pause does not count. Zero until
+        // there are two.
         Duration per_handler() const { return std::min(last_[0], last_[1]) / handlers; }
 
     private:
@@ -110,7 +116,7 @@ private:
     Quota::Amount total_;
     std::set<RecordId> records_;
     Pace pace_;
-    // While both kinds wait: how much more time the prompt lane has had than the others.
+    // How much more time the prompt lane has had than the senders' lanes, while both had work.
     Duration prompt_lead_{};
     std::optional<TimePoint> contested_since_;
 };

@@ -7,7 +7,7 @@ namespace memberlist::messaging {
 bool EarlyMessages::hold(TimePoint now, std::string_view sender, UserMessage& message) {
     const std::size_t bytes = message.payload.size();
     if (entries_.size() == messages_max || bytes > bytes_max - bytes_) return false;
-    std::string name(sender);  // a view of the payload, perhaps
+    std::string name(sender);  // `sender` may point into the message, which is moved below
     entries_.push_back({now, std::move(name), std::move(message)});
     bytes_ += bytes;
     return true;

@@ -14,7 +14,8 @@ constexpr std::size_t batch_head_bytes = frame_head_bytes + 8;
 constexpr std::size_t record_head_bytes = 20;
 constexpr std::size_t extension_bytes = 16;
 constexpr std::uint64_t framed_bytes_max = 20 << 20;
-// The last 24 bits of an extended boot id: "ML2". Those of release 0.3 are odd.
+// The last 24 bits of an extended boot id: "ML2". The mark is even and the boot ids of release 0.3
+// are odd, so none of those has it by chance.
 constexpr std::uint64_t boot_id_mark = 0x4d4c32;
 constexpr std::uint64_t boot_id_mark_mask = 0xffffff;
 constexpr std::int64_t no_age = std::numeric_limits<std::int64_t>::min();

@@ -17,19 +17,20 @@ namespace memberlist::messaging {
 enum class StatusCode : std::uint8_t {
     accepted = 0,
     no_handler = 1,
-    leaving = 2,     ///< It was not handled.
+    leaving = 2,     ///< The receiver is leaving, and has not handled the request.
     forgotten = 3,   ///< A repeat of a request that may have been handled.
     failed = 4,      ///< The handler reports an error.
-    dropped = 5,     ///< The handler let go of it without an answer.
-    overloaded = 6,  ///< It was not handled.
+    dropped = 5,     ///< The request was given up without an answer.
+    overloaded = 6,  ///< The receiver is too busy, and has not handled the request.
     // Only in the confirmation of an extended batch:
     held = 7,   ///< The message waits for its handler.
     piece = 8,  ///< The receiver waits for the next piece.
-    full = 9,   ///< There is no room for it now, nor for the records behind it.
+    full = 9,   ///< There is no room now for this record, nor for those behind it.
 };
 
-// Extended records have deadlines and come in pieces. A node says by the form of its boot id that
-// it reads these, and prefaces, because release 0.3 has left no other room in the greeting.
+// The format of a batch. Extended records have deadlines and may come in pieces. A node shows that
+// it reads them, and prefaces, by a mark in its boot id, because the greeting of release 0.3 has no
+// room for another field.
 enum class Dialect : std::uint8_t { basic, extended };
 Dialect dialect_of(std::uint64_t boot_id);
 std::uint64_t extended_boot_id(std::uint64_t random);
@@ -66,14 +67,14 @@ struct Batch {
     static constexpr std::size_t records_max = 1'024;
 
     Tokens tokens;
-    std::uint64_t channel = 0;  // the same on all connections from one run of a node to one member
+    std::uint64_t channel = 0;  // the same on all connections from one process to one member
     std::vector<Record> records;
     Dialect dialect = Dialect::basic;
 };
 
 struct Confirmation {
     Tokens tokens;
-    BytesView statuses;  // a byte for each of the first records; the others are to be sent again
+    BytesView statuses;  // a StatusCode for each of the first records; the rest is sent again
 };
 
 Bytes encode_frame(const Greeting& greeting);
@@ -82,7 +83,7 @@ Bytes encode_frame(const Confirmation& confirmation);
 
 // nullopt: malformed.
 std::optional<Greeting> decode_greeting(BytesView frame);
-// The batch must return `token`, and the way in which it does tells its dialect.
+// The batch must return `token`: unchanged in the basic dialect, inverted in the extended one.
 std::optional<Batch> decode_batch(BytesView frame, std::uint64_t token);
 std::optional<Confirmation> decode_confirmation(BytesView frame);
 

@@ -15,7 +15,7 @@ namespace memberlist::messaging {
 
 // Identifies a request that we have received.
 struct RequestId {
-    std::uint64_t sender = 0;  // the keyed hash of its name
+    std::uint64_t sender = 0;  // the keyed hash of the sender's name
     std::uint64_t call = 0;
     friend auto operator<=>(const RequestId&, const RequestId&) = default;
 };
@@ -29,8 +29,8 @@ struct RequestTerms {
 
 enum class Traffic : std::uint8_t {
     application,
-    /// Of a part of the library, which repairs its own losses. It is in no counter of requests,
-    /// holds up no leave, and does not wait behind the application's handlers.
+    /// Sent by a part of the library, such as tables, which repairs its own losses. It is in no
+    /// counter of requests, holds up no leave, and does not wait behind the application's handlers.
     background,
 };
 
@@ -69,10 +69,11 @@ struct Wire {
     // after cancel_one_shot(). See SendReliable::wanted_until.
     virtual OpId send_one_shot(const Node& to, Bytes message, std::optional<TimePoint> wanted_until) = 0;
     virtual void cancel_one_shot(OpId stream) = 0;
-    // Its result goes to Outbox::on_one_shot_over(), too.
+    // Pings the node over TCP. The result goes to Outbox::on_one_shot_over(), too.
     virtual OpId ping_over_stream(const Node& to, Duration timeout) = 0;
 
-    // Connections, on which both sides take turns. nullopt: too many streams are open.
+    // Opens a connection, on which both sides take turns to send a frame. nullopt: too many streams
+    // are open.
     virtual std::optional<StreamId> dial(const Node& to) = 0;
     virtual void send_frame(StreamId connection, BytesView frame, bool may_compress) = 0;
     virtual void close(StreamId connection) = 0;

@@ -12,7 +12,8 @@ void Inbox::on_frame(TimePoint now, StreamId id, const SocketAddress& from, Byte
     owed_.insert(id);
     const auto [entry, is_new] = connections_.try_emplace(id, Connection{from});
     if (is_new) return;
-    // Taken out, so that flush() closes the connection unless the batch is read to its end.
+    // The connection leaves the map while we read. If the batch is malformed or memory runs out, it
+    // stays out, and flush() closes it.
     auto taken = connections_.extract(entry);
     const auto batch = decode_batch(frame, taken.mapped().token);
     if (!batch || !are_pieces_valid(taken.mapped(), *batch))
@@ -44,11 +45,11 @@ void Inbox::read_batch(TimePoint now, Connection& connection, const Batch& batch
         receipt.numbers.push_back(record.number);
         if (status == StatusCode::full || status == StatusCode::piece) break;
     }
-    if (status != StatusCode::piece) connection.assembly.reset();  // its sender has given it up
+    if (status != StatusCode::piece) connection.assembly.reset();  // no further piece will come
     connection.receipt = std::move(receipt);
 }
 
-// Returns nullopt if we do not list the sender.
+// Returns nullopt if we do not know the sender as a member.
 std::optional<StatusCode> Inbox::read_record(TimePoint now, Connection& connection, RecordId id,
                                              const Record& record) {
     std::uint64_t& last = last_number(id.channel);
@@ -59,7 +60,8 @@ std::optional<StatusCode> Inbox::read_record(TimePoint now, Connection& connecti
     std::optional<Assembly>& assembly = connection.assembly;
     const bool is_whole = record.envelope.size() == record.total_bytes();
     if (!is_whole) {
-        // Room for the whole is set aside at once. Otherwise, halves could fill it, and none end.
+        // The first piece reserves quota for the whole message. Otherwise, partial messages could
+        // fill the quota, and none could be completed.
         if (record.bytes_before == 0) {
             assembly.reset();
             assembly = {id.number, record.total_bytes(),
@@ -74,7 +76,8 @@ std::optional<StatusCode> Inbox::read_record(TimePoint now, Connection& connecti
     }
 
     Arrival arrival{.record = id, .time_left = record.time_left};
-    // The two clocks may differ in speed.
+    // The age is by the sender's clock, which may differ from ours in speed. A margin of 0.1% keeps
+    // `first_sent` from being too late.
     if (record.age)
         arrival.first_sent = connection.answered - *record.age - std::chrono::abs(*record.age) / 1'024;
     const auto status = is_whole ? receiver_.on_record(now, record.envelope, connection.from, arrival)

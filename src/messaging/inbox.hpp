@@ -3,6 +3,12 @@
 // A batch goes to the Receiver as soon as it arrives, so its messages outlive the connection. It is
 // confirmed when their handlers have run, and until then, its sender sends no other. Not
 // thread-safe.
+//
+// A connection is first owed a greeting. Then it alternately waits for a batch and is owed a
+// confirmation. After a malformed batch, it only waits to be closed. These always hold:
+// - A connection with an unconfirmed batch is in `owed_`, so flush() does not miss it.
+// - A Receipt has one record number for each status code.
+// - Neither map of channels has more than `channels_min` entries.
 #pragma once
 
 #include <map>
@@ -14,11 +20,15 @@ namespace memberlist::messaging {
 
 class Inbox {
 public:
-    // A batch that takes longer is confirmed in part, so that its sender sees progress.
+    // A batch whose handlers take longer than this is confirmed in part, so that its sender sees
+    // progress.
     static constexpr Duration confirm_within = std::chrono::milliseconds(500);
-    // Held messages are not sent again, so it costs little to let new requests follow sooner.
+    // The same limit for the extended dialect, which can confirm a message as waiting for its
+    // handler. Such a message is not sent again, so confirming early costs little, and lets new
+    // requests follow sooner.
     static constexpr Duration confirm_extended_within = std::chrono::milliseconds(50);
-    // At least this many senders' channels are remembered.
+    // For at least this many senders, we remember the last accepted record, to recognize one that
+    // is sent again.
     static constexpr std::size_t channels_min = 16'384;
 
     // All outlive this object.
@@ -28,7 +38,8 @@ public:
     void on_frame(TimePoint now, StreamId id, const SocketAddress& from, BytesView frame);
     void on_closed(StreamId id) { connections_.erase(id); }
     void flush(TimePoint now, Wire& wire);
-    // A confirmation that is not due yet waits for deliveries, which are work, too.
+    // Also true while a confirmation waits for handlers. That causes no idle turns, because those
+    // handlers need turns anyway.
     bool has_work() const { return !owed_.empty(); }
 
 private:
@@ -40,7 +51,7 @@ private:
         Dialect dialect = Dialect::basic;
         Bytes statuses{};
         std::vector<std::uint64_t> numbers{};  // of the records that have a status code
-        std::size_t settled = 0;               // so many of the first status codes are not `held`
+        std::size_t settled = 0;               // length of the prefix without `held`
     };
     // The first pieces of a message.
     struct Assembly {
@@ -69,7 +80,7 @@ private:
     const Deliveries& deliveries_;
     const Quota assemblies_{{.messages = channels_min, .bytes = context_.limits.held_bytes}};
     std::map<StreamId, Connection> connections_;
-    std::set<StreamId> owed_;  // a greeting, a confirmation or the end
+    std::set<StreamId> owed_;  // connections that flush() must greet, confirm or close
     // The last accepted record of each channel. The older map is dropped when the newer is full.
     std::map<std::uint64_t, std::uint64_t> numbers_;
     std::map<std::uint64_t, std::uint64_t> older_numbers_;

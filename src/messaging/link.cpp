@@ -12,7 +12,8 @@ namespace {
 constexpr unsigned link_failures_max = 4;
 constexpr Backoff redial_pauses{.first = std::chrono::milliseconds(20), .longest = std::chrono::seconds(1)};
 constexpr Backoff avoid_times{.first = std::chrono::seconds(5), .longest = std::chrono::minutes(1)};
-// TCP repeats a lost segment after a second, unless it knows the round trip.
+// The least time that we wait for a frame. It allows for one lost segment, which TCP repeats after
+// a second unless it knows the round trip.
 constexpr Duration shortest_silence = std::chrono::seconds(2);
 
 bool is_break(const std::error_code& code) {
@@ -24,7 +25,7 @@ bool is_timeout(const std::error_code& code) {
     return code == Errc::timed_out || code == std::errc::timed_out;
 }
 
-// The member owes us a greeting or a confirmation.
+// Whether the member owes us a greeting or a confirmation.
 bool awaits_frame(Link::State state) {
     return state == Link::State::connected || state == Link::State::sending;
 }
@@ -42,8 +43,9 @@ bool Link::is_slow_dial(TimePoint now) const {
     return (state_ == State::dialing || state_ == State::connected) && now >= since_ + probe_timeout_;
 }
 
-// Batches are sized to take a fraction of this, so it measures progress, however large the message.
-// It doubles with each failure, in case that the link or the member is merely that slow.
+// How long we wait for a greeting or a confirmation. Batches are sized to take a fraction of this
+// time, so even a large message does not exceed it. It doubles with each failure, in case the link
+// or the member is merely that slow.
 Duration Link::silence_time() const {
     return (std::max(shortest_silence, 4 * probe_timeout_) + transfer_time_) * (1 << failures_);
 }
@@ -51,8 +53,8 @@ Duration Link::silence_time() const {
 Reach Link::reach(TimePoint now) const {
     if (now < avoided_until_)
         return member_.lacks_connections() ? Reach::one_shot_streams : Reach::packets_only;
-    // TCP may be blocked. If it has worked before, the member is more likely gone, and packets
-    // would vanish unreported.
+    // A dial that hangs suggests that TCP is blocked, so we use packets. But if TCP has worked
+    // before, the member is more likely gone, and nobody would report the loss of those packets.
     if (state_ == State::dialing && !member_.keeps_connections() && now >= since_ + shortest_silence)
         return Reach::packets_only;
     if (failures_ > 0 || (is_waiting() && now >= since_ + stall_time())) return Reach::stalled;
@@ -74,7 +76,7 @@ Link::Step Link::next(TimePoint now, bool has_work) const {
         case State::connected:
         case State::sending: return now >= since_ + silence_time() ? Step::close_silent : Step::wait;
         case State::dialing:
-        case State::pinging: break;  // their streams have timeouts
+        case State::pinging: break;  // a dial or a ping ends by its stream's own timeout
     }
     return Step::wait;
 }
@@ -146,17 +148,21 @@ Link::RetryDecision Link::on_closed(TimePoint now, std::error_code why) {
     enter(now, State::closed);
     if (before == State::connected && why == Errc::stream_closed) return on_hung_up(now);
     if (before == State::idle) return RetryDecision::retry;  // nothing was under way
-    // A firewall that has forgotten a connection lets a new one through.
+    // A broken or silent connection is worth a new dial: a firewall that has forgotten the old
+    // connection lets a new one through.
     const RetryDecision decision =
         on_failure(now, is_break(why) || (awaits_frame(before) && is_timeout(why)));
     if (decision == RetryDecision::give_up && is_timeout(why)) avoid(now);
-    // A refusal usually means a restart. If it keeps coming, a firewall sends it.
+    // A refused dial usually means a restart, so we avoid connections only briefly at first.
+    // Repeated refusals suggest a firewall, so the time grows.
     if (why == std::errc::connection_refused && !member_.keeps_connections())
         avoided_until_ = now + avoid_times.after(++refused_dials_);
     return decision;
 }
 
-// A member that has greeted us before is more likely short of places than rolled back.
+// The member has closed the connection without a greeting, as Go does. If it has greeted us before,
+// we want more evidence: it is more likely at its limit of streams than rolled back to a release
+// without connections.
 Link::RetryDecision Link::on_hung_up(TimePoint now) {
     const unsigned acks_needed = member_.boot_id() != 0 ? 4 : 1;
     if (member_.lacks_connections() || acks_ >= acks_needed) {

@@ -11,6 +11,12 @@
 //
 // Go hangs up on a connection, but so does a proxy in front of a dead member. So a member lacks
 // connections only if it has answered a ping over TCP between two hang-ups.
+//
+// Only the on_ functions change the state, each along its arrow. These always hold:
+// - While the link is open (greeted, sending or idle), the member's boot id is known, and no ping
+//   counts as evidence that it lacks connections.
+// - Only `sending` has a transfer time.
+// - The count of failures stays below its limit, which bounds the timeouts that double with it.
 #pragma once
 
 #include <algorithm>
@@ -32,9 +38,9 @@ public:
         send_batch,
         send_one_shots,
         close,         ///< The connection has been idle for long.
-        close_silent,  ///< Its greeting or confirmation is overdue.
+        close_silent,  ///< The member's greeting or confirmation is overdue.
     };
-    // What a setback means for the queued messages.
+    // Whether the queued messages get another attempt after a connection or a ping has ended.
     enum class RetryDecision : std::uint8_t { retry, give_up };
 
     // `member` outlives this object.
@@ -52,18 +58,19 @@ public:
     // When reach(), next() or is_slow_dial() may change by themselves.
     TimePoint next_deadline(TimePoint now) const;
     Duration time_in_state(TimePoint now) const { return now - since_; }
-    // It doubles with each failure, so a distant member gets enough in the end.
+    // The timeout of a ping over TCP. It doubles with each failure, so that a distant member gets
+    // enough time in the end.
     Duration ping_timeout() const {
         return std::max<Duration>(stall_time(), std::chrono::seconds(1)) * (1 << failures_);
     }
-    // A live member would probably have answered by now.
+    // Whether the dial has taken so long that a live member would probably have greeted us by now.
     bool is_slow_dial(TimePoint now) const;
 
     // --- what happened ---
     void on_dialed(TimePoint now);
     void on_connected(TimePoint now);
     void on_greeted(TimePoint now);
-    // `transfer_time`: how long its bytes may take on a link that works.
+    // `transfer_time`: how long the batch's bytes may take on a link that works.
     void on_batch_sent(TimePoint now, Duration transfer_time);
     void on_confirmed(TimePoint now);
     // Nothing waits to be sent, so earlier failures no longer count, and a new connection is idle.
@@ -71,15 +78,16 @@ public:
     // We have given up the connection or the ping ourselves, which is no failure of the member.
     void on_abandoned(TimePoint now);
     void on_ping_sent(TimePoint now);
-    // The member has taken a whole message, or there is none left.
+    // Forgets earlier failures, because the member has responded to a whole message or none is left
+    // to send.
     void on_progress() { failures_ = acks_ = 0; }
     RetryDecision on_closed(TimePoint now, std::error_code why);
     RetryDecision on_ping_over(TimePoint now, bool is_acked);
-    // Nothing is begun until then.
+    // next() asks for no dial, ping or send before `time`.
     void pause_until(TimePoint time) { paused_until_ = time; }
-    // What can take a packet does so for a while.
+    // Avoids connections for a minute, in which small messages take packets.
     void avoid(TimePoint now);
-    // The member may have been replaced, so what spoke against connections no longer counts.
+    // Ends avoid(), because the member has greeted us or may be a new process.
     void stop_avoiding() {
         avoided_until_ = TimePoint::min();
         refused_dials_ = 0;
@@ -98,9 +106,9 @@ private:
     const Duration probe_timeout_;
     State state_ = State::closed;
     TimePoint since_{};
-    Duration transfer_time_{};    // while `sending`
-    unsigned failures_ = 0;       // of connections, since the last progress
-    unsigned acks_ = 0;           // of pings, each after a hang-up, in a row
+    Duration transfer_time_{};    // of the unconfirmed batch
+    unsigned failures_ = 0;       // failed connections and pings since on_progress()
+    unsigned acks_ = 0;           // acked pings in a row, each after a hang-up
     unsigned refused_dials_ = 0;  // since the last greeting
     TimePoint paused_until_ = TimePoint::min();
     TimePoint avoided_until_ = TimePoint::min();

@@ -41,7 +41,7 @@ void MessageQueue::expire(TimePoint now) {
     while (next_deadline() <= now) {
         const auto due = *deadlines_.begin();
         end(due.second, {.error = Errc::timed_out});
-        deadlines_.erase(due);  // in case there was no memory for its message
+        deadlines_.erase(due);  // add() may have run out of memory before it stored the message
     }
 }
 

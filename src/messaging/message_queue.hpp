@@ -1,5 +1,11 @@
-// Outgoing: a message to one node. MessageQueue: such messages in the order of their ids. Each
-// one that leaves the queue leaves an Outcome. Not thread-safe.
+// Outgoing: a message to one node. MessageQueue: such messages in the order of their ids. When one
+// ends, an Outcome reports how. Not thread-safe.
+//
+// Stage lists the states of a queued message. These always hold:
+// - No id is queued twice.
+// - A message with a deadline is in `deadlines_`. After a failed allocation, that index may also
+//   hold an entry without a message.
+// - Only an unsent message moves to another queue, or it could arrive twice.
 #pragma once
 
 #include <deque>
@@ -21,8 +27,8 @@ using MessageId = std::uint64_t;
 
 enum class Stage : std::uint8_t {
     unsent,
-    sent,         ///< It may have arrived.
-    held,         ///< It has arrived, and waits for its handler.
+    sent,         ///< The message was in a batch, and may have arrived.
+    held,         ///< The message has arrived, and waits for its handler.
     handed_over,  ///< A one-shot stream has taken its bytes.
 };
 
@@ -38,11 +44,11 @@ struct Outgoing {
     std::size_t open_calls = 0;
     Quota::Share share{};
     TimePoint deadline = TimePoint::max();
-    OpId operation{};        // that waits for the outcome, if any
+    OpId operation{};        // the operation that waits for the outcome, if any
     TimePoint first_sent{};  // of the request that this message repeats
     Stage stage = Stage::unsent;
     bool is_duplicate = false;         // an answer that also took a packet; its failure is no loss
-    bool is_deadline_assumed = false;  // an answer whose caller has told us none
+    bool is_deadline_assumed = false;  // an answer to a caller that sent no timeout
     bool is_redirected = false;        // a request that another member has refused before
 
     MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, open_calls}; }
@@ -51,17 +57,19 @@ struct Outgoing {
     bool may_be_packet() const {
         return mode != SendMode::stream && fit != Fit::too_large && stage == Stage::unsent;
     }
-    // An answer needs none, because only its caller knows its number.
+    // Whether a packet with this message should name its addressee in a preface. An answer need
+    // not, because any node but its caller ignores its call number.
     bool takes_preface() const {
         return (kind == Kind::message || kind == Kind::request) && traffic == Traffic::application;
     }
-    // The deadline of a mere message bounds only its wait here.
+    // The timeout to tell the receiver. Only requests have one: the deadline of another message
+    // bounds only its wait in our queue.
     std::optional<Duration> time_left(TimePoint now) const {
         if ((kind != Kind::request && kind != Kind::repeat) || deadline == TimePoint::max())
             return std::nullopt;
         return deadline - now;
     }
-    // When its receiver stops waiting for it, if it has told us.
+    // When the caller stops waiting for this answer, if it has told us.
     std::optional<TimePoint> wanted_until() const {
         if (kind != Kind::answer || is_deadline_assumed || deadline == TimePoint::max()) return std::nullopt;
         return deadline;
@@ -90,7 +98,7 @@ public:
     void add(MessageId message_id, Outgoing message);
     // Ignores a message id that is not queued.
     void end(MessageId message_id, Outcome outcome);
-    // Returns how many it has ended, without duplicates.
+    // Fails the chosen messages. Returns their number, not counting those with `is_duplicate`.
     std::size_t fail_if(const Error& why, FunctionRef<bool(const Outgoing&)> is_chosen);
     std::size_t fail_all(const Error& why) {
         return fail_if(why, [](const Outgoing&) { return true; });

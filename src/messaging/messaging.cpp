@@ -11,7 +11,8 @@ void Messaging::send(TimePoint now, Outgoing message) {
 }
 
 Result<void> Messaging::request(TimePoint now, Outgoing message) {
-    // Handlers may have to ask others before they can answer, and an earlier call goes on.
+    // A drain allows two kinds of new request: those that a handler may need before it can answer,
+    // and those that continue an earlier call at another member.
     const bool is_part_of_drain = responder_.open_count() > 0 || message.is_redirected;
     if ((drain_ && !is_part_of_drain) || context_.host.has_left())
         return Error{Errc::shutting_down, "this node is leaving the cluster"};
@@ -59,7 +60,8 @@ void Messaging::end_drain(TimePoint now) {
     drain_.reset();
     responder_.end_drain();
     if (!has_work) return;
-    // The last answers can still arrive while the cluster is told, and their requests were handled.
+    // Answers stay queued: their requests were handled, and they can still arrive while the leave
+    // is announced.
     drop_unsent("leave()", [](const Outgoing& message) { return message.kind != Kind::answer; });
     responder_.fail_all(now);
 }
@@ -127,7 +129,8 @@ void Messaging::report(const Outcome& outcome) {
         return context_.host.finish(outcome.operation, std::move(error), {});
     }
     context_.counters.count<&Stats::posts_failed>();
-    // Its caller has been told by its own timeout, and under overload, there are many.
+    // An expired answer is not logged: its caller has seen its own timeout, and under overload
+    // there are many.
     if (outcome.kind == Kind::answer && outcome.error.code == Errc::timed_out)
         return context_.counters.count<&Stats::requests_expired>();
     if (outcome.error.code != Errc::shutting_down)
@@ -135,7 +138,7 @@ void Messaging::report(const Outcome& outcome) {
                            {{"node", outcome.member}, {"error", outcome.error}});
 }
 
-// Replies go out before confirmations, because somebody waits for them.
+// The outbox goes first, so that replies, for which callers wait, precede confirmations.
 void Messaging::flush(TimePoint now, Wire& wire) {
     outbox_.flush(now, wire);
     inbox_.flush(now, wire);

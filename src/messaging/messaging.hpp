@@ -3,6 +3,8 @@
 // The shell reports inputs as they come. When next_deadline() has passed, it takes a turn: it calls
 // deliver_next() for as long as it can afford, then advance(), and flush() if has_output(). Not
 // thread-safe.
+//
+// Messaging is running, draining before a leave (see Drain), or stopped.
 #pragma once
 
 #include "messaging/inbox.hpp"
@@ -50,7 +52,7 @@ public:
     // TimePoint::max() if there is nothing to do.
     TimePoint next_deadline() const;
 
-    // For the inputs that concern one part alone.
+    // The owner reports an input that concerns only one part directly to that part.
     Outbox& outbox() { return outbox_; }
     Inbox& inbox() { return inbox_; }
     Responder& responder() { return responder_; }
@@ -62,8 +64,9 @@ private:
         std::string member;
         MessageId message_id = 0;
     };
-    // Handlers and requests come first, because they queue more. Later messages do not count, or a
-    // node that keeps sending would never be done.
+    // A drain has two phases. While `has_requests`, it waits for handlers and open requests,
+    // because they queue more messages. Then it waits for the messages and broadcasts queued up to
+    // that moment. Later ones do not count, or a node that keeps sending would never be done.
     struct Drain {
         TimePoint began;
         TimePoint deadline;

@@ -27,13 +27,15 @@ bool OneShotStreams::on_written(OpId stream, const Error& result) {
     const auto written = open_.extract(stream);
     if (written.empty()) return false;
     queue_.end(written.mapped(), {.error = result});
-    // The member takes no streams, and its queue must not crowd out the others.
+    // After a timeout, the unsent messages fail too. Each would hold a stream until its own
+    // timeout, and crowd out the messages to other members.
     if (result.code == Errc::timed_out)
         queue_.fail_if(result, [](const Outgoing& message) { return message.stage == Stage::unsent; });
     return true;
 }
 
-// A stream that makes progress may finish, because Go logs one that breaks off.
+// A stream whose message has ended gets until `stalls_at_` to finish, because a Go member logs a
+// stream that breaks off.
 void OneShotStreams::cancel_unwanted(TimePoint now, Wire& wire) {
     if (now < stalls_at_) return;
     for (const auto& [stream, message_id] : open_) {

@@ -1,5 +1,7 @@
 // OneShotStreams: sends the queued messages of a member that keeps no connections, each on a stream
 // of its own. Nothing confirms them. Not thread-safe.
+//
+// A message is handed to a stream at most once, and at most `open_max` streams are open.
 #pragma once
 
 #include "messaging/peer_commons.hpp"
@@ -8,7 +10,8 @@ namespace memberlist::messaging {
 
 class OneShotStreams {
 public:
-    // A member may refuse a crowd (NodeLimits::accepted_streams_per_source).
+    // The most streams to one member at a time. A member may refuse too many from one address
+    // (NodeLimits::accepted_streams_per_source).
     static constexpr std::size_t open_max = 16;
 
     // Both outlive this object.

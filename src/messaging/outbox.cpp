@@ -10,7 +10,8 @@ namespace memberlist::messaging {
 
 MessageId Outbox::add(TimePoint now, Outgoing message) {
     const MessageId message_id = ++commons_.last_message_id;
-    // What takes a packet even beside an open connection and after losses needs no Peer.
+    // If the message takes a packet even when all facts favor a stream, the real state of the link
+    // does not matter, and we save creating a Peer.
     const bool is_to_self = message.to.name == commons_.context.name;
     const LinkFacts best_for_streams{.reach = is_to_self ? Reach::self : Reach::connected,
                                      .is_congested = true};
@@ -146,7 +147,8 @@ void Outbox::advance(TimePoint now, Entry& entry, Wire& wire) {
     if (due != TimePoint::max()) entry.timer = timers_.schedule(due, &entry);
 }
 
-// With a place for each member, streams are short only for a moment.
+// Warns once if there are more members than streams. With a stream for each member, a shortage
+// passes quickly and is not worth a warning.
 void Outbox::warn_of_redials() {
     const Host& host = commons_.context.host;
     if (host.member_count() <= host.streams_max() || std::exchange(has_warned_of_redials_, true)) return;
@@ -156,7 +158,8 @@ void Outbox::warn_of_redials() {
         {{"streams", host.streams_max()}});
 }
 
-// An idle connection makes room at once, and a busy one after its current batch.
+// Gives streams to the peers that wait for one. An idle connection is closed for them at once, and
+// a busy one after its current batch.
 void Outbox::serve_starved(TimePoint now, Wire& wire) {
     for (std::size_t left = starved_.size(); left > 0; --left) {
         if (!commons_.has_free_stream()) {

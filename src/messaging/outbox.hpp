@@ -1,5 +1,11 @@
 // Outbox: all messages that wait to be sent to single nodes. It decides which Peer acts next, and
 // shares the streams among them. Nothing is sent before flush(). Not thread-safe.
+//
+// A peer may be due (flush() will advance it), starved (it waits for a free stream), both or
+// neither. These always hold:
+// - A peer is at most once in `due_` and in `starved_`, as its two flags say.
+// - A peer has at most one timer and one connection.
+// - Slow dials are among the connections, and stay within their limit.
 #pragma once
 
 #include "base/deadline_index.hpp"
@@ -15,7 +21,8 @@ public:
     explicit Outbox(Context& context) : commons_(context) {}
 
     MessageId add(TimePoint now, Outgoing message);
-    // Sends a packet of our own, unless too many wait.
+    // Queues a packet that the library itself sends, such as a refusal. Drops it if the quota of
+    // packets is full.
     void add_notice(TimePoint now, Node to, Bytes message);
     void withdraw(const std::string& member, MessageId message_id, const Error& why);
     // For a shutdown: copies the small messages that wait for connections into packets.
@@ -26,7 +33,7 @@ public:
     // Null if nothing is known, because no message to the member has needed a Peer.
     Capabilities* capabilities_of(std::string_view member);
 
-    // See Peer.
+    // Each of these calls the function of the same name on the Peer concerned.
     void check_for_restart(TimePoint now, const Node& member);
     void on_renewed(std::string_view member);
     void on_gone(TimePoint now, const std::string& member, bool has_left);
@@ -35,14 +42,14 @@ public:
     void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
 
     void flush(TimePoint now, Wire& wire);
-    bool has_work() const;  // for flush(), now
-    // TimePoint::min() if it has work; max() if it has none in sight.
+    bool has_work() const;  // whether peers, packets or outcomes wait for a turn
+    // TimePoint::min() if has_work(); max() if no timer is set either.
     TimePoint next_deadline() const;
 
     MessageId last_message_id() const { return commons_.last_message_id; }
     bool has_any_up_to(MessageId message_id) const;
     bool has_packets() const { return !commons_.packets.empty(); }
-    // For the caller to empty.
+    // The outbox only fills these three queues. Its owner takes their entries.
     MessageQueue& local() { return commons_.local; }
     std::deque<Outcome>& outcomes() { return commons_.outcomes; }
     std::deque<PeerCommons::Restart>& restarts() { return commons_.restarts; }
@@ -71,7 +78,7 @@ private:
     PeerCommons commons_;
     std::map<std::string, Entry, std::less<>> peers_;  // members, and others while they have work
     std::deque<Entry*> due_;
-    std::deque<Entry*> starved_;  // they wait for a free stream
+    std::deque<Entry*> starved_;  // peers that wait for a free stream
     DeadlineIndex<Entry*> timers_;
     bool has_warned_of_redials_ = false;
 };

@@ -4,8 +4,8 @@ namespace memberlist::messaging {
 
 namespace {
 
-// Whether a message that fits a packet is worth a dial. Otherwise, a packet is better: a lone
-// request takes half the time of the connection.
+// Whether a message that fits a packet should take the connection anyway. Without such a reason a
+// packet is better, because a lone request takes half as long that way.
 bool needs_connection(const MessageFacts& message, const LinkFacts& link) {
     // Without a preface, another node at the member's address could take the packet for its own.
     const bool would_lack_preface = message.fit == Fit::without_preface && link.reads_prefaces;

@@ -14,7 +14,8 @@ using namespace std::chrono_literals;
 
 constexpr Duration congestion_time = 5s;
 constexpr Duration retry_pause = 250ms;
-// A member refuses batches until it has heard of us. These attempts take about four seconds.
+// How many refused batches in a row make us give up. A member refuses batches until gossip has told
+// it of us, and these attempts give gossip about four seconds.
 constexpr unsigned refusals_max = 10;
 constexpr Backoff refusal_pauses{.first = 20ms, .longest = 1s};
 // Small requests and answers do not wait behind a message of this size.
@@ -30,7 +31,9 @@ void Peer::add(TimePoint now, MessageId message_id, Outgoing message) {
         member_ = message.to;
     }
     if (message.message.size() >= bulk_bytes) last_bulk_ = message_id;
-    // The greeting tells whether our packets can name their addressee, and lets us see restarts.
+    // The first small message to a member also makes us dial it. Its greeting tells whether our
+    // packets can name their addressee in a preface, and has the boot id by which we notice
+    // restarts.
     const bool is_introduction =
         message.may_take_either_path() && message.takes_preface() && capabilities_.are_connections_unknown();
     if (is_introduction && (commons_.has_free_stream() || commons_.context.host.watches_restarts()))
@@ -52,7 +55,9 @@ Reach Peer::reach(TimePoint now) const {
     return is_usable && queue_.has_any_up_to(last_bulk_) ? Reach::stalled : of_link;
 }
 
-// Requests and answers need no limit on their rate, because Calls knows how many are under way.
+// Marks the link as congested after a burst of messages or a lost request, so that small messages
+// take the connection. Requests and answers count toward no burst, because Calls knows how many are
+// under way.
 void Peer::note_congestion(TimePoint now, const Outgoing& message) {
     const bool is_small_message = message.kind == Kind::message && message.may_take_either_path();
     const bool is_in_burst = is_small_message && !packet_rate_.take(now);
@@ -72,7 +77,9 @@ void Peer::send_duplicate(Outgoing& answer) {
     if (!std::exchange(answer.is_duplicate, true)) commons_.add_copy(answer);
 }
 
-// What may have arrived stays on its path, unless it is an answer, which may come twice.
+// Chooses the paths of the queued messages again when the link's reach has changed. A message that
+// may have arrived keeps its path, or it could be handled twice. An answer may take a packet as
+// well, because its caller ignores a second copy.
 void Peer::reroute(TimePoint now) {
     const Reach current = link_.reach(now);
     if (std::exchange(routed_for_, current) == current) return;
@@ -106,7 +113,8 @@ void Peer::on_renewed() {
     wants_greeting_ |= capabilities_.keeps_connections() && commons_.context.host.watches_restarts();
 }
 
-// A member that has left may still confirm what is under way.
+// After a graceful leave, the connection stays open while sent messages are queued, because the
+// member may still confirm them.
 void Peer::on_gone(TimePoint now, bool has_left) {
     const Error why = about_member(Errc::no_response, member_.name, " has failed or left");
     capabilities_.on_gone();
@@ -136,7 +144,7 @@ void Peer::on_frame(TimePoint now, BytesView frame) {
 void Peer::on_greeting(TimePoint now, BytesView frame) {
     const auto greeting = decode_greeting(frame);
     if (!greeting || greeting->name != member_.name) {
-        // Otherwise, each small message would dial again.
+        // Use packets for a while, or each small message would dial this address again.
         if (!capabilities_.keeps_connections()) link_.avoid(now);
         return give_up(
             now, greeting
@@ -152,8 +160,9 @@ void Peer::on_greeting(TimePoint now, BytesView frame) {
     link_.on_greeted(now);
 }
 
-// Another process cannot tell whether its predecessor has handled a message, so what may have
-// arrived is not sent again.
+// Acts on a change of the member's boot id. A restarted member cannot tell whether its earlier
+// process has handled a message, so messages that may have arrived fail instead of being sent
+// again.
 void Peer::on_process_known(const Capabilities& before) {
     wants_greeting_ = false;
     const std::uint64_t boot_id = capabilities_.boot_id();
@@ -192,7 +201,7 @@ void Peer::on_confirmation(TimePoint now, BytesView frame) {
 
 void Peer::on_closed(TimePoint now, const Error& why) {
     forget_connection();
-    // Messaging::stop() counts what is queued.
+    // At shutdown the messages stay queued, so that Messaging::stop() can count them as unsent.
     if (why.code == Errc::shutting_down) return link_.on_abandoned(now);
     const Capabilities before = capabilities_;
     const Link::RetryDecision decision = link_.on_closed(now, why.code);
@@ -209,14 +218,17 @@ void Peer::on_one_shot_over(TimePoint now, OpId stream, const Error& result) {
 }
 
 void Peer::on_setback(TimePoint now, Link::RetryDecision decision, const Error& why) {
-    // An introduction alone is not worth more streams to a Go member.
+    // A member that hangs up and is not known to keep connections probably runs Go. Getting its
+    // greeting is not worth further streams.
     if (link_.state() == Link::State::hung_up && !capabilities_.keeps_connections()) wants_greeting_ = false;
     if (decision == Link::RetryDecision::retry) return reroute(now);
-    // If streams have worked before, the member may be gone, and packets would vanish unreported.
+    // A member that kept connections and now takes none may be gone. Its messages fail here,
+    // because reroute() would put them in packets, whose loss nobody reports.
     if (capabilities_.keeps_connections())
         queue_.fail_if(why, [](const Outgoing& message) { return message.kind == Kind::message; });
     reroute(now);
-    // A caller cannot learn that its answer has failed, so answers wait until their deadline.
+    // The rest fails too, except for the only copy of an answer. Its caller would not learn of the
+    // failure, so we keep trying until the answer's deadline.
     queue_.fail_if(why, [&](const Outgoing& message) {
         const bool is_only_answer = message.kind == Kind::answer && !message.is_duplicate;
         return !(is_only_answer && capabilities_.keeps_connections());
@@ -230,8 +242,9 @@ void Peer::on_setback(TimePoint now, Link::RetryDecision decision, const Error& 
 
 bool Peer::advance(TimePoint now, Wire& wire, bool must_yield) {
     assert_invariants();
-    // Such a member tells its deadlines from its first connection on. The few answers that it asked
-    // for before cannot pile up, so they wait for as long as the connection lasts.
+    // A member that reads prefaces sends its timeouts once it has connected to us. So only its
+    // first few requests get answers with an assumed deadline. Those cannot pile up, and may wait
+    // for as long as the connection lasts.
     if (capabilities_.reads_prefaces() && link_.is_open())
         queue_.extend_assumed(now, now + commons_.context.tcp_timeout);
     queue_.expire(now);
@@ -295,7 +308,8 @@ bool Peer::open_stream(TimePoint now, Wire& wire, Link::Step step) {
     return true;
 }
 
-// A slow dial goes on only in one of the places that are set aside for those.
+// Lets a slow dial go on only if few others are slow, so that dials to dead members cannot use up
+// the streams that live members need.
 void Peer::limit_slow_dial(TimePoint now) {
     if (!connection_ || commons_.slow_dials.contains(*connection_)) return;
     is_doubtful_ = true;
@@ -306,7 +320,7 @@ void Peer::limit_slow_dial(TimePoint now) {
     abandon_connection();
     link_.on_abandoned(now);
     if (!capabilities_.are_connections_unknown()) return;
-    link_.avoid(now);  // TCP may be blocked
+    link_.avoid(now);  // TCP may be blocked, so use packets
     wants_greeting_ = false;
 }
 

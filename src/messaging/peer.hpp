@@ -3,6 +3,10 @@
 //
 // A message stays queued until it is confirmed. If the connection breaks, the next one carries the
 // same messages, provided that the member has not restarted. Not thread-safe.
+//
+// The states of the connection are those of Link. Between calls, these always hold:
+// - `connection_` is set exactly while Link has a connection, and PeerCommons then lists it.
+// - Once the member has greeted us on a connection, that no longer counts as a slow dial.
 #pragma once
 
 #include "base/rate_limit.hpp"
@@ -14,7 +18,8 @@ namespace memberlist::messaging {
 
 class Peer {
 public:
-    // Per quarter of a second. More, from many senders, would fill the member's socket buffer.
+    // How many small messages may go to the member as packets in a quarter of a second. More, from
+    // many senders, would fill the member's socket buffer.
     static constexpr std::size_t burst_packets = 16;
 
     // `commons` outlives this object.
@@ -24,7 +29,7 @@ public:
     void add(TimePoint now, MessageId message_id, Outgoing message);
     // Asks for a greeting, which names the member's process, even if there is nothing to send.
     void check_for_restart(TimePoint now);
-    // Its incarnation has risen, perhaps because it has restarted.
+    // The member's incarnation has risen, perhaps because it has restarted.
     void on_renewed();
     void on_gone(TimePoint now, bool has_left);
 
@@ -33,8 +38,9 @@ public:
     // A stream with one message or one ping has ended.
     void on_one_shot_over(TimePoint now, OpId stream, const Error& result);
 
-    // Sends what can be sent. With `must_yield`, gives up a connection that has had a turn. Returns
-    // false if it needs a stream and none is free.
+    // Sends what can be sent. `must_yield` says that other peers wait for a stream, so the
+    // connection is closed between two batches. Returns false if this peer needs a stream and none
+    // is free.
     bool advance(TimePoint now, Wire& wire, bool must_yield);
     // When to call advance() again, if nothing else happens.
     TimePoint next_deadline(TimePoint now) const;
@@ -74,12 +80,12 @@ private:
     std::optional<StreamId> connection_;
     OpId ping_{};
     bool wants_greeting_ = false;
-    bool is_doubtful_ = false;  // its last dial was slow, and brought no greeting
-    unsigned refusals_ = 0;     // of batches, in a row
+    bool is_doubtful_ = false;  // our last dial was slow, and brought no greeting
+    unsigned refusals_ = 0;     // batches in a row that the member has refused
 
-    Reach routed_for_ = Reach::dialable;  // the queue holds what takes a stream with this reach
+    Reach routed_for_ = Reach::dialable;  // the reach for which reroute() last chose paths
     RateLimit packet_rate_{burst_packets, std::chrono::milliseconds(250)};
-    TimePoint congested_until_ = TimePoint::min();  // after a burst or a lost request
+    TimePoint congested_until_ = TimePoint::min();  // set by a burst or a lost request
     MessageId last_bulk_ = 0;
 };
 

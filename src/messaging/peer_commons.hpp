@@ -7,14 +7,15 @@
 namespace memberlist::messaging {
 
 struct PeerCommons {
-    // Streams to dead members last until their timeouts. So that places are left for live ones,
-    // only this many may be slow dials, and only as many may be one of several to the same member.
+    // Streams to dead members last until their timeouts, and must not use up those that live
+    // members need. So only this many dials may be slow, and a member gets a second one-shot stream
+    // only while fewer than this many are open in all.
     static constexpr std::size_t doubtful_streams_max = 48;
 
     struct Restart {
         std::string member;
         std::uint64_t boot_id = 0;
-        bool is_news = false;  // no event has told the application
+        bool is_news = false;  // no membership event has told the application of the restart
     };
 
     explicit PeerCommons(Context& shared) : context(shared) {}
@@ -36,10 +37,10 @@ struct PeerCommons {
     std::deque<Outcome> outcomes;
     std::deque<Restart> restarts;
     MessageQueue packets{outcomes};
-    MessageQueue local{outcomes};  // to this node
+    MessageQueue local{outcomes};  // messages from this node to itself
     std::map<StreamId, std::string> connections;
-    std::set<StreamId> slow_dials;          // among the connections
-    std::vector<StreamId> abandoned;        // for the next flush to close
+    std::set<StreamId> slow_dials;          // connections whose greeting is or was late
+    std::vector<StreamId> abandoned;        // connections that the next flush closes
     std::map<OpId, std::string> one_shots;  // streams that carry one message or one ping
 };
 

@@ -23,7 +23,7 @@ public:
     };
     using Receivers = std::map<std::string, Amount, std::less<>>;
 
-    // Counts for as long as it exists, which may be longer than the Quota.
+    // One message's part of the quota, which the destructor gives back. It may outlive the Quota.
     class Share {
     public:
         Share() = default;

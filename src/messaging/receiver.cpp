@@ -47,7 +47,8 @@ std::optional<StatusCode> Receiver::receive(TimePoint now, BytesView bytes, User
     }
     const bool is_broadcast = envelope->number.has_value();
     if (is_broadcast && envelope->sender == context_.name) return StatusCode::accepted;  // our own
-    if (is_broadcast && message.payload.empty()) message.payload = to_bytes(bytes);      // to be passed on
+    // A broadcast needs its own bytes, because we pass it on.
+    if (is_broadcast && message.payload.empty()) message.payload = to_bytes(bytes);
     const auto member = context_.host.find_member(envelope->sender);
     const auto departed = member ? departed_.end() : find_departed(envelope->sender);
     // A request in the name of a member that has left is from its next process, whose address we do
@@ -62,7 +63,8 @@ std::optional<StatusCode> Receiver::receive(TimePoint now, BytesView bytes, User
         if (is_broadcast && !broadcasts_.accept(now, *envelope, message)) return StatusCode::accepted;
         return enqueue(now, member ? member->to_node() : departed->event.node, *envelope, message, arrival);
     }
-    // A broadcast comes again. If a failed member returns, we would deliver it twice.
+    // The broadcast of a failed member does not wait for its return. We forget its numbers then,
+    // and would deliver a repeat of that broadcast a second time.
     const bool may_wait = !is_broadcast || departed == departed_.end();
     if (!arrival.record && !(may_wait && early_.hold(now, envelope->sender, message)))
         context_.drop({Errc::unknown_sender, std::string(envelope->sender)}, message.from);

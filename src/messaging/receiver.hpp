@@ -1,8 +1,8 @@
 // Receiver: opens the envelopes that arrive, looks up their senders, and queues them.
 //
-// Messages may overtake the news of their sender's join, and be overtaken by that of its leave. So
-// the former wait for a moment, and a member that has left still counts for a while. Not
-// thread-safe.
+// A message may arrive before the news of its sender's join, or after the news of its leave. So a
+// message from an unknown sender waits for a moment, and a member that has left is still accepted
+// as a sender for a while. Not thread-safe.
 #pragma once
 
 #include "messaging/broadcasts.hpp"
@@ -26,13 +26,15 @@ public:
           responder_(responder),
           deliveries_(deliveries) {}
 
-    // For what came in a packet or on a one-shot stream. Returns false if it was a mere preface.
+    // Receives a message from a packet or a one-shot stream. Returns false if it was only a
+    // preface, which describes the next message.
     bool on_user_message(TimePoint now, UserMessage& message);
-    // May take the payload. Returns nullopt if the sender is unknown.
+    // Receives one message, and may move its payload away. Returns nullopt if the sender is
+    // unknown.
     std::optional<StatusCode> on_message(TimePoint now, UserMessage& message, const Arrival& arrival = {}) {
         return receive(now, message.payload, message, arrival);
     }
-    // The same for a message that lies whole in a batch. It copies only the payload.
+    // Like on_message(), for a message that lies whole in a batch. It copies only the payload.
     std::optional<StatusCode> on_record(TimePoint now, BytesView bytes, const SocketAddress& from,
                                         const Arrival& arrival) {
         UserMessage borrowed{{}, from};
@@ -40,7 +42,7 @@ public:
     }
     // Calls one handler or completion. Returns false if none was waiting.
     bool deliver_next(TimePoint now) { return deliver(now, deliveries_.take(now)); }
-    // The same for what has come from this sender.
+    // Like deliver_next(), but only for what has come from this sender.
     bool deliver_next_of(TimePoint now, const std::string& sender) {
         return deliver(now, deliveries_.take_of(sender));
     }

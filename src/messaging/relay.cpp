@@ -23,7 +23,8 @@ Relay::Outcome Relay::add(TimePoint now, BytesView message) {
         ++dropped_;
         return Outcome::memory_full;
     }
-    // In this order, so that a queued message is remembered even if memory runs out.
+    // The message is remembered before it is queued, so that a failed allocation cannot leave it
+    // queued but unknown.
     Sightings first{{digest, now}};
     Sightings last = first;
     by_digest_.emplace(digest, last.begin());

@@ -4,6 +4,8 @@
 // arrived for `memory_time`. Three rules keep relays from passing a message around forever: every
 // arrival renews the memory, a message leaves the queue long before it can be forgotten, and a full
 // memory refuses new messages instead of forgetting old ones. Not thread-safe.
+//
+// `by_digest_` and `last_seen_` always hold the same messages, at most `messages_max`.
 #pragma once
 
 #include <chrono>

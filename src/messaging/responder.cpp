@@ -10,14 +10,16 @@ namespace memberlist::messaging {
 
 namespace {
 
-// Other callers take every failure for a missing handler. They wait for our leave or their timeout.
+// Whether the caller may be sent this status code. Callers of release 0.2 take every failure for a
+// missing handler, so most codes would mislead them. They wait for our leave or their timeout
+// instead.
 bool may_tell(StatusCode status, RequestId id) {
     return understands_status_codes(id.call) || status == StatusCode::no_handler ||
            status == StatusCode::failed;
 }
 
-// For a caller that has not told us its own. A shorter one would refuse patient callers whom we
-// could serve. It is at least the longest that one stream may take.
+// The timeout that we assume for a caller that has not told us its own. A shorter one would refuse
+// patient callers whom we could serve. It is at least the longest that one stream may take.
 Duration assumed_timeout(const Context& context) {
     return std::max<Duration>(std::chrono::seconds(30), 3 * context.tcp_timeout);
 }
@@ -30,7 +32,8 @@ StatusCode Responder::judge(const Delivery& request, const Arrival& arrival) con
     const std::string& sender = request.message.sender.name;
     if (arrival.first_sent && memory_.may_have_forgotten(*arrival.first_sent)) return StatusCode::forgotten;
     if (is_draining_ || context_.host.has_left()) return StatusCode::leaving;
-    // The handler of an earlier message may yet register one.
+    // A missing handler is no reason to refuse while earlier messages of the sender are queued:
+    // handling those may register it.
     const bool is_behind = request.traffic == Traffic::application && deliveries_.has_any_of(sender);
     if (!is_behind && !context_.host.handles_requests(request.message.topic)) return StatusCode::no_handler;
     const Duration time_left = arrival.time_left.value_or(assumed_timeout(context_));
@@ -49,7 +52,7 @@ StatusCode Responder::on_request(TimePoint now, Delivery request, const Arrival&
     if (status == StatusCode::leaving || status == StatusCode::no_handler) {
         count_refusal(request.traffic, status);
         if (status == StatusCode::no_handler) context_.drop_unhandled(message.topic, request.from);
-        // In a packet, so that a stranger cannot make us dial.
+        // The refusal goes in a packet, so that a stranger cannot make us dial.
         if (!arrival.record && may_tell(status, id) && refusals_.take(now))
             outbox_.add_notice(now, message.sender, failure(message.topic, id, status, {}));
         return status;
@@ -65,7 +68,8 @@ StatusCode Responder::on_request(TimePoint now, Delivery request, const Arrival&
         context_.counters.set<&Stats::requests_unanswered>(++of_application_);
     try {
         note_deadline(now, open, arrival);
-        // An overload passes, so this refusal is an answer: a second copy must not be handled.
+        // This refusal is remembered like an answer. Otherwise, a second copy could be handled
+        // after the overload, although the caller was told that the request was not.
         if (status == StatusCode::overloaded) {
             fail(now, id, status);
         } else {
@@ -77,7 +81,8 @@ StatusCode Responder::on_request(TimePoint now, Delivery request, const Arrival&
     return StatusCode::accepted;
 }
 
-// After a repeat, the answer takes the connection, because packets may not get through.
+// Returns whether the request is open or remembered. If this copy came on a connection, the answer
+// takes a connection too, even if it was sent before, because packets may not get through.
 bool Responder::is_known(TimePoint now, RequestId id, const Node& sender, const Arrival& arrival) {
     if (const auto open = open_.find(id); open != open_.end()) {
         open->second.is_on_connection |= arrival.record.has_value();
@@ -128,8 +133,9 @@ void Responder::answer(TimePoint now, RequestId id, Outgoing reply) {
     if (open == open_.end()) return;
     reply.deadline = open->second.deadline.value_or(now + assumed_timeout(context_));
     reply.is_deadline_assumed = !open->second.deadline;
-    if (reply.deadline <= now) return;  // expire() ends it
-    // A caller does not repeat a request that we have confirmed, and we are gone after a drain.
+    if (reply.deadline <= now) return;  // expire() closes the request
+    // The caller cannot ask for this answer again if we have confirmed its request on a connection,
+    // or if we are about to leave.
     reply.is_last_copy = open->second.is_on_connection || is_draining_;
     close(now, open, reply.may_be_packet() ? BytesView(reply.message) : BytesView());
     if (reply.share && !reply.message.empty()) outbox_.add(now, std::move(reply));
@@ -141,7 +147,8 @@ void Responder::fail(TimePoint now, RequestId id, StatusCode status, std::string
     if (found == open_.end()) return;
     const Open& request = found->second;
     count_refusal(request.traffic, status);
-    // The outbox would take an outdated address for a move.
+    // Use the member's current address. Given an outdated one, the outbox would conclude that the
+    // member has moved, and fail its queued messages.
     const auto member = context_.host.find_member(request.sender.name);
     Outgoing notice{member ? member->to_node() : request.sender, failure(request.topic, id, status, text),
                     member ? SendMode::automatic : SendMode::packet, Kind::answer};
@@ -160,7 +167,7 @@ Bytes Responder::failure(std::string_view topic, RequestId id, StatusCode status
                          std::string_view text) const {
     Bytes payload;
     if (status != StatusCode::no_handler) payload.push_back(static_cast<std::uint8_t>(status));
-    // Callers that do not know this status code show its text.
+    // `overloaded` comes with a text, which older callers show because they do not know the code.
     append(payload,
            as_bytes(status == StatusCode::overloaded ? "overloaded; the request was not handled" : text));
     return encode_topic_envelope({.topic = topic,
@@ -199,7 +206,8 @@ void Responder::on_deadline(TimePoint now) {
     memory_.on_deadline(now, [&](MessageId message_id) { return outbox_.has_any_up_to(message_id); });
 }
 
-// The member may have been declared dead by mistake, so it is told, and gets what is answered.
+// The member may have been declared dead by mistake. So we tell it that its queued requests are
+// dropped, and still answer those that a handler has.
 void Responder::on_gone(TimePoint now, const std::string& member) {
     const std::uint64_t sender = context_.hash(member);
     for (auto next = open_.lower_bound({sender, 0}); next != open_.end() && next->first.sender == sender;) {
@@ -210,7 +218,8 @@ void Responder::on_gone(TimePoint now, const std::string& member) {
 
 // --- leaving -------------------------------------------------------------------------------------
 
-// Our last answers may have been lost, and we will not be here when their requests are repeated.
+// Sends our latest answers again, on connections. Their packets may have been lost, and we will not
+// be here when their requests are repeated.
 void Responder::begin_drain(TimePoint now) {
     is_draining_ = true;
     const Duration repeat_time = context_.probe_timeout;

@@ -1,8 +1,14 @@
 // Responder: the requests that we have received. Each reaches its handler at most once.
 //
 // A request is open from its arrival until it is answered, refused or past its caller's deadline.
-// One that came in a packet is then remembered. A repeat of a request that is older than that
-// memory, or than this run, is refused instead of handled. Not thread-safe.
+// While open, it is first queued and then with its handler. Afterwards it is remembered if a second
+// copy may come, as after a packet. A repeat of a request that is older than that memory, or than
+// this process, is refused, because it may have been handled. Not thread-safe.
+//
+// These always hold:
+// - No request is both open and remembered.
+// - An open request is given a timer exactly if its caller has told us a deadline.
+// - Each timer, and each request that counts as unanswered, belongs to an open request.
 #pragma once
 
 #include "messaging/answer_memory.hpp"
@@ -13,7 +19,8 @@ namespace memberlist::messaging {
 
 class Responder {
 public:
-    // Packets that say that we are leaving or have no handler. Anybody can ask in a member's name.
+    // Limits the packets that say that we are leaving or have no handler. Anybody can ask in a
+    // member's name, and could otherwise make us flood that member.
     static constexpr std::size_t refusals_per_second = 1'024;
 
     // All outlive this object.
@@ -23,16 +30,17 @@ public:
 
     // Queues the request for its handler, or refuses it.
     StatusCode on_request(TimePoint now, Delivery request, const Arrival& arrival);
-    // The request's turn has come.
+    // Passes a request from the queue to its handler, unless it has ended or is too late.
     void deliver(TimePoint now, Delivery request);
-    // Both ignore a request that is not open.
+    // answer() and fail() ignore a request that is not open, since it may have expired meanwhile.
     void answer(TimePoint now, RequestId id, Outgoing reply);
     void fail(TimePoint now, RequestId id, StatusCode status, std::string_view text = {});
     void fail_all(TimePoint now);
     // Refuses the member's queued requests.
     void on_gone(TimePoint now, const std::string& member);
 
-    // Between these two, new requests are refused, and answers take the connection.
+    // From begin_drain() to end_drain(), the node prepares to leave. New requests are refused, and
+    // answers take the connection, because we will not be here to repeat a lost packet.
     void begin_drain(TimePoint now);
     void end_drain() { is_draining_ = false; }
     std::size_t open_count() const { return open_.size(); }
@@ -75,7 +83,7 @@ private:
     Outbox& outbox_;
     Deliveries& deliveries_;
     Opens open_;
-    std::size_t of_application_ = 0;  // among `open_`
+    std::size_t of_application_ = 0;  // open requests with Traffic::application
     DeadlineIndex<RequestId> expiries_;
     AnswerMemory memory_{context_.limits.held_bytes / 8};  // as NodeLimits::held_bytes states
     RateLimit refusals_{refusals_per_second};

@@ -53,7 +53,7 @@ bool TopicBroadcasts::is_newest(const std::string& name, std::uint64_t number) {
         use_.splice(use_.end(), use_, known->second.use);
         return true;
     }
-    Names use(1);  // before the change, because memory may run out
+    Names use(1);  // allocated first, so that std::bad_alloc changes nothing
     const auto added = newest_.emplace(name, Newest{number, use.begin()}).first;
     use.front() = added->first;
     use_.splice(use_.end(), use);

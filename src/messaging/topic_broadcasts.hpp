@@ -87,7 +87,7 @@ public:
     // Messages not passed on, because they were evicted from a full queue or were too large.
     std::uint64_t dropped() const { return queue_.dropped() + too_large_; }
 
-    // For tests of the buckets.
+    // Lets tests check how the senders' names spread over the hash table's buckets.
     const NameTable<SeenNumbers>& senders() const { return senders_; }
 
 private:

@@ -46,7 +46,8 @@ Result<TopicEnvelope> decode_topic_envelope(BytesView message);
 // The lengths of topic, key and sender must have been checked.
 Bytes encode_topic_envelope(const TopicEnvelope& envelope, const SpareBuffers& buffers = {});
 
-// A caller that tells failures apart chooses even numbers.
+// Whether the caller tells the status codes of failures apart, which it shows by an even call
+// number. Release 0.2 does not, and its numbers are odd.
 inline bool understands_status_codes(std::uint64_t call) { return call % 2 == 0; }
 
 // Changes the number of an encoded broadcast or request.

@@ -1,7 +1,7 @@
 // TopicNumbers: numbers our broadcasts on topics, each higher than the one before, even after a
 // restart.
 //
-// The numbers come from the clock. If the clock was set back since the last run, the others take
+// The numbers come from the clock. If the clock was set back across a restart, the others take
 // our new broadcasts for old ones. So a node that uses topics asks the first members that it meets
 // for the highest number they have received from it, and continues from there. Its first broadcasts
 // wait for the answers. Go nodes do not answer. So a member that drops a broadcast as old also
@@ -73,14 +73,15 @@ private:
     std::atomic<bool> is_muted_{false};
     bool has_broadcast_ = false;
     std::uint64_t last_;
-    // Several, because Go nodes do not answer.
+    // How many more members to ask for our highest number. One is not enough, because Go nodes do
+    // not answer.
     unsigned members_to_meet_ = 3;
     std::vector<std::string> to_ask_;
-    std::set<std::string> asked_;  // and have not answered
+    std::set<std::string> asked_;  // members whose answer is outstanding
     bool is_waiting_ = true;       // for the first members and their answers
     std::optional<TimePoint> answers_due_;
     std::set<std::string, std::less<>> answered_;  // members; cleared at each renewal
-    bool accepts_unasked_ = true;                  // an answer; once per renewal
+    bool accepts_unasked_ = true;                  // one unasked answer per renewal
     RateLimit renewals_{1};
 };
 

@@ -10,7 +10,7 @@ namespace memberlist::messaging {
 void TopicQueue::add(TimePoint now, const std::string& name, BytesView message, std::optional<OpId> waiter) {
     if (const auto old = places_.find(name); old != places_.end()) erase(items_.find(old->second));
     const Place place{.transmits = 0, .serial = ++last_serial_};
-    Items fresh;  // apart, so that the two maps still agree if memory runs out
+    Items fresh;  // a separate map, so that `items_` and `places_` agree if memory runs out
     Item& item = fresh[place] = {.message = to_bytes(message), .added = now, .waiter = waiter};
     item.name = places_.emplace(name, place).first;
     items_.merge(fresh);

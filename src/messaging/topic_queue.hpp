@@ -23,11 +23,13 @@ namespace memberlist::messaging {
 
 class TopicQueue {
 public:
-    // One follows the ring of core::Gossip. The others make the spread quick, and bridge losses.
+    // The transmits that every message should get. One goes to the next member in the ring of
+    // core::Gossip. The others make the spread quick, and bridge losses.
     static constexpr std::uint32_t owed_transmits = 3;
-    // Well below the 1,024 numbers that every receiver tells apart, so a repeat is not stale.
+    // After this many newer messages, a message is no longer repeated. Every receiver remembers at
+    // least 1,024 numbers of a sender, so none takes a repeat for stale.
     static constexpr std::uint64_t repeated_max = 512;
-    // Of all messages and their names.
+    // The limit on the bytes of all queued messages and their names.
     static constexpr std::size_t bytes_max = 2 << 20;
 
     explicit TopicQueue(std::size_t messages_max) : messages_max_(messages_max) {}
