@@ -40,7 +40,7 @@ std::shared_ptr<RunningTable> OpenTables::make(std::string_view name, const Tabl
                             .limits = limits,
                             .timing = timing_,
                             .packet_bytes = packet_bytes - std::min(packet_bytes, envelope_bytes),
-                            // A table that is opened anew must draw another run.
+                            // A table that is opened anew must draw another epoch.
                             .rng = Rng(shared.hash(topic) + closed_),
                             .knowledge = this};
     const std::string_view label = tables_.size() < labels_max ? name : std::string_view();
@@ -63,7 +63,7 @@ std::shared_ptr<RunningTable> OpenTables::open(std::string_view name, const Tabl
     if (!status) return handle_to(make(name, {}, status));
     const auto table = make(name, limits, status);
     tables_.emplace(name, table);
-    // Before anything is sent: a refusal would tell the others that this run has ended.
+    // Before anything is sent: a refusal would tell the others that this epoch has ended.
     const std::string topic = topic_of_table(name);
     node_.messenger().set_handler(topic,
                                   [table](const TopicMessage& message) { table->on_message(message); });

@@ -184,23 +184,23 @@ void RunningTable::send(const tables::Outputs::Send& message) {
         if (auto prepared = messenger.prepare(draft)) messenger.post(std::move(*prepared));
         return;
     }
-    const auto on_reply = [this, member = message.member, ticket = message.request](
+    const auto on_reply = [this, member = message.member, id = message.request](
                               TimePoint now, const endpoint::Finish& finish) {
         if (!finish.error.code || finish.error.code == Errc::unhandled_topic)
             node_.tables().note_request_or_answer(member);
-        core_.on_reply(now, member, ticket, finish.error.code, finish.reply);
+        core_.on_reply(now, member, id, finish.error.code, finish.reply);
     };
     messenger.request({}, draft, when_over(on_reply));
 }
 
-void RunningTable::ping(const std::string& member, tables::Ticket ticket) {
+void RunningTable::ping(const std::string& member, tables::LogicalTime id) {
     const auto target = node_.view().find(member);
     if (!target) return;  // its inquiry has ended with it
-    const auto on_ack = [this, member, ticket](TimePoint now, const endpoint::Finish& finish) {
+    const auto on_ack = [this, member, id](TimePoint now, const endpoint::Finish& finish) {
         using tables::Presence;
         Presence presence = finish.error.code ? Presence::silent : Presence::acks;
         if (node_.tables().reads_requests(member)) presence = Presence::reads_requests;
-        core_.on_ping_over(now, member, ticket, presence);
+        core_.on_ping_over(now, member, id, presence);
     };
     node_.begin({}, endpoint::Ping{.to = target->to_node(), .introduces_us = true}, when_over(on_ack));
 }

@@ -71,7 +71,7 @@ private:
     void apply(FunctionRef<void(TimePoint now)> input);
     TimePoint take_turn();
     void send(const tables::Outputs::Send& message);
-    void ping(const std::string& member, tables::Ticket ticket);
+    void ping(const std::string& member, tables::LogicalTime id);
     // Returns a completion that applies `input` to the result, unless the table has stopped.
     template <class Input>
     Completion<endpoint::Finish> when_over(Input input);

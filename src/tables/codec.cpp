@@ -35,7 +35,7 @@ std::optional<Section> take_section(BytesView& input) {
     if (input.size() < Section::head_bytes || input.front() > Section::ended) return std::nullopt;
     Section section;
     section.kind = static_cast<Section::Kind>(take(input, 1).front());
-    section.run = wire::read_u64(take(input, 8));
+    section.epoch = wire::read_u64(take(input, 8));
     section.version = wire::read_u64(take(input, 8));
     section.base = wire::read_u64(take(input, 8));
     section.map_bytes = wire::read_u32(take(input, 4));
@@ -80,7 +80,7 @@ Bytes begin_message(Message::Type type, std::span<const std::uint64_t> digests) 
 
 void append_section(const Section& section, Bytes& out) {
     out.push_back(section.kind);
-    wire::append_u64(section.run, out);
+    wire::append_u64(section.epoch, out);
     wire::append_u64(section.version, out);
     wire::append_u64(section.base, out);
     wire::append_u32(static_cast<std::uint32_t>(section.map_bytes), out);
@@ -104,14 +104,14 @@ std::optional<Message> decode_message(BytesView payload) {
         const auto section = take_section(payload);
         if (!section || message.sections.size() == sections_max) return std::nullopt;
         if (is_request && section->kind != Section::head) return std::nullopt;
-        if (section->run == 0 && message.type != Message::pull) return std::nullopt;
+        if (section->epoch == 0 && message.type != Message::pull) return std::nullopt;
         message.sections.push_back(*section);
     }
     return message;
 }
 
-std::uint64_t digest_of(std::uint64_t run, std::uint64_t version) {
-    std::uint64_t x = run + version;
+std::uint64_t digest_of(std::uint64_t epoch, std::uint64_t version) {
+    std::uint64_t x = epoch + version;
     x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
     x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
     return x ^ (x >> 31);

@@ -43,7 +43,7 @@ struct Section {
 
     Kind kind = head;
     std::string_view writer;
-    std::uint64_t run = 0;
+    std::uint64_t epoch = 0;
     std::uint64_t version = 0;
     std::uint64_t base = 0;
     std::size_t map_bytes = 0;
@@ -64,6 +64,6 @@ void append_section(const Section& section, Bytes& out);
 std::optional<Message> decode_message(BytesView payload);
 
 // What a map adds to its digest.
-std::uint64_t digest_of(std::uint64_t run, std::uint64_t version);
+std::uint64_t digest_of(std::uint64_t epoch, std::uint64_t version);
 
 }  // namespace memberlist::tables

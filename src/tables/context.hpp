@@ -11,7 +11,7 @@
 namespace memberlist::tables {
 
 // Numbers requests, pending pulls, syncs and evidence in the order in which they happened.
-using Ticket = std::uint64_t;
+using LogicalTime = std::uint64_t;
 
 struct Outputs {
     struct Send {
@@ -20,7 +20,7 @@ struct Outputs {
         Kind kind = news;
         std::string member;
         Bytes payload{};
-        Ticket request = 0;  // to be returned with the result; news has none
+        LogicalTime request = 0;  // to be returned with the result; news has none
         Duration timeout{};
     };
     struct EndedSync {
@@ -62,7 +62,7 @@ struct Context {
     MemberKnowledge* knowledge = nullptr;  // outlives the table; null if that stands alone
     DisputedMembers disputed{};
     Outputs out{};
-    Ticket last_ticket = 0;
+    LogicalTime logical_time = 0;
 };
 
 }  // namespace memberlist::tables

@@ -45,7 +45,7 @@ bool Inquiries::is_open(const std::string& member) const {
            !std::holds_alternative<Following>(found->second);
 }
 
-void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
+void Inquiries::on_ping_over(TimePoint now, const std::string& member, LogicalTime ping, Presence presence) {
     const auto found = inquiries_.find(member);
     if (found == inquiries_.end()) return;
     Stage& stage = found->second;
@@ -67,7 +67,7 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, Ticket pi
 }
 
 // Any end but a timeout means that the member has spoken, or that the question never left.
-void Inquiries::on_question_over(TimePoint now, const std::string& member, Ticket question,
+void Inquiries::on_question_over(TimePoint now, const std::string& member, LogicalTime question,
                                  bool has_timed_out) {
     const auto found = inquiries_.find(member);
     if (found == inquiries_.end()) return;
@@ -91,24 +91,24 @@ TimePoint Inquiries::next_deadline() const {
 }
 
 Inquiries::Ping Inquiries::send_ping(const std::string& member) {
-    const Ping ping{.ticket = ++context_.last_ticket, .open_copies = 3};
+    const Ping ping{.id = ++context_.logical_time, .open_copies = 3};
     for (int i = 0; i < ping.open_copies; ++i)
-        context_.out.sends.push_back({.kind = Outputs::Send::ping, .member = member, .request = ping.ticket});
+        context_.out.sends.push_back({.kind = Outputs::Send::ping, .member = member, .request = ping.id});
     return ping;
 }
 
 // A pull of nothing has an answer of two bytes, which passes wherever an ack does. The stream gets
 // through where packets are lost, and the packets where TCP is blocked.
-Ticket Inquiries::send_questions(const std::string& member) {
+LogicalTime Inquiries::send_questions(const std::string& member) {
     using Send = Outputs::Send;
     for (const Send::Kind kind : {Send::stream_request, Send::plain_request, Send::plain_request}) {
         context_.out.sends.push_back({.kind = kind,
                                       .member = member,
                                       .payload = begin_message(Message::pull),
-                                      .request = ++context_.last_ticket,
+                                      .request = ++context_.logical_time,
                                       .timeout = context_.timing.answer_timeout - first_wait()});
     }
-    return context_.last_ticket;
+    return context_.logical_time;
 }
 
 }  // namespace memberlist::tables

@@ -27,8 +27,8 @@ public:
     // A compare has gone to the member. Begins an inquiry if the member is in doubt and has none.
     void on_asked(TimePoint now, const std::string& member);
     void forget(const std::string& member) { inquiries_.erase(member); }
-    void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence);
-    void on_question_over(TimePoint now, const std::string& member, Ticket question, bool has_timed_out);
+    void on_ping_over(TimePoint now, const std::string& member, LogicalTime ping, Presence presence);
+    void on_question_over(TimePoint now, const std::string& member, LogicalTime question, bool has_timed_out);
 
     // Whether pings or questions to the member are under way.
     bool is_open(const std::string& member) const;
@@ -45,14 +45,14 @@ private:
     struct Following {
         TimePoint next_look;
     };
-    // Each ping goes out in copies with one ticket, so that a lost packet does not void an inquiry.
+    // Each ping goes out in copies with one id, so that a lost packet does not void an inquiry.
     struct Ping {
-        Ticket ticket = 0;
+        LogicalTime id = 0;
         int open_copies = 0;
 
         // Takes the result of a copy. Returns whether it is that of this ping.
-        bool is_decided_by(Ticket copy, Presence presence) {
-            return copy == ticket && (presence != Presence::silent || --open_copies == 0);
+        bool is_decided_by(LogicalTime copy, Presence presence) {
+            return copy == id && (presence != Presence::silent || --open_copies == 0);
         }
     };
     // Is the member there at all?
@@ -62,7 +62,7 @@ private:
     };
     // It is there, and has its time to answer.
     struct Questioning {
-        Ticket last_question = 0;
+        LogicalTime last_question = 0;
     };
     // Was it still there while it said nothing?
     struct LastPing {
@@ -73,7 +73,7 @@ private:
     Duration first_wait() const { return context_.timing.answer_timeout / 3; }
     Stage begin(TimePoint now, const std::string& member);
     Ping send_ping(const std::string& member);
-    Ticket send_questions(const std::string& member);
+    LogicalTime send_questions(const std::string& member);
 
     Context& context_;
     Partners& partners_;

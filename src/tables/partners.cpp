@@ -24,11 +24,11 @@ void Partners::remove(const std::string& member) {
 void Partners::note_holder(std::string_view member) {
     Partner* const partner = find(member);
     if (partner == nullptr || partner->is<Holder>()) return;
-    partner->standing = Holder{.since = ++context_.last_ticket};
+    partner->standing = Holder{.since = ++context_.logical_time};
     partner->failures = 0;
 }
 
-bool Partners::note_refusal(std::string_view member, Ticket request) {
+bool Partners::note_refusal(std::string_view member, LogicalTime request) {
     Partner* const partner = find(member);
     if (partner == nullptr) return true;
     const auto* const holder = std::get_if<Holder>(&partner->standing);
@@ -55,19 +55,19 @@ void Partners::note_all_named(TimePoint now, std::string_view holder) {
 // A compare from before the member's last join says nothing about it now.
 void Partners::on_compared(TimePoint now, const Compare& compare, Answer answer) {
     Partner* const partner = find(compare.member);
-    if (partner == nullptr || !partner->open || partner->open->ticket != compare.ticket) return;
+    if (partner == nullptr || !partner->open || partner->open->id != compare.id) return;
     const bool was_unknown = partner->open->is_to_unknown;
     partner->open.reset();
     if (answer == Answer::none) {
-        partner->failed = ++context_.last_ticket;
+        partner->failed = ++context_.logical_time;
         partner->last_failure = now;
         ++partner->failures;
         return;
     }
-    partner->answered = compare.ticket;
+    partner->answered = compare.id;
     partner->failures = 0;
     if (answer != Answer::settled) return;
-    last_settled_ = std::max(last_settled_, compare.ticket);
+    last_settled_ = std::max(last_settled_, compare.id);
     if (was_unknown) has_doubled_ = false;  // it has named the holders of the other cluster
 }
 
@@ -112,9 +112,9 @@ std::vector<Partners::Compare> Partners::take_due(TimePoint now, std::span<const
     std::vector<Compare> due;
     const auto ask = [&](const std::vector<Entry*>& entries) {
         for (Entry* const entry : entries) {
-            due.push_back({entry->first, ++context_.last_ticket});
+            due.push_back({entry->first, ++context_.logical_time});
             entry->second.open = OpenCompare{
-                .ticket = context_.last_ticket, .sent = now, .is_to_unknown = entry->second.is<Unknown>()};
+                .id = context_.logical_time, .sent = now, .is_to_unknown = entry->second.is<Unknown>()};
         }
     };
     has_doubled_ = is_searching();

@@ -17,7 +17,7 @@ public:
     enum class Answer : std::uint8_t { none, unsettled, settled };
     struct Compare {
         std::string member;
-        Ticket ticket = 0;
+        LogicalTime id = 0;
     };
 
     // `context` outlives this object.
@@ -31,7 +31,7 @@ public:
     // --- evidence; names that are not members are ignored ---
     void note_holder(std::string_view member);
     // Returns false if the member has become a holder since we sent `request`.
-    bool note_refusal(std::string_view member, Ticket request);
+    bool note_refusal(std::string_view member, LogicalTime request);
     void note_ignoring(std::string_view member);
     // The open compare with `holder` has a settled answer, so the unknown members become unnamed,
     // unless they are disputed.
@@ -53,7 +53,7 @@ public:
 
 private:
     struct OpenCompare {
-        Ticket ticket = 0;
+        LogicalTime id = 0;
         TimePoint sent;
         bool is_to_unknown = false;
     };
@@ -79,7 +79,7 @@ private:
     std::map<std::string, Partner, std::less<>> partners_;
     std::size_t fewest_members_ = 1;  // since the last search
     bool has_doubled_ = false;        // until the search has ended
-    Ticket last_settled_ = 0;         // the last compare that got a settled answer
+    LogicalTime last_settled_ = 0;         // the last compare that got a settled answer
     TimePoint next_tick_{};
     std::optional<TimePoint> next_wave_;  // while a member is left to ask, or to wait for
 };

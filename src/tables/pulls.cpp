@@ -23,26 +23,26 @@ Duration time_for(std::size_t bytes, Duration per_byte) {
 
 }  // namespace
 
-std::optional<Ticket> Pulls::add(TimePoint now, std::string_view writer, PendingPull pending) {
-    pending.is_run_from_writer |= pending.source == writer && pending.run != 0;
+std::optional<LogicalTime> Pulls::add(TimePoint now, std::string_view writer, PendingPull pending) {
+    pending.is_epoch_from_writer |= pending.source == writer && pending.epoch != 0;
     if (!pending.is_news) pending.answered_version = pending.version;
     const auto [found, is_new] = waiting_.try_emplace(std::string(writer), pending);
     if (is_new) return std::nullopt;
     PendingPull& known = found->second;
-    // Runs have no order. A holder that was cut off may still name one that has ended.
-    const bool is_overruled = known.is_run_from_writer && !pending.is_run_from_writer && pending.run != 0;
+    // Epochs have no order. A holder that was cut off may still name one that has ended.
+    const bool is_overruled = known.is_epoch_from_writer && !pending.is_epoch_from_writer && pending.epoch != 0;
     const bool promises_more =
-        known.run != 0 && (pending.run == known.run ? pending.version > known.version : !is_overruled);
+        known.epoch != 0 && (pending.epoch == known.epoch ? pending.version > known.version : !is_overruled);
     if (!has_stalled(now, pending.source) && (promises_more || has_stalled(now, known.source)))
         std::swap(known, pending);
 
     const PendingPull& dropped = pending;
-    const bool is_same_run = dropped.run == known.run;
-    known.ticket = std::min(known.ticket, dropped.ticket);
+    const bool is_same_epoch = dropped.epoch == known.epoch;
+    known.noticed_at = std::min(known.noticed_at, dropped.noticed_at);
     known.is_news |= dropped.is_news;
-    known.is_run_from_writer |= is_same_run && dropped.is_run_from_writer;
-    if (!is_same_run) return std::nullopt;
-    if (dropped.answered_version > known.version) return dropped.ticket;
+    known.is_epoch_from_writer |= is_same_epoch && dropped.is_epoch_from_writer;
+    if (!is_same_epoch) return std::nullopt;
+    if (dropped.answered_version > known.version) return dropped.noticed_at;
     known.answered_version = std::max(known.answered_version, dropped.answered_version);
     return std::nullopt;
 }
@@ -69,7 +69,7 @@ Pulls::Load Pulls::load_at(TimePoint now) const {
 std::size_t Pulls::bulk_bytes_of(const PendingPulls::value_type& entry) const {
     const auto& [writer, pending] = entry;
     const std::size_t bytes = replicas_.missing_bytes(
-        {.writer = writer, .run = pending.run, .version = pending.version, .map_bytes = pending.map_bytes});
+        {.writer = writer, .epoch = pending.epoch, .version = pending.version, .map_bytes = pending.map_bytes});
     return bytes > context_.packet_bytes ? bytes : 0;
 }
 
@@ -79,7 +79,7 @@ std::vector<Pulls::PendingPulls::iterator> Pulls::oldest_first() {
     for (auto entry = waiting_.begin(); entry != waiting_.end(); ++entry) {
         if (!open_.contains(entry->second.source)) all.push_back(entry);
     }
-    std::ranges::sort(all, {}, [](PendingPulls::iterator entry) { return entry->second.ticket; });
+    std::ranges::sort(all, {}, [](PendingPulls::iterator entry) { return entry->second.noticed_at; });
     return all;
 }
 
@@ -89,7 +89,7 @@ Pulls::BySource Pulls::take_due(TimePoint now, Load& load) {
     for (const auto entry : oldest_first()) {
         const auto& [writer, pending] = *entry;
         if (load.busy_sources + due.size() >= sources_max && !due.contains(pending.source)) continue;
-        if (replicas_.has(writer, pending.run, pending.version)) {
+        if (replicas_.has(writer, pending.epoch, pending.version)) {
             waiting_.erase(entry);
             continue;
         }
@@ -111,7 +111,7 @@ void Pulls::send(TimePoint now, const std::string& source, Pull pull, const Load
     std::size_t most_bytes = 0;  // the source may have to send whole maps after all
     for (auto& [writer, pending] : pull.wanted) {
         const Section position = replicas_.position(writer);
-        pending.pulled_run = position.run;
+        pending.pulled_epoch = position.epoch;
         append_section(position, request);
         if (most_bytes < Replicas::answer_bytes) most_bytes += pending.map_bytes;
     }
@@ -119,7 +119,7 @@ void Pulls::send(TimePoint now, const std::string& source, Pull pull, const Load
     const Load ahead = pull.bulk_bytes > 0 ? load : Load{};
     const Backoff timeouts{timing.answer_timeout + time_for(most_bytes, usual_time_per_byte),
                            timing.pull_timeout};
-    pull.request = ++context_.last_ticket;
+    pull.request = ++context_.logical_time;
     pull.stalls_at = now + timing.answer_timeout + time_for(ahead.awaited_bytes, usual_time_per_byte) +
                      time_for(ahead.stalled_bytes, slow_time_per_byte);
     context_.out.sends.push_back(
@@ -150,7 +150,7 @@ Pulls::PendingPulls Pulls::finish(TimePoint now, const std::string& source, std:
     return std::move(pull.mapped().wanted);
 }
 
-bool Pulls::is_open(const std::string& source, Ticket request) const {
+bool Pulls::is_open(const std::string& source, LogicalTime request) const {
     const auto pull = open_.find(source);
     return pull != open_.end() && pull->second.request == request;
 }
@@ -173,14 +173,14 @@ void Pulls::on_gone(const std::string& member) {
 // A writer that we cannot reach may have been confirmed by others.
 bool Pulls::is_dispensable(const PendingPulls::value_type& entry) const {
     const auto& [writer, pending] = entry;
-    const std::uint64_t run = pending.run != 0 ? pending.run : replicas_.position(writer).run;
-    return replicas_.has(writer, run, pending.version) || replicas_.is_former(writer, run);
+    const std::uint64_t epoch = pending.epoch != 0 ? pending.epoch : replicas_.position(writer).epoch;
+    return replicas_.has(writer, epoch, pending.version) || replicas_.is_former(writer, epoch);
 }
 
-bool Pulls::lacks_any_up_to(TimePoint now, Ticket ticket) const {
+bool Pulls::lacks_any_up_to(TimePoint now, LogicalTime time) const {
     const auto is_lacking = [&](const PendingPulls::value_type& entry) {
         const auto& [writer, pending] = entry;
-        return pending.ticket <= ticket && !replicas_.has(writer, pending.run, pending.version) &&
+        return pending.noticed_at <= time && !replicas_.has(writer, pending.epoch, pending.version) &&
                !(has_stalled(now, pending.source) && is_dispensable(entry));
     };
     return has_any(is_lacking);

@@ -14,14 +14,14 @@ class Pulls {
 public:
     struct PendingPull {
         std::string source;
-        // What the source is said to have. Run 0 asks the writer for whatever it has.
-        std::uint64_t run = 0;
+        // What the source is said to have. Epoch 0 asks the writer for whatever it has.
+        std::uint64_t epoch = 0;
         std::uint64_t version = 0;
         bool is_news = false;  // we pass on what it brings
-        Ticket ticket = 0;
+        LogicalTime noticed_at = 0;
         std::size_t map_bytes = 0;
-        std::uint64_t pulled_run = 0;        // what the pull has named
-        bool is_run_from_writer = false;     // the writer itself has named `run`
+        std::uint64_t pulled_epoch = 0;        // what the pull has named
+        bool is_epoch_from_writer = false;     // the writer itself has named `epoch`
         std::uint64_t answered_version = 0;  // the highest in an answer, as opposed to news
     };
     using PendingPulls = std::map<std::string, PendingPull, std::less<>>;  // by writer
@@ -30,8 +30,8 @@ public:
     Pulls(Context& context, const Replicas& replicas) : context_(context), replicas_(replicas) {}
 
     // A writer has one pending pull, for a source that has not stalled if possible. If that is for
-    // less than an answer has named, returns the ticket of the pending pull that was dropped.
-    std::optional<Ticket> add(TimePoint now, std::string_view writer, PendingPull pending);
+    // less than an answer has named, returns the noticed_at of the pending pull that was dropped.
+    std::optional<LogicalTime> add(TimePoint now, std::string_view writer, PendingPull pending);
     void send_due(TimePoint now);
     // When the next pull stalls, if a pending pull may be waiting for that.
     TimePoint next_deadline(TimePoint now) const;
@@ -39,7 +39,7 @@ public:
     PendingPulls finish(TimePoint now, const std::string& source, std::error_code error);
     // When a pull of large maps was last answered, if ever.
     std::optional<TimePoint> last_progress() const { return last_progress_; }
-    bool is_open(const std::string& source, Ticket request) const;
+    bool is_open(const std::string& source, LogicalTime request) const;
     // A pull has ended without what this pending pull was for.
     void note_failure(const PendingPulls::value_type& entry);
     // We have received the writer's map, or there is none to receive.
@@ -47,8 +47,8 @@ public:
     void on_gone(const std::string& member);
     // Whether a sync may do without this pending pull, whose source has failed us.
     bool is_dispensable(const PendingPulls::value_type& entry) const;
-    // Whether we still lack something that we knew of at `ticket`.
-    bool lacks_any_up_to(TimePoint now, Ticket ticket) const;
+    // Whether we still lack something that we knew of at `time`.
+    bool lacks_any_up_to(TimePoint now, LogicalTime time) const;
     // Whether we lack more than the latest changes, apart from the map of `except`.
     bool is_far_behind(std::string_view except) const;
     // Whether the pull of some map has failed too often in a row to be chance.
@@ -62,7 +62,7 @@ private:
         std::size_t in_a_row = 0;
     };
     struct Pull {
-        Ticket request = 0;
+        LogicalTime request = 0;
         TimePoint stalls_at{};
         PendingPulls wanted{};
         std::size_t bulk_bytes = 0;  // the sum of bulk_bytes_of() its pending pulls

@@ -11,7 +11,7 @@ namespace {
 
 static_assert(TableLimits::entry_overhead_bytes == Record::head_bytes);
 
-constexpr std::size_t former_runs_max = 8;
+constexpr std::size_t former_epochs_max = 8;
 constexpr std::size_t dropped_max = 4'096;
 
 Error beyond(std::string_view what, std::string_view field, std::size_t limit) {
@@ -22,18 +22,18 @@ Error beyond(std::string_view what, std::string_view field, std::size_t limit) {
 }  // namespace
 
 bool Replicas::Replica::is_former(std::uint64_t any) const {
-    return std::ranges::count(former_runs, any) > 0;
+    return std::ranges::count(former_epochs, any) > 0;
 }
 
-void Replicas::Replica::retire_run() {
-    if (run == 0 || has_ended()) return;
-    if (former_runs.size() == former_runs_max) former_runs.erase(former_runs.begin());
-    former_runs.push_back(run);
+void Replicas::Replica::retire_epoch() {
+    if (epoch == 0 || has_ended()) return;
+    if (former_epochs.size() == former_epochs_max) former_epochs.erase(former_epochs.begin());
+    former_epochs.push_back(epoch);
 }
 
 Replicas::Replicas(Context& context) : context_(context), own_(replicas_[context.self]) {
-    own_.run = std::max<std::uint64_t>(context.rng.next(), 1);
-    own_.map = std::make_shared<const WriterMap>(context.self, own_.run);
+    own_.epoch = std::max<std::uint64_t>(context.rng.next(), 1);
+    own_.map = std::make_shared<const WriterMap>(context.self, own_.epoch);
 }
 
 // --- changes -------------------------------------------------------------------------------------
@@ -66,15 +66,15 @@ Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const 
     if (found == replicas_.end()) found = replicas_.emplace(section.writer, Replica{}).first;
     Replica& replica = found->second;
     const bool is_from_writer = origin.sender == section.writer;
-    const bool is_same_run = section.run == replica.run && !replica.has_ended();
-    if (section.kind == Section::ended) return is_same_run ? Outcome::ask_writer : Outcome::ignored;
-    if (replica.is_former(section.run) && !is_from_writer) return Outcome::ignored;
-    if (is_from_writer && origin.pulled_run) replica.awaits_writer_until = TimePoint::min();
+    const bool is_same_epoch = section.epoch == replica.epoch && !replica.has_ended();
+    if (section.kind == Section::ended) return is_same_epoch ? Outcome::ask_writer : Outcome::ignored;
+    if (replica.is_former(section.epoch) && !is_from_writer) return Outcome::ignored;
+    if (is_from_writer && origin.pulled_epoch) replica.awaits_writer_until = TimePoint::min();
     // Our first pull from the writer may fail, or bring less than this section shows.
     if (now < replica.awaits_writer_until) return Outcome::ask_writer;
-    if (!is_same_run) {
-        const bool is_vouched = section.kind == Section::snapshot && origin.pulled_run == replica.run;
-        return replica.run == 0 || is_vouched ? apply(replica, section, origin) : Outcome::lacking;
+    if (!is_same_epoch) {
+        const bool is_vouched = section.kind == Section::snapshot && origin.pulled_epoch == replica.epoch;
+        return replica.epoch == 0 || is_vouched ? apply(replica, section, origin) : Outcome::lacking;
     }
     if (section.version > replica.version || (section.version == replica.version && replica.map == nullptr))
         return apply(replica, section, origin);
@@ -90,7 +90,7 @@ Replicas::Outcome Replicas::apply(Replica& replica, const Section& section, cons
         const bool follows =
             section.kind == Section::delta && replica.map != nullptr && section.base <= replica.version;
         if (!is_whole && !follows) return Outcome::lacking;
-        const WriterMap empty(section.writer, section.run, section.base);
+        const WriterMap empty(section.writer, section.epoch, section.base);
         map = std::make_shared<const WriterMap>(
             (is_whole ? empty : *replica.map).with(section.records, section.version));
         if (map->bytes() != section.map_bytes) {
@@ -100,9 +100,9 @@ Replicas::Outcome Replicas::apply(Replica& replica, const Section& section, cons
     } else if (!replica.is_omitted) {
         context_.out.omitted.emplace_back(section.writer);
     }
-    if (section.run != replica.run) replica.retire_run();
-    std::erase(replica.former_runs, section.run);
-    replica.run = section.run;
+    if (section.epoch != replica.epoch) replica.retire_epoch();
+    std::erase(replica.former_epochs, section.epoch);
+    replica.epoch = section.epoch;
     replica.version = section.version;
     store(replica, std::move(map));
     replica.is_omitted = !fits;
@@ -118,12 +118,12 @@ void Replicas::store(Replica& replica, SharedMap map) {
     view_.reset();
 }
 
-bool Replicas::end_run(std::string_view writer, std::uint64_t run) {
+bool Replicas::end_epoch(std::string_view writer, std::uint64_t epoch) {
     const auto found = replicas_.find(writer);
-    if (run == 0 || found == replicas_.end()) return false;
+    if (epoch == 0 || found == replicas_.end()) return false;
     Replica& replica = found->second;
-    if (replica.run != run || replica.has_ended()) return false;
-    replica.retire_run();
+    if (replica.epoch != epoch || replica.has_ended()) return false;
+    replica.retire_epoch();
     replica.awaits_writer_until = TimePoint::min();
     store(replica, nullptr);
     return true;
@@ -142,7 +142,7 @@ void Replicas::on_gone(TimePoint now, const std::string& writer) {
 // It may have restarted, and others may not have noticed yet.
 bool Replicas::on_return(TimePoint now, const std::string& writer) {
     const auto found = replicas_.find(writer);
-    if (found == replicas_.end() || found->second.run == 0 || found->second.has_ended()) return false;
+    if (found == replicas_.end() || found->second.epoch == 0 || found->second.has_ended()) return false;
     found->second.awaits_writer_until = now + context_.timing.answer_timeout;
     return true;
 }
@@ -187,18 +187,18 @@ const Replicas::Replica& Replicas::find(std::string_view writer) const {
 
 Section Replicas::position(std::string_view writer) const {
     const Replica& replica = find(writer);
-    return {.writer = writer, .run = replica.run, .version = replica.map != nullptr ? replica.version : 0};
+    return {.writer = writer, .epoch = replica.epoch, .version = replica.map != nullptr ? replica.version : 0};
 }
 
-bool Replicas::has(std::string_view writer, std::uint64_t run, std::uint64_t version) const {
+bool Replicas::has(std::string_view writer, std::uint64_t epoch, std::uint64_t version) const {
     const Replica& replica = find(writer);
-    return replica.is_shown() && replica.run == run && replica.version >= version;
+    return replica.is_shown() && replica.epoch == epoch && replica.version >= version;
 }
 
 // A head does not say which entries have changed, so each version counts as an average one.
 std::size_t Replicas::missing_bytes(const Section& head) const {
     const Replica& replica = find(head.writer);
-    if (replica.map == nullptr || replica.run != head.run) return head.map_bytes;
+    if (replica.map == nullptr || replica.epoch != head.epoch) return head.map_bytes;
     const WriterMap& map = *replica.map;
     const std::uint64_t changes = head.version - std::min(head.version, replica.version);
     if (changes >= map.entries()) return head.map_bytes;
@@ -210,7 +210,7 @@ std::vector<std::uint64_t> Replicas::digests(std::size_t count) const {
     std::vector<std::uint64_t> sums(count);
     for (const auto& [writer, replica] : replicas_) {
         if (replica.is_shown())
-            sums[static_cast<std::size_t>(replica.run % count)] += digest_of(replica.run, replica.version);
+            sums[static_cast<std::size_t>(replica.epoch % count)] += digest_of(replica.epoch, replica.version);
     }
     return sums;
 }
@@ -227,21 +227,21 @@ void Replicas::answer_compare(std::span<const std::uint64_t> theirs, Bytes& out)
     if (std::ranges::equal(ours, theirs)) return;
     std::size_t sections = 0;
     for (const auto& [writer, replica] : replicas_) {
-        const auto digest = static_cast<std::size_t>(replica.run % ours.size());
+        const auto digest = static_cast<std::size_t>(replica.epoch % ours.size());
         if (ours[digest] == theirs[digest] || ++sections > sections_max) continue;
         if (replica.is_shown()) append_section(replica.map->head(), out);
-        if (replica.has_ended()) append_section({Section::ended, writer, replica.run}, out);
+        if (replica.has_ended()) append_section({Section::ended, writer, replica.epoch}, out);
     }
 }
 
 void Replicas::answer_pull(const Section& position, Bytes& out) const {
     const Replica& replica = find(position.writer);
     if (!replica.is_shown()) return;
-    const bool is_same_run = position.run == replica.run;
-    const bool is_later_run = position.run == 0 || &replica == &own_ || replica.is_former(position.run);
-    if (out.size() >= answer_bytes || !(is_same_run || is_later_run))
+    const bool is_same_epoch = position.epoch == replica.epoch;
+    const bool is_later_epoch = position.epoch == 0 || &replica == &own_ || replica.is_former(position.epoch);
+    if (out.size() >= answer_bytes || !(is_same_epoch || is_later_epoch))
         return append_section(replica.map->head(), out);
-    replica.map->append_since(is_same_run ? position.version : 0, SIZE_MAX, out);
+    replica.map->append_since(is_same_epoch ? position.version : 0, SIZE_MAX, out);
 }
 
 void Replicas::append_news(std::string_view writer, std::uint64_t version, std::size_t bytes_max,
@@ -249,7 +249,7 @@ void Replicas::append_news(std::string_view writer, std::uint64_t version, std::
     const Replica& replica = find(writer);
     const std::size_t room = bytes_max - std::min(bytes_max, Section::head_bytes + writer.size());
     if (replica.is_shown()) replica.map->append_since(version, room, out);
-    if (replica.has_ended()) append_section({Section::ended, writer, replica.run}, out);
+    if (replica.has_ended()) append_section({Section::ended, writer, replica.epoch}, out);
 }
 
 const std::shared_ptr<const View>& Replicas::view() {

@@ -16,7 +16,7 @@ public:
 
     struct Origin {
         std::string_view sender;
-        std::optional<std::uint64_t> pulled_run;  // what the pull named, if the section answers one
+        std::optional<std::uint64_t> pulled_epoch;  // what the pull named, if the section answers one
     };
     enum class Outcome : std::uint8_t { ignored, known, changed, lacking, ask_writer };
 
@@ -27,8 +27,8 @@ public:
     Result<void> write(std::string_view key, std::optional<std::string_view> value);
     // The section's writer is another member.
     Outcome accept(TimePoint now, const Section& section, const Origin& origin);
-    // The writer no longer has the table. Returns false unless `run` was its current one.
-    bool end_run(std::string_view writer, std::uint64_t run);
+    // The writer no longer has the table. Returns false unless `epoch` was its current one.
+    bool end_epoch(std::string_view writer, std::uint64_t epoch);
     void on_gone(TimePoint now, const std::string& writer);
     // Returns whether the writer had a map, which it now has to confirm.
     bool on_return(TimePoint now, const std::string& writer);
@@ -36,11 +36,11 @@ public:
 
     // The head that asks for what we lack.
     Section position(std::string_view writer) const;
-    bool has(std::string_view writer, std::uint64_t run, std::uint64_t version) const;
+    bool has(std::string_view writer, std::uint64_t epoch, std::uint64_t version) const;
     // An estimate of what it takes to bring our replica up to this head.
     std::size_t missing_bytes(const Section& head) const;
     bool shows(std::string_view writer) const { return find(writer).is_shown(); }
-    bool is_former(std::string_view writer, std::uint64_t run) const { return find(writer).is_former(run); }
+    bool is_former(std::string_view writer, std::uint64_t epoch) const { return find(writer).is_former(epoch); }
     Bytes compare() const;
     void answer_compare(std::span<const std::uint64_t> theirs, Bytes& out) const;
     void answer_pull(const Section& position, Bytes& out) const;
@@ -51,18 +51,18 @@ public:
 
 private:
     struct Replica {
-        std::uint64_t run = 0;
+        std::uint64_t epoch = 0;
         std::uint64_t version = 0;  // outlives the map, so that no older one is accepted
         SharedMap map;
-        std::vector<std::uint64_t> former_runs;
+        std::vector<std::uint64_t> former_epochs;
         std::optional<TimePoint> hidden_since;
         TimePoint awaits_writer_until = TimePoint::min();
         bool is_omitted = false;
 
         bool is_former(std::uint64_t any) const;
-        bool has_ended() const { return is_former(run); }
+        bool has_ended() const { return is_former(epoch); }
         bool is_shown() const { return map != nullptr && !hidden_since; }
-        void retire_run();
+        void retire_epoch();
     };
     using ByTime = std::set<std::pair<TimePoint, std::string>>;
 

@@ -24,7 +24,7 @@ void Replicator::on_joined(TimePoint now, const std::string& member) {
     partners_.add(context_.disputed.contains(member) ? TimePoint::min() : now, member);
     syncs_.on_joined();
     if (replicas_.on_return(now, member))
-        pulls_.add(now, member, {.source = member, .ticket = ++context_.last_ticket});
+        pulls_.add(now, member, {.source = member, .noticed_at = ++context_.logical_time});
 }
 
 void Replicator::on_gone(TimePoint now, const std::string& member) {
@@ -72,7 +72,7 @@ bool Replicator::can_speak_for_others(const std::string& asker) {
            !pulls_.is_far_behind(asker) && replicas_.view()->omitted.empty();
 }
 
-void Replicator::on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
+void Replicator::on_reply(TimePoint now, const std::string& sender, LogicalTime request, std::error_code error,
                           BytesView payload) {
     if (error == Errc::shutting_down)
         syncs_.fail_all({Errc::shutting_down, "this node has left the cluster"});
@@ -88,12 +88,12 @@ void Replicator::on_reply(TimePoint now, const std::string& sender, Ticket reque
     inquiries_.on_question_over(now, sender, request, error == Errc::timed_out);
 }
 
-// `run`: the one that we remembered for the member when the compare left.
-void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_t run) {
+// `epoch`: the one that we remembered for the member when the compare left.
+void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_t epoch) {
     using Answer = Partners::Answer;
     const Partners::Compare compare{reply.sender, reply.request};
     if (!reply.answer) {
-        if (reply.is_refusal()) on_refused(reply, run);
+        if (reply.is_refusal()) on_refused(reply, epoch);
         return partners_.on_compared(now, compare, Answer::none);
     }
     const bool is_settled = reply.answer->type == Message::settled_answer;
@@ -108,12 +108,12 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
         syncs_.on_unlisted_writer(now);
 }
 
-// A run that we remember is of a member that we have seen go. A disputed writer may have entries
+// An epoch that we remember is of a member that we have seen go. A disputed writer may have entries
 // that the holder has not heard of.
 bool Replicator::is_of_unlisted_writer(const Section& section) const {
     const bool may_have_entries = section.map_bytes > 0 || context_.disputed.contains(section.writer);
     return section.kind != Section::ended && may_have_entries && section.writer != context_.self &&
-           !partners_.contains(section.writer) && replicas_.position(section.writer).run != section.run;
+           !partners_.contains(section.writer) && replicas_.position(section.writer).epoch != section.epoch;
 }
 
 void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
@@ -125,7 +125,7 @@ void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
                 unmet.erase(pending);
         }
     } else if (const auto own = unmet.find(reply.sender); reply.is_refusal() && own != unmet.end()) {
-        on_refused(reply, own->second.pulled_run);
+        on_refused(reply, own->second.pulled_epoch);
     }
     std::erase_if(unmet, [&](const auto& pending) {
         return !partners_.contains(pending.first) || (!reply.answer && pulls_.is_dispensable(pending));
@@ -141,7 +141,7 @@ void Replicator::on_pull_over(TimePoint now, const Reply& reply) {
 // Returns false if the section does not meet the pending pull, and no further pull would.
 bool Replicator::take_pulled(TimePoint now, const Reply& reply, const Section& section,
                              const Pulls::PendingPull& pending) {
-    if (accept(now, section, {reply.sender, pending.pulled_run}, pending.is_news) != Outcome::lacking)
+    if (accept(now, section, {reply.sender, pending.pulled_epoch}, pending.is_news) != Outcome::lacking)
         return true;
     if (reply.is_cut) {
         pulls_.add(now, section.writer, pending);
@@ -151,17 +151,17 @@ bool Replicator::take_pulled(TimePoint now, const Reply& reply, const Section& s
     pulls_.add(now, section.writer,
                {.source = std::string(section.writer),
                 .is_news = pending.is_news,
-                .ticket = pending.ticket,
+                .noticed_at = pending.noticed_at,
                 .map_bytes = section.map_bytes});
     return true;
 }
 
-// A refusal says nothing about a run that we have learned of since our request.
-void Replicator::on_refused(const Reply& reply, std::uint64_t run) {
-    if (replicas_.position(reply.sender).run != run) return;
+// A refusal says nothing about an epoch that we have learned of since our request.
+void Replicator::on_refused(const Reply& reply, std::uint64_t epoch) {
+    if (replicas_.position(reply.sender).epoch != epoch) return;
     if (!partners_.note_refusal(reply.sender, reply.request)) return;
     pulls_.forget_failures(reply.sender);
-    if (replicas_.end_run(reply.sender, run)) news_.add(reply.sender, 0);
+    if (replicas_.end_epoch(reply.sender, epoch)) news_.add(reply.sender, 0);
 }
 
 Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas::Origin& origin,
@@ -173,7 +173,7 @@ Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas
     if (outcome == Outcome::changed || (outcome == Outcome::known && origin.sender == section.writer))
         pulls_.forget_failures(section.writer);
     if (outcome == Outcome::changed && is_news)
-        news_.add(section.writer, before.run == section.run ? before.version : 0);
+        news_.add(section.writer, before.epoch == section.epoch ? before.version : 0);
     return outcome;
 }
 
@@ -185,12 +185,12 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
         if (outcome == Outcome::lacking) {
             const auto dropped = pulls_.add(
                 now, section.writer,
-                {sender, section.run, section.version, is_news, ++context_.last_ticket, section.map_bytes});
+                {sender, section.epoch, section.version, is_news, ++context_.logical_time, section.map_bytes});
             if (dropped) syncs_.on_answer_unused(now, *dropped);
         }
         if (outcome == Outcome::ask_writer)
             pulls_.add(now, section.writer,
-                       {std::string(section.writer), 0, 0, is_news, ++context_.last_ticket});
+                       {std::string(section.writer), 0, 0, is_news, ++context_.logical_time});
     }
 }
 
@@ -221,13 +221,13 @@ void Replicator::erase_expired(TimePoint now) {
 
 void Replicator::send_compares(TimePoint now) {
     Bytes payload;
-    for (const auto& [member, ticket] : partners_.take_due(now, syncs_.polls())) {
+    for (const auto& [member, id] : partners_.take_due(now, syncs_.polls())) {
         if (payload.empty()) payload = replicas_.compare();
-        compares_[ticket] = replicas_.position(member).run;
+        compares_[id] = replicas_.position(member).epoch;
         context_.out.sends.push_back({.kind = Outputs::Send::plain_request,
                                       .member = member,
                                       .payload = payload,
-                                      .request = ticket,
+                                      .request = id,
                                       .timeout = context_.timing.answer_timeout});
         // Until the cluster has taken us in, even holders ack our pings and ignore our questions.
         if (syncs_.is_node_ready()) inquiries_.on_asked(now, member);

@@ -34,9 +34,9 @@ public:
     void on_news(TimePoint now, const std::string& sender, BytesView payload);
     // Returns the reply, or nullopt if the request is malformed.
     std::optional<Bytes> on_request(TimePoint now, const std::string& sender, BytesView payload);
-    void on_reply(TimePoint now, const std::string& sender, Ticket request, std::error_code error,
+    void on_reply(TimePoint now, const std::string& sender, LogicalTime request, std::error_code error,
                   BytesView payload);
-    void on_ping_over(TimePoint now, const std::string& member, Ticket ping, Presence presence) {
+    void on_ping_over(TimePoint now, const std::string& member, LogicalTime ping, Presence presence) {
         inquiries_.on_ping_over(now, member, ping, presence);
     }
     bool is_inquiring(const std::string& member) const { return inquiries_.is_open(member); }
@@ -48,7 +48,7 @@ private:
     // How a request has ended.
     struct Reply {
         const std::string& sender;
-        Ticket request = 0;
+        LogicalTime request = 0;
         std::error_code error;
         std::optional<Message> answer;
         bool is_cut = false;
@@ -63,11 +63,11 @@ private:
                              bool is_news);
     void accept_or_pull(TimePoint now, const std::string& sender, const Message& message);
     bool is_of_unlisted_writer(const Section& section) const;
-    void on_compare_over(TimePoint now, const Reply& reply, std::uint64_t run);
+    void on_compare_over(TimePoint now, const Reply& reply, std::uint64_t epoch);
     void on_pull_over(TimePoint now, const Reply& reply);
     bool take_pulled(TimePoint now, const Reply& reply, const Section& section,
                      const Pulls::PendingPull& pending);
-    void on_refused(const Reply& reply, std::uint64_t run);
+    void on_refused(const Reply& reply, std::uint64_t epoch);
     void erase_expired(TimePoint now);
     void send_compares(TimePoint now);
 
@@ -79,7 +79,7 @@ private:
     News news_{context_, replicas_, partners_};
     Inquiries inquiries_{context_, partners_};
     Syncs syncs_{context_, partners_, pulls_, replicas_};
-    std::map<Ticket, std::uint64_t> compares_;  // open ones, with the member's run at the time
+    std::map<LogicalTime, std::uint64_t> compares_;  // open ones, with the member's epoch at the time
     bool is_stuck_ = false;                     // see Outputs::why_stuck
 };
 

@@ -2,7 +2,7 @@
 
 namespace memberlist::tables {
 
-Need need_of(const Evidence& member, const Poll& poll, Ticket last_settled, TimePoint now) {
+Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled, TimePoint now) {
     // Rule 1: we have its word, or it has none to give.
     if (member.answered > poll.begun || member.is<Refusing>() || member.is<Ignoring>()) return Need::nothing;
     // Rule 2: if latecomers counted, no sync would end in a cluster that keeps growing.

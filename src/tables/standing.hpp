@@ -12,7 +12,7 @@ namespace memberlist::tables {
 struct Unknown {};
 // It has sent a payload, or another holder has named its map.
 struct Holder {
-    Ticket since = 0;
+    LogicalTime since = 0;
 };
 // It has said that it lacks the table. If it opens the table later, its own sync finds us.
 struct Refusing {};
@@ -31,8 +31,8 @@ using Standing = std::variant<Unknown, Holder, Refusing, Ignoring, Unnamed>;
 struct Evidence {
     Standing standing = Unknown{};
     TimePoint joined{};
-    Ticket answered = 0;  // the last compare that it has answered
-    Ticket failed = 0;    // when a compare with it last ended without an answer
+    LogicalTime answered = 0;  // the last compare that it has answered
+    LogicalTime failed = 0;    // when a compare with it last ended without an answer
 
     template <class Kind>
     bool is() const {
@@ -42,7 +42,7 @@ struct Evidence {
 
 // One attempt of a sync to hear from the members.
 struct Poll {
-    Ticket begun = 0;
+    LogicalTime begun = 0;
     TimePoint skips_from{};  // silent members have had their time by then
 };
 
@@ -53,6 +53,6 @@ enum class Need : std::uint8_t {
 };
 
 // `last_settled`: the last compare that got a settled answer, from any member.
-Need need_of(const Evidence& member, const Poll& poll, Ticket last_settled, TimePoint now);
+Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled, TimePoint now);
 
 }  // namespace memberlist::tables

@@ -49,7 +49,7 @@ void Syncs::on_pull_failed(TimePoint now) {
 }
 
 // A sync that is already pulling needs nothing that is named later.
-void Syncs::on_answer_unused(TimePoint now, Ticket named) {
+void Syncs::on_answer_unused(TimePoint now, LogicalTime named) {
     for (auto& [caller, sync] : syncs_) {
         const auto* const pulling = std::get_if<Pulling>(&sync.stage);
         if (pulling == nullptr || named <= pulling->up_to) restart(now, sync);
@@ -92,7 +92,7 @@ void Syncs::advance(TimePoint now) {
 bool Syncs::advance(TimePoint now, Sync& sync) {
     const auto begin_poll = [&] {
         sync.stage =
-            Poll{.begun = ++context_.last_ticket, .skips_from = now + context_.timing.answer_timeout};
+            Poll{.begun = ++context_.logical_time, .skips_from = now + context_.timing.answer_timeout};
     };
     if (std::holds_alternative<AwaitingJoin>(sync.stage) && is_node_ready()) {
         sync.first_poll = now;
@@ -102,7 +102,7 @@ bool Syncs::advance(TimePoint now, Sync& sync) {
         begin_poll();
     if (const auto* poll = std::get_if<Poll>(&sync.stage);
         poll != nullptr && partners_.has_heard_enough(now, *poll) && awaited_suspects(*poll).empty())
-        sync.stage = Pulling{context_.last_ticket};
+        sync.stage = Pulling{context_.logical_time};
     const auto* const pulling = std::get_if<Pulling>(&sync.stage);
     return pulling != nullptr && !pulls_.lacks_any_up_to(now, pulling->up_to);
 }

@@ -23,14 +23,14 @@ public:
     void fail_all(const Error& why);
 
     void on_node_ready() {
-        if (!ready_since_) ready_since_ = context_.last_ticket;
+        if (!ready_since_) ready_since_ = context_.logical_time;
     }
-    bool was_node_ready_at(Ticket request) const { return ready_since_ && request > *ready_since_; }
+    bool was_node_ready_at(LogicalTime request) const { return ready_since_ && request > *ready_since_; }
     void on_joined();
     // A pull has not brought what a sync may be waiting for.
     void on_pull_failed(TimePoint now);
     // An answer has named a version that no pull will fetch.
-    void on_answer_unused(TimePoint now, Ticket named);
+    void on_answer_unused(TimePoint now, LogicalTime named);
     // An answer has named the entries of a writer that we do not list.
     void on_unlisted_writer(TimePoint now);
 
@@ -48,7 +48,7 @@ private:
     struct AwaitingJoin {};
     // The members have said what they have. We fetch what we knew to lack at `up_to`.
     struct Pulling {
-        Ticket up_to = 0;
+        LogicalTime up_to = 0;
     };
     // The pause before the next poll, so that a lasting fault causes no flood of compares.
     struct Resting {
@@ -75,7 +75,7 @@ private:
     const Pulls& pulls_;
     Replicas& replicas_;
     std::map<Caller, Sync> syncs_{{the_table, Sync{}}};
-    std::optional<Ticket> ready_since_;
+    std::optional<LogicalTime> ready_since_;
     bool has_met_a_member_ = false;
 };
 

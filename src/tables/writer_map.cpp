@@ -63,7 +63,7 @@ struct WriterMap::Block {
 class WriterMap::Builder {
 public:
     Builder(const WriterMap& like, std::uint64_t floor, std::uint64_t version)
-        : map_(like.writer_, like.run_, floor), block_bytes_(block_bytes_for(like.bytes())) {
+        : map_(like.writer_, like.epoch_, floor), block_bytes_(block_bytes_for(like.bytes())) {
         map_.version_ = version;
         map_.blocks_.reserve(like.blocks_.size() + 1);
     }

@@ -19,14 +19,14 @@ public:
     using OnChange = FunctionRef<void(std::string_view key, std::optional<std::string_view> value)>;
 
     WriterMap() = default;
-    WriterMap(std::string_view writer, std::uint64_t run, std::uint64_t floor = 0)
-        : writer_(writer), run_(run), floor_(floor) {}
+    WriterMap(std::string_view writer, std::uint64_t epoch, std::uint64_t floor = 0)
+        : writer_(writer), epoch_(epoch), floor_(floor) {}
 
     // Returns the map in which `records`, which are valid and sorted, replace those of their keys.
     WriterMap with(BytesView records, std::uint64_t version) const;
 
     const std::string& writer() const { return writer_; }
-    std::uint64_t run() const { return run_; }
+    std::uint64_t epoch() const { return epoch_; }
     std::uint64_t version() const { return version_; }
     std::size_t entries() const { return totals_.entries; }
     std::size_t bytes() const { return totals_.entry_bytes; }
@@ -43,9 +43,9 @@ public:
         FunctionRef<bool(std::string_view key, std::optional<std::string_view> value)> visit) const;
 
     Section head() const {
-        return {.writer = writer_, .run = run_, .version = version_, .map_bytes = bytes()};
+        return {.writer = writer_, .epoch = epoch_, .version = version_, .map_bytes = bytes()};
     }
-    // Appends what a replica of this run at `version` lacks; 0 stands for no replica. If that has
+    // Appends what a replica of this epoch at `version` lacks; 0 stands for no replica. If that has
     // more than `bytes_max` bytes of records, appends the head.
     void append_since(std::uint64_t version, std::size_t bytes_max, Bytes& out) const;
 
@@ -65,7 +65,7 @@ private:
     WriterMap without_older_tombstones() const;
 
     std::string writer_;
-    std::uint64_t run_ = 0;
+    std::uint64_t epoch_ = 0;
     std::uint64_t floor_ = 0;
     std::uint64_t version_ = 0;
     Totals totals_;

@@ -14,9 +14,9 @@ struct Reader {
     void wish(const std::string& writer, std::size_t map_bytes) {
         pulls.add(now, writer,
                   {.source = writer,
-                   .run = 7,
+                   .epoch = 7,
                    .version = 1,
-                   .ticket = ++context.last_ticket,
+                   .noticed_at = ++context.logical_time,
                    .map_bytes = map_bytes});
     }
     // The names of the members that are asked now, joined.
@@ -67,17 +67,17 @@ TEST_CASE("large maps are pulled a megabyte at a time, the oldest wish first") {
     }
 }
 
-TEST_CASE("a holder's word about another run does not displace the writer's own") {
+TEST_CASE("a holder's word about another epoch does not displace the writer's own") {
     Reader reader;
-    const auto hear = [&](const char* source, std::uint64_t run, std::uint64_t version) {
-        reader.pulls.add(reader.now, "w", {.source = source, .run = run, .version = version});
+    const auto hear = [&](const char* source, std::uint64_t epoch, std::uint64_t version) {
+        reader.pulls.add(reader.now, "w", {.source = source, .epoch = epoch, .version = version});
     };
     hear("a", 7, 5);
     SECTION("the writer has not spoken") {
         hear("c", 3, 9);
         CHECK(reader.asked() == "c");
     }
-    SECTION("the writer has named the first run") {
+    SECTION("the writer has named the first epoch") {
         hear("w", 7, 5);
         hear("b", 7, 6);
         hear("c", 3, 9);
@@ -95,15 +95,15 @@ TEST_CASE("a change counts with its likely size, not with that of its map") {
     Reader reader;
     for (int key = 100; key < 200; ++key)
         REQUIRE(reader.replicas.write(std::to_string(key), std::string(83, 'v')));
-    const std::uint64_t run = reader.replicas.position("us").run;
-    const auto missing = [&](std::uint64_t of_run, std::uint64_t version, std::size_t map_bytes) {
+    const std::uint64_t epoch = reader.replicas.position("us").epoch;
+    const auto missing = [&](std::uint64_t of_epoch, std::uint64_t version, std::size_t map_bytes) {
         return reader.replicas.missing_bytes(
-            {.writer = "us", .run = of_run, .version = version, .map_bytes = map_bytes});
+            {.writer = "us", .epoch = of_epoch, .version = version, .map_bytes = map_bytes});
     };
-    CHECK(missing(run, 102, 10'000) == 200);
-    CHECK(missing(run, 101, 60'000) == 50'000);
-    CHECK(missing(run, UINT64_MAX, 10'000) == 10'000);
-    CHECK(missing(run + 1, 101, 10'000) == 10'000);
+    CHECK(missing(epoch, 102, 10'000) == 200);
+    CHECK(missing(epoch, 101, 60'000) == 50'000);
+    CHECK(missing(epoch, UINT64_MAX, 10'000) == 10'000);
+    CHECK(missing(epoch + 1, 101, 10'000) == 10'000);
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ Bytes message_of(Message::Type type, std::string_view writer = {}, Section::Kind
     if (!writer.empty())
         append_section({.kind = kind,
                         .writer = writer,
-                        .run = 7,
+                        .epoch = 7,
                         .version = version,
                         .map_bytes = record.size(),
                         .records = kind == Section::head ? BytesView() : BytesView(record)},
@@ -63,7 +63,7 @@ struct Bench {
         }
     }
     // Returns early, with true, if a sync succeeds.
-    bool run_for(Duration duration) {
+    bool epoch_for(Duration duration) {
         for (const TimePoint end = now + duration;;) {
             const Outputs out = node.advance(now);
             for (const Send& send : out.sends) perform(send);
@@ -78,7 +78,7 @@ struct Bench {
     }
     bool sync(Duration timeout) {
         node.syncs().begin(now, OpId{1}, timeout);
-        return run_for(timeout);
+        return epoch_for(timeout);
     }
     bool is_settled_for(const std::string& asker) {
         return node.on_request(now, asker, begin_message(Message::pull)) ==
@@ -151,18 +151,18 @@ TEST_CASE("a member is not skipped before it has had its turn, however old the s
 TEST_CASE("it says nothing if a member ignores a node that has not joined yet") {
     Bench bench({}, false);
     bench.add("a").presence = [] { return Presence::acks; };
-    bench.run_for(1min);
+    bench.epoch_for(1min);
     bench.node.syncs().on_node_ready();
     CHECK_FALSE(bench.sync(1s));
 }
 
-TEST_CASE("an answer from before a member's return does not count for its new run") {
+TEST_CASE("an answer from before a member's return does not count for its new epoch") {
     Bench bench;
     bench.add("a").answers(message_of(Message::answer));
-    bench.run_for(1ms);
+    bench.epoch_for(1ms);
     bench.node.on_gone(bench.now, "a");
     bench.add("a").answers(Errc::timed_out);
-    bench.run_for(1s);
+    bench.epoch_for(1s);
     CHECK_FALSE(bench.node.syncs().is_caught_up());
 }
 
@@ -183,9 +183,9 @@ TEST_CASE("the first seed's holder does not speak for the members of a later see
         bench.add(name).answers(message_of(Message::settled_answer));
         bench.node.on_news(bench.now, name, message_of(Message::news));
     }
-    bench.run_for(100us);
+    bench.epoch_for(100us);
     bench.add("b").answers(message_of(Message::settled_answer, "b"));
-    bench.run_for(2ms);
+    bench.epoch_for(2ms);
     bench.node.syncs().on_node_ready();
     REQUIRE(bench.sync(10ms));
     CHECK(bench.node.view()->entries() == 1);
@@ -216,7 +216,7 @@ TEST_CASE("a sync ends although silent members keep joining") {
     bool has_synced = false;
     for (int i = 0; i < 5 && !has_synced; ++i) {
         bench.add("go" + std::to_string(i)).presence = [] { return Presence::acks; };
-        has_synced = bench.run_for(1s);
+        has_synced = bench.epoch_for(1s);
     }
     CHECK(has_synced);
 }
@@ -231,7 +231,7 @@ TEST_CASE("a sync gives gossip some time to bring a writer that a holder has nam
 TEST_CASE("a refusal does not count if the member has opened the table since") {
     Bench bench;
     bench.add("a").answers(Errc::unhandled_topic);
-    bench.run_for(1ms);
+    bench.epoch_for(1ms);
     bench.members["a"].answers(Errc::timed_out);
     bench.node.on_news(bench.now, "a", message_of(Message::news));
     CHECK_FALSE(bench.sync(5s));
@@ -256,7 +256,7 @@ TEST_CASE("a holder speaks for the others only while it knows of nothing that it
         tell("a", Section::head, 2);
         CHECK(bench.is_settled_for("asker"));
         bench.members["a"].answers(Errc::timed_out);
-        bench.run_for(5s);
+        bench.epoch_for(5s);
         CHECK_FALSE(bench.is_settled_for("asker"));
         tell("a", Section::snapshot, 2);
         CHECK(bench.is_settled_for("asker"));
@@ -274,7 +274,7 @@ TEST_CASE("a holder speaks for the others only while it knows of nothing that it
     SECTION("the members of another cluster") {
         for (const char* name : {"w", "x", "y", "z"}) bench.add(name).answers(Errc::unhandled_topic);
         CHECK_FALSE(bench.is_settled_for("asker"));
-        bench.run_for(10ms);
+        bench.epoch_for(10ms);
         CHECK(bench.is_settled_for("asker"));
     }
 }
@@ -285,9 +285,9 @@ TEST_CASE("the entries of a failed member are freed after the retention, and not
     bench.node.on_news(bench.now, "a", message_of(Message::news, "a"));
     const std::weak_ptr<const WriterMap> map = bench.node.view()->maps.at(0);
     bench.node.on_gone(bench.now, "a");
-    bench.run_for(59s);
+    bench.epoch_for(59s);
     CHECK_FALSE(map.expired());
-    bench.run_for(2s);
+    bench.epoch_for(2s);
     CHECK(map.expired());
 }
 
@@ -372,10 +372,10 @@ TEST_CASE("a sync has what a writer has named while a pull from it was stalled")
         other.round_trip = is_pull ? 60ms : 2ms;
         return message_of(Message::answer, is_pull ? "other" : "");
     };
-    bench.run_for(1'550ms);
+    bench.epoch_for(1'550ms);
     // The other holder offers the old version, but has a pull open.
     bench.node.on_news(bench.now, "other", message_of(Message::news, "other", Section::head));
-    bench.run_for(1ms);
+    bench.epoch_for(1ms);
     bench.node.on_news(bench.now, "other", message_of(Message::news, "writer", Section::head));
     version = 2;
     REQUIRE(bench.sync(5s));
@@ -384,7 +384,7 @@ TEST_CASE("a sync has what a writer has named while a pull from it was stalled")
 
 Bytes head_of_large_map(std::string_view writer) {
     Bytes news = begin_message(Message::news);
-    append_section({.writer = writer, .run = 7, .version = 1, .map_bytes = 2'000'000}, news);
+    append_section({.writer = writer, .epoch = 7, .version = 1, .map_bytes = 2'000'000}, news);
     return news;
 }
 
@@ -400,7 +400,7 @@ TEST_CASE("a large map is pulled at the moment when the pull before it stalls") 
         };
         bench.node.on_news(bench.now, name, head_of_large_map(name));
     }
-    bench.run_for(10s);
+    bench.epoch_for(10s);
     CHECK(pulls == std::vector<Duration>{0ms, 3'500ms});
 }
 
@@ -410,7 +410,7 @@ TEST_CASE("answers to large pulls do not put off the warning about a silent memb
     bench.add("a").answers(message_of(Message::answer));
     for (int second = 0; second < 20; ++second) {
         bench.node.on_news(bench.now, "a", head_of_large_map("a"));
-        bench.run_for(1s);
+        bench.epoch_for(1s);
     }
     CHECK(bench.warnings == 1);
 }

@@ -29,7 +29,7 @@ TEST_CASE("a sync needs of a member what the cases of both languages say") {
         int joined = 0;
         int until = 0;
         int now = 0;
-        Ticket settled = 0;
+        LogicalTime settled = 0;
         std::istringstream words(line);
         words >> standing >> joined >> member.answered >> member.failed >> until >> settled >> now >> need;
         REQUIRE_FALSE(words.fail());
