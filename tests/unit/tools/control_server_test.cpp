@@ -18,9 +18,9 @@ using test::connect_to;
 using test::SlowReader;
 
 struct FollowedAgent : test::AgentNode {
-    explicit FollowedAgent(HttpPatience patience = test::patient) {
+    explicit FollowedAgent(HttpTimeouts timeouts = test::patient) {
         node.peers = &peers;
-        server = ControlServer::open(path, node, patience, 6).value();
+        server = ControlServer::open(path, node, timeouts, 6).value();
     }
 
     const std::string path =

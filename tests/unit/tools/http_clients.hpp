@@ -22,7 +22,7 @@ namespace memberlist::agent::test {
 using namespace memberlist::test;  // which this namespace hides from files in the same batch
 
 // A starved client is not cut off. http_connection_test.cpp tests the limits, in virtual time.
-inline constexpr HttpPatience patient{
+inline constexpr HttpTimeouts patient{
     .head = patience, .request = patience, .linger = patience, .stall = std::chrono::hours(1)};
 
 struct AgentNode {

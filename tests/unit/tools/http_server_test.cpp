@@ -18,9 +18,9 @@ using Catch::StartsWith;
 using test::SlowReader;
 
 struct HttpAgent : test::AgentNode {
-    explicit HttpAgent(HttpOptions options = {}, HttpPatience patience = test::patient) {
+    explicit HttpAgent(HttpOptions options = {}, HttpTimeouts timeouts = test::patient) {
         options.address = "127.0.0.1:0";
-        server = HttpServer::open(options, node, patience).value();
+        server = HttpServer::open(options, node, timeouts).value();
     }
     int connect() const { return test::connect_to(server->address()); }
     std::string answer_to(const std::string& request) const {
@@ -246,7 +246,7 @@ TEST_CASE("a client that never stops sending is cut off after its answer", "[too
 }
 
 TEST_CASE("a client that never stops sending is cut off within eight seconds", "[tools][slow]") {
-    const HttpAgent agent({}, HttpPatience{});
+    const HttpAgent agent({}, HttpTimeouts{});
     const int talker = agent.connect();
     test::send_text(talker, "POST /nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
     const std::string more(1'000'000, 'x');

@@ -42,12 +42,12 @@ Result<void> ControlServer::try_path(const std::string& path) {
 }
 
 Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& path, Controlled node,
-                                                           HttpPatience patience, int clients) {
+                                                           HttpTimeouts timeouts, int clients) {
     auto socket = listen_on(path);
     if (!socket) return socket.error();
     // Followers keep their places, so some are left for commands.
     auto server = HttpServer::serve(std::move(*socket), std::move(node), {.followers_max = clients * 2 / 3},
-                                    {.clients_max = clients, .patience = patience});
+                                    {.clients_max = clients, .timeouts = timeouts});
     if (!server) return server.error();
     return std::unique_ptr<ControlServer>(new ControlServer(std::move(*server), path));
 }

@@ -19,7 +19,7 @@ public:
     // Errors:
     // - `bind_failed`: the path is too long, in use or not writable.
     static Result<std::unique_ptr<ControlServer>> open(const std::string& path, Controlled node,
-                                                       HttpPatience patience = {}, int clients = 96);
+                                                       HttpTimeouts timeouts = {}, int clients = 96);
     // Returns the error that open() would return.
     static Result<void> try_path(const std::string& path);
 

@@ -24,7 +24,7 @@ WebServer::Options answered_by(Routes& routes, WebServer::Options options) {
 }  // namespace
 
 Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options, Controlled node,
-                                                     HttpPatience patience) {
+                                                     HttpTimeouts timeouts) {
     asio::io_context io;
     const auto resolved = tools::resolve(io, options.address);
     if (!resolved) return resolved.error();
@@ -41,7 +41,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
     auto server = serve(
         std::move(*socket), std::move(node),
         {.followers_max = clients / 2, .listers_max = clients * 3 / 8, .limit_option = "--http-clients"},
-        {.clients_max = clients, .patience = patience, .check = [rules](const HttpRequest& request) {
+        {.clients_max = clients, .timeouts = timeouts, .check = [rules](const HttpRequest& request) {
              return check_request(rules, request);
          }});
     if (server) (*server)->address_ = address;

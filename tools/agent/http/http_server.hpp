@@ -19,7 +19,7 @@ public:
     // - `invalid_argument`, `resolve_failed`: the address is malformed or unknown.
     // - `bind_failed`: the address is not ours, or its port is in use.
     static Result<std::unique_ptr<HttpServer>> open(const HttpOptions& options, Controlled node,
-                                                    HttpPatience patience = {});
+                                                    HttpTimeouts timeouts = {});
     // Serves a socket that listens. Error: `bind_failed`, for lack of descriptors or threads.
     static Result<std::unique_ptr<HttpServer>> serve(serf::rpc::Socket socket, Controlled node,
                                                      Routes::Options limits, WebServer::Options options);

@@ -94,7 +94,7 @@ private:
 
     Phase phase_ = Phase::head;
     Time began_ = options_.now();  // the request, and later its command
-    Time deadline_ = began_ + options_.patience.head;
+    Time deadline_ = began_ + options_.timeouts.head;
     Time slow_at_ = began_ + usual_wait;
     Time end_ = Time::max();  // once the server stops
     std::chrono::milliseconds paused_{0};
@@ -118,8 +118,8 @@ Time Session::check(Time now) {
     }
     if (server_.is_stopping) end_ = std::min(end_, now + (phase_ == Phase::answer ? end_limit : usual_wait));
     if (phase_ == Phase::answer && now >= deadline_) {
-        paused_ += options_.patience.pause;
-        if (paused_ < pauses_limit) deadline_ += options_.patience.pause;
+        paused_ += options_.timeouts.pause;
+        if (paused_ < pauses_limit) deadline_ += options_.timeouts.pause;
     }
     if (now >= std::min(deadline_, end_)) give_up();
     return std::min(deadline_, end_);
@@ -158,7 +158,7 @@ void Session::on_head(error_code error, std::size_t) {
     if (!expected.empty()) socket_.write_some(io::buffer(invitation.data(), invitation.size()), error);
     if (error) return;
     phase_ = Phase::body;
-    deadline_ = began_ + options_.patience.request;
+    deadline_ = began_ + options_.timeouts.request;
     http::async_read(socket_, buffer_, parser_, then(&Session::on_body));
 }
 
@@ -213,15 +213,15 @@ void Session::on_sent(error_code error, std::size_t bytes) {
     if (error) return;
     unsent_.remove_prefix(bytes);
     if (!unsent_.empty()) {
-        // Only the system limits the pauses of a follower; see HttpPatience::stall.
-        deadline_ = phase_ == Phase::stream ? Time::max() : options_.now() + options_.patience.pause;
+        // Only the system limits the pauses of a follower; see HttpTimeouts::stall.
+        deadline_ = phase_ == Phase::stream ? Time::max() : options_.now() + options_.timeouts.pause;
         socket_.async_write_some(io::buffer(unsent_.data(), unsent_.size()), then(&Session::on_sent));
     } else if (response_.next) {
         deadline_ = options_.now() + usual_wait;
         send_messages();
     } else {
         phase_ = Phase::linger;
-        deadline_ = options_.now() + options_.patience.linger;
+        deadline_ = options_.now() + options_.timeouts.linger;
         socket_.shutdown(ClientSocket::shutdown_send, error);
         if (has_body_) linger(error, 0);
     }
@@ -320,7 +320,7 @@ private:
         if (client < 0) return errno == EAGAIN;
         watch_client(client);
         // This fails for Unix sockets.
-        static_cast<void>(os::limit_unacknowledged(client, shared_.options.patience.stall));
+        static_cast<void>(os::limit_unacknowledged(client, shared_.options.timeouts.stall));
         ClientSocket socket(io_.get_executor());
         try {
             socket.assign({AF_UNSPEC, 0}, client);

@@ -17,7 +17,7 @@
 namespace memberlist::agent {
 
 // How long we wait for a client.
-struct HttpPatience {
+struct HttpTimeouts {
     std::chrono::milliseconds head{3'000};      ///< Until the request has arrived up to its body.
     std::chrono::milliseconds request{10'000};  ///< Until all of it has arrived.
     std::chrono::milliseconds pause{1'000};     ///< In reading; such pauses may add up to a minute.
@@ -30,7 +30,7 @@ public:
     using Clock = std::chrono::steady_clock;
     struct Options {
         int clients_max = 1;  ///< How many are served at a time; more wait.
-        HttpPatience patience = {};
+        HttpTimeouts timeouts = {};
         /// Called first for each request, before its body is read. Null: all are answered.
         std::function<std::optional<Refusal>(const HttpRequest&)> check = {};
         /// Also gets the requests that have a fault. May run on several threads at once.
