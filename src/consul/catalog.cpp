@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace memberlist::consul {
 
 namespace {
@@ -59,6 +61,7 @@ void Catalog::begin_health_writes(const serf::Member& self, std::vector<WantedSe
 
 void Catalog::on_answer(const Result<Json>& answer) {
     using enum CatalogCall::Purpose;
+MEMBERLIST_ASSERT(!calls_.empty());
     const CatalogCall call = std::move(calls_.front());
     calls_.pop_front();
     if (!answer) note(answer.error());
@@ -79,6 +82,7 @@ void Catalog::on_answer(const Result<Json>& answer) {
 }
 
 void Catalog::on_services(const Json& answer) {
+MEMBERLIST_ASSERT(calls_.empty());
     if (auto listed = make_.check_node(answer); !listed) return note(std::move(listed));
     address_status_ = check_listed_address(field(answer, "Node"), make_.self().address.ip);
     listed_services_ = field(answer, "Services");
@@ -90,6 +94,7 @@ void Catalog::on_services(const Json& answer) {
 }
 
 void Catalog::on_checks(const Result<Json>& answer) {
+MEMBERLIST_ASSERT(calls_.empty());
     added_ = take_checks(answer) ? outdated() : std::vector<WantedService>();
     if (added_.empty()) {
         remove_unwanted_services();
@@ -105,6 +110,7 @@ void Catalog::on_checks(const Result<Json>& answer) {
 
 // If Consul has removed the node in between, registering has brought it back without serfHealth.
 void Catalog::on_checks_after_adding(const Result<Json>& answer) {
+MEMBERLIST_ASSERT(calls_.empty());
     if (const auto taken = take_checks(answer); !taken && taken.error().code == Errc::unknown_node) {
         for (const WantedService& wanted : added_)
             calls_.push_back(make_.remove_service(id_of(wanted.service), wanted.service.name));

@@ -3,6 +3,13 @@
 //
 // The work comes in passes. A pass is a series of calls, and each answer may add further ones.
 // Not thread-safe.
+//
+// A sync has these stages, and skips those that it does not need: read the services, read the
+// checks, add services, read the checks again, remove unwanted entries, refresh the checks' tags.
+//
+// What always holds:
+// - Each answer belongs to the first call in the queue.
+// - No call is queued behind a read, because the answer to the read decides what comes next.
 #pragma once
 
 #include <deque>

@@ -6,6 +6,7 @@
 #include <asio/post.hpp>
 #include <future>
 
+#include "base/assert.hpp"
 #include "base/start_thread.hpp"
 #include "transports/link.hpp"
 
@@ -93,6 +94,7 @@ std::error_code HttpConnection::open(const SocketAddress& to, std::shared_ptr<tr
 
 Result<HttpAnswer> HttpConnection::exchange(const std::string& request, Duration timeout,
                                             AnswerReader& reader, WhyGiveUp why_give_up) {
+MEMBERLIST_ASSERT(is_open());
     std::shared_ptr<transports::Link> link = std::move(link_);
     Result<std::optional<HttpAnswer>> read = std::optional<HttpAnswer>();
     link->expire_after(timeout);

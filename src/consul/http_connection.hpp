@@ -2,6 +2,8 @@
 //
 // A call that waits asks `why_give_up` once a second and after wake(), and ends with the error that
 // this returns. Only wake() is thread-safe.
+//
+// The connection is closed or open. What always holds: exchange() is called only while it is open.
 #pragma once
 
 #include <vector>

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "consul/failover.hpp"
 #include "files/saved_text.hpp"
 
@@ -58,6 +59,7 @@ Result<void> HeadReader::on_status_line(std::string_view line) {
 }
 
 void HeadReader::on_field_line(std::string_view line) {
+MEMBERLIST_ASSERT(head_.status >= 100);
     if (line.empty()) {
         const bool is_interim = head_.status < 200;
         expected_ = is_interim ? Expected::status_line : Expected::nothing;

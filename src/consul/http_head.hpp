@@ -3,6 +3,9 @@
 //
 // Beast's parser refuses what simple servers send and Consul's checks pass: bare line feeds, a
 // status without a reason, and fields of any length. The caller limits the bytes. Not thread-safe.
+//
+// The reader expects a status line, then fields, and then nothing. An interim answer starts it over.
+// What always holds: fields are read only after a valid status line.
 #pragma once
 
 #include <map>

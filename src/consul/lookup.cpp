@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 #include "consul/failover.hpp"
 #include "consul/instance_list.hpp"
@@ -42,6 +43,14 @@ Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
               (query.tag.empty() ? "" : "&tag=" + url_encoded(query.tag))),
       permission_("service:read on " + in_quotes(query.name) + " and node:read on its nodes"),
       worst_offered_(query.only_passing ? serf::ConsulHealth::passing : serf::ConsulHealth::warning) {}
+
+void Lookup::assert_invariants() const {
+MEMBERLIST_ASSERT((knowledge_ == Knowledge::none) == (query_.index == 0));
+MEMBERLIST_ASSERT(query_.kind != Query::Kind::stale || knowledge_ == Knowledge::none);
+MEMBERLIST_ASSERT(query_.kind != Query::Kind::plain || !is_known());
+MEMBERLIST_ASSERT(!status_ || knowledge_ == Knowledge::confirmed);
+MEMBERLIST_ASSERT(query_.kind != Query::Kind::blocking || (status_ && failures_ == 0));
+}
 
 HttpRequest Lookup::request() const {
     // Without a leader, asking all servers can take a minute. A program that starts needs a list
@@ -101,10 +110,12 @@ Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answe
             // After a stale query, the status still says why the leader has not answered.
             query_.kind == Query::Kind::stale ? retry_leader(now) : on_failure(now, list.error());
     }
+assert_invariants();
     return outcome;
 }
 
 void Lookup::publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome) {
+MEMBERLIST_ASSERT(knowledge >= knowledge_);
     std::ranges::set_difference(list.skipped, skipped_, std::back_inserter(outcome.newly_skipped));
     skipped_ = std::move(list.skipped);
     has_seen_instance_ = has_seen_instance_ || !list.offered.empty();

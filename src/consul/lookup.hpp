@@ -1,6 +1,16 @@
 // Lookup: follows the healthy instances of one service, without I/O or a clock. judge() decides
 // what each answer is worth. The rules for the index and the rate are those of Consul's page
 // "Blocking Queries".
+//
+// The state is what the published list is worth (Knowledge), and the kind of the next query.
+//
+// What always holds:
+// - Knowledge never goes down, and the query has an index exactly if a list has been published.
+// - A stale query is made only without a list, and a plain one only until is_known(), so a server's
+//   copy never replaces a better list.
+// - The status is a success only with a confirmed list, and a query blocks only after a success.
+//
+// If on_answer() throws, the object must be discarded, so call it on a copy.
 #pragma once
 
 #include <set>
@@ -44,6 +54,7 @@ private:
         confirmed,    // a leader has vouched for it
     };
 
+void assert_invariants() const;
     Result<InstanceList> read(const Result<HttpAnswer>& answer) const;
     void publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome);
     void ask_soon(TimePoint now, Query::Kind kind);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
+
 namespace memberlist::consul {
 
 namespace {
@@ -21,6 +23,14 @@ constexpr std::size_t quiet_failures = 3;
 Registrar::Registrar(TimePoint now, std::vector<serf::ConsulService> services, Catalog::Foreign foreign)
     : catalog_(foreign), last_with_peers_(now) {
     for (serf::ConsulService& service : services) wanted_.push_back(wanted_from(now, std::move(service)));
+}
+
+void Registrar::assert_invariants() const {
+MEMBERLIST_ASSERT(synced_version_ <= tried_version_ && tried_version_ <= version_);
+MEMBERLIST_ASSERT(updated_version_ <= version_);
+MEMBERLIST_ASSERT(!pass_ || pass_->version == tried_version_);
+MEMBERLIST_ASSERT(!pass_ || !pass_->has_added || pass_->kind == SyncStep::sync);
+MEMBERLIST_ASSERT(!status_ || (has_registered_ && synced_version_ > 0));
 }
 
 // --- the application -----------------------------------------------------------------------------
@@ -59,6 +69,7 @@ Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
     expire_health(now);
     release_notes(now);
     while (!gives_up(now)) {
+assert_invariants();
         if (pass_) {
             if (auto call = next_call(node)) return std::move(*call);
             end_pass(now, node);
@@ -127,6 +138,7 @@ TimePoint Registrar::next_deadline(TimePoint now, const NodeFacts& node) const {
 // --- passes --------------------------------------------------------------------------------------
 
 void Registrar::begin_pass(SyncStep kind, const serf::Member& self) {
+MEMBERLIST_ASSERT(!pass_ && kind != SyncStep::wait);
     pass_ = Pass{.kind = kind, .version = version_};
     tried_version_ = version_;
     kind == SyncStep::sync ? catalog_.begin_sync(self, wanted_) : catalog_.begin_health_writes(self, wanted_);
@@ -146,7 +158,13 @@ std::optional<CatalogCall> Registrar::next_call(const NodeFacts& node) {
     return std::nullopt;
 }
 
+void Registrar::on_answer(const Result<Json>& answer) {
+MEMBERLIST_ASSERT(pass_.has_value());
+catalog_.on_answer(answer);
+}
+
 void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
+MEMBERLIST_ASSERT(pass_ && catalog_.next_call() == nullptr);
     const Pass pass = std::exchange(pass_, std::nullopt).value_or(Pass{});
     if (stopped_at_) return;
     Result<void> result = catalog_.result();

@@ -1,5 +1,15 @@
 // Registrar: all decisions of a registration, without I/O or a clock. It keeps the services that
 // the application wants, and says which call to make next, or until when to wait. Not thread-safe.
+//
+// A pass is one series of calls that brings Consul's catalog in line with those services. The
+// registrar alternates between waiting and making a pass. It is finished after stop(), or once it
+// has synced an empty list of services.
+//
+// What always holds:
+// - At most one pass is under way. Answers arrive only during it, and it ends with no call left.
+// - `synced_version_` <= `tried_version_` <= `version_`, and `updated_version_` <= `version_`.
+// - The pass writes `tried_version_`, and adds services only if it is a full sync.
+// - The status is a success only after a pass has succeeded.
 #pragma once
 
 #include <variant>
@@ -53,7 +63,7 @@ public:
 
     // A call must be followed by on_answer() or on_lack_of_resources().
     Step next(TimePoint now, const NodeFacts& node);
-    void on_answer(const Result<Json>& answer) { catalog_.on_answer(answer); }
+    void on_answer(const Result<Json>& answer);
     // Drops the pass, and tries again later.
     void on_lack_of_resources(TimePoint now) noexcept;
     // Whether the call under way is no longer worth its answer.
@@ -74,6 +84,7 @@ private:
         bool has_added = false;
     };
 
+void assert_invariants() const;
     void expire_health(TimePoint now);
     void release_notes(TimePoint now);
     Owed owed() const;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 
 namespace memberlist::consul {
@@ -45,6 +46,7 @@ void SyncSchedule::on_synced(TimePoint now, bool has_succeeded) {
     } else {
         due_ = now + (std::exchange(needs_second_look_, false) ? idle_pause / 6 : idle_pause);
     }
+MEMBERLIST_ASSERT(due_ <= last_sync_ + idle_pause);
 }
 
 void NoteSchedule::hurry() {

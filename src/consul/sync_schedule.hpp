@@ -1,4 +1,8 @@
 // SyncSchedule: when to talk to Consul's catalog, and about what. No I/O and no clock.
+//
+// After a successful sync, changes are written as fast as a rate limit allows. After a failed one,
+// only full syncs follow, with pauses, because the content of the catalog is then unknown.
+// What always holds: the next sync is due at most `idle_pause` after the last.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 #include "tables/expiries.hpp"
 
+#include "base/assert.hpp"
+
 namespace memberlist::tables {
 
 Result<void> check_ttl(Duration ttl) {
@@ -19,6 +21,7 @@ Result<void> Expiries::set_after(Write write, std::string_view key, std::optiona
     remove(key);
     by_time_.merge(added.by_time_);
     by_key_.merge(added.by_key_);
+MEMBERLIST_ASSERT(by_key_.size() == by_time_.size());
     return {};
 }
 

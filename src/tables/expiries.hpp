@@ -2,6 +2,8 @@
 //
 // Only the writer knows these times, and it erases the entries itself, so no clocks are compared.
 // Holds at most one time per entry. Not thread-safe.
+//
+// What always holds: `by_time_` and `by_key_` list the same keys, each once.
 #pragma once
 
 #include <map>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "tables/codec.hpp"
 
 namespace memberlist::tables {
@@ -13,6 +14,7 @@ void Inquiries::on_asked(TimePoint now, const std::string& member) {
 void Inquiries::send_due(TimePoint now) {
     for (auto next = inquiries_.begin(); next != inquiries_.end();) {
         const auto entry = next++;
+MEMBERLIST_ASSERT(partners_.contains(entry->first));
         if (std::holds_alternative<Following>(entry->second)) {
             entry->second = begin(now, entry->first);
             continue;
@@ -29,6 +31,7 @@ void Inquiries::send_due(TimePoint now) {
 
 // The member has had its time to answer our compare, so an earlier result is not taken blindly.
 Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
+MEMBERLIST_ASSERT(!is_open(member));
     if (const MemberKnowledge* const node = context_.knowledge) {
         if (node->is_under_inquiry(member)) return Following{now + context_.timing.round};
         if (node->ignores_requests(member)) partners_.note_ignoring(member);

@@ -6,8 +6,16 @@
 // hear the questions. The pings also introduce us, because a holder that has missed the gossip
 // about us drops our requests. Without loss, a plain member pays once per holder: six acks, two
 // packets and a stream. The other tables of the node take that result. Not thread-safe.
+//
+// The stages are Waiting -> FirstPing -> Questioning -> LastPing, and each can fall back to Waiting.
+// While another table inquires about the same member, Following comes before FirstPing.
+//
+// What always holds:
+// - Only current members have an inquiry, and it begins only while none of its requests is awaited.
+// - In FirstPing and LastPing, the result of at least one copy of the ping is still to come.
 #pragma once
 
+#include "base/assert.hpp"
 #include "tables/partners.hpp"
 
 namespace memberlist::tables {
@@ -52,6 +60,7 @@ private:
 
         // Takes the result of a copy. Returns whether it is that of this ping.
         bool is_decided_by(LogicalTime copy, Presence presence) {
+MEMBERLIST_ASSERT(open_copies > 0);
             return copy == id && (presence != Presence::silent || --open_copies == 0);
         }
     };

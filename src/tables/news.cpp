@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace memberlist::tables {
 
 void News::add(std::string_view writer, std::uint64_t version) {
@@ -14,6 +16,7 @@ void News::send_due(TimePoint now) {
     if (now < next_deadline()) return;
     next_round_ = now + context_.timing.round;
     const std::vector<Bytes> packets = take_round();
+MEMBERLIST_ASSERT(fresh_.empty());
     for (const std::string& member : partners_.pick_for_news()) {
         for (const Bytes& packet : packets)
             context_.out.sends.push_back({.kind = Outputs::Send::news, .member = member, .payload = packet});

@@ -1,5 +1,8 @@
 // News: passes changes on to other holders, each in up to two rounds. A round has a few packets;
 // what does not fit is left to the compares. Not thread-safe.
+//
+// A change is first in `fresh_`, after one round in `sent_once_`, and after the next forgotten.
+// What always holds: a round leaves no change fresh, so news ends when the changes do.
 #pragma once
 
 #include "tables/partners.hpp"

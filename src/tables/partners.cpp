@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 
 namespace memberlist::tables {
@@ -10,8 +11,9 @@ namespace memberlist::tables {
 // --- evidence ------------------------------------------------------------------------------------
 
 // A cluster that has doubled may have met another, whose holders do not look for us.
-void Partners::add(TimePoint joined, const std::string& member) {
-    partners_[member].joined = joined;
+void Partners::add(Arrival arrival, const std::string& member) {
+MEMBERLIST_ASSERT(member != context_.self && !contains(member));
+    partners_[member].arrival = arrival;
     if (partners_.size() + 1 >= 2 * fewest_members_) has_doubled_ = true;
     if (has_doubled_) fewest_members_ = partners_.size() + 1;
 }
@@ -56,6 +58,8 @@ void Partners::note_all_named(TimePoint now, std::string_view holder) {
 void Partners::on_compared(TimePoint now, const Compare& compare, Answer answer) {
     Partner* const partner = find(compare.member);
     if (partner == nullptr || !partner->open || partner->open->id != compare.id) return;
+MEMBERLIST_ASSERT(compare.id > std::max(partner->answered, partner->failed));
+MEMBERLIST_ASSERT(partner->failures == 0 || partner->failed > partner->answered);
     const bool was_unknown = partner->open->is_to_unknown;
     partner->open.reset();
     if (answer == Answer::none) {
@@ -109,9 +113,11 @@ bool Partners::has_any(Choice is_chosen) const {
 // --- whom to ask ---------------------------------------------------------------------------------
 
 std::vector<Partners::Compare> Partners::take_due(TimePoint now, std::span<const Poll> polls) {
+MEMBERLIST_ASSERT(fewest_members_ <= partners_.size() + 1);
     std::vector<Compare> due;
     const auto ask = [&](const std::vector<Entry*>& entries) {
         for (Entry* const entry : entries) {
+MEMBERLIST_ASSERT(!entry->second.open);
             due.push_back({entry->first, ++context_.logical_time});
             entry->second.open = OpenCompare{
                 .id = context_.logical_time, .sent = now, .is_to_unknown = entry->second.is<Unknown>()};

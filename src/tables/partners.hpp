@@ -1,7 +1,19 @@
 // Partners: the standing of each other member, and whom to compare with next.
 //
 // There are three reasons to compare: a sync, the search after two clusters may have met, and the
-// tick that repairs lost news. A member has at most one compare open. Not thread-safe.
+// tick that repairs lost news. Not thread-safe.
+//
+// A compare is a request that asks a member which of its maps differ from ours. The answer is
+// "settled" if that member is caught up, so that it names every holder of the table.
+//
+// A member begins as Unknown. From any standing, it can become Holder or Refusing. Only an Unknown
+// member becomes Ignoring or Unnamed, and only an Unnamed one becomes Unknown again.
+//
+// What always holds:
+// - No member is added twice, and we are not among the members.
+// - A member has at most one compare open, which is younger than its last answer and failure.
+// - A member has `failures` only if its last compare has failed.
+// - `fewest_members_` is at most the size of the cluster.
 #pragma once
 
 #include <map>
@@ -23,7 +35,7 @@ public:
     // `context` outlives this object.
     explicit Partners(Context& context) : context_(context) {}
 
-    void add(TimePoint joined, const std::string& member);
+    void add(Arrival arrival, const std::string& member);
     void remove(const std::string& member);
     bool contains(std::string_view member) const { return partners_.contains(member); }
     bool has_other_than(std::string_view member) const { return partners_.size() > partners_.count(member); }

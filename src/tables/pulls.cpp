@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 
 namespace memberlist::tables {
@@ -107,9 +108,14 @@ Pulls::BySource Pulls::take_due(TimePoint now, Load& load) {
 
 // Only the timeout tells us of a lost answer. It doubles with each failure.
 void Pulls::send(TimePoint now, const std::string& source, Pull pull, const Load& load) {
+MEMBERLIST_ASSERT(!open_.contains(source));
+MEMBERLIST_ASSERT(!pull.wanted.empty() && pull.wanted.size() <= maps_per_pull);
     Bytes request = begin_message(Message::pull);
     std::size_t most_bytes = 0;  // the source may have to send whole maps after all
     for (auto& [writer, pending] : pull.wanted) {
+MEMBERLIST_ASSERT(pending.source == source);
+MEMBERLIST_ASSERT(!is_under_way(now, writer));
+MEMBERLIST_ASSERT(pending.answered_version <= pending.version);
         const Section position = replicas_.position(writer);
         pending.pulled_epoch = position.epoch;
         append_section(position, request);
@@ -142,6 +148,7 @@ TimePoint Pulls::next_deadline(TimePoint now) const {
 }
 
 Pulls::PendingPulls Pulls::finish(TimePoint now, const std::string& source, std::error_code error) {
+MEMBERLIST_ASSERT(open_.contains(source));
     ++timeouts_[source];
     if (error != Errc::timed_out) timeouts_.erase(source);
     auto pull = open_.extract(source);

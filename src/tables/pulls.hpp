@@ -3,6 +3,16 @@
 // A member has one pull open, and a map is in one pull, unless that has stalled. Answers that are
 // too large for a packet share our link, so we await about a megabyte of them at a time: if all
 // came at once, all would be late, and be fetched again. Not thread-safe.
+//
+// A PendingPull notes that we lack a version of one writer's map, and names a source: a member that
+// has it. It is first waiting, and then part of an open Pull, which is one request to that source.
+// An open Pull has "stalled" once its answer is overdue. Other sources may then be asked instead.
+//
+// What always holds:
+// - A source has at most one Pull open, and only an open Pull is finished.
+// - A Pull holds a bounded number of PendingPulls, at least one, and all name its source.
+// - A map is requested again only when all open Pulls for it have stalled.
+// - A PendingPull's `answered_version` is at most its `version`.
 #pragma once
 
 #include "base/function_ref.hpp"

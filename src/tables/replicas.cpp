@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/lasting.hpp"
 
 namespace memberlist::tables {
@@ -36,6 +37,26 @@ Replicas::Replicas(Context& context) : context_(context), own_(replicas_[context
     own_.map = std::make_shared<const WriterMap>(context.self, own_.epoch);
 }
 
+// This visits every replica, so it is called only from functions that do so anyway.
+void Replicas::assert_invariants() const {
+#ifndef NDEBUG
+MEMBERLIST_ASSERT(own_.is_shown());
+std::size_t map_bytes = 0;
+std::size_t gone_writers = 0;
+for (const auto& [writer, replica] : replicas_) {
+if (replica.hidden_since) ++gone_writers;
+if (replica.map == nullptr) continue;
+map_bytes += replica.map->bytes();
+MEMBERLIST_ASSERT(replica.map->epoch() == replica.epoch && replica.map->version() == replica.version);
+MEMBERLIST_ASSERT(!replica.is_omitted && !replica.has_ended());
+}
+MEMBERLIST_ASSERT(gone_writers == hidden_.size() + dropped_.size());
+// If show() runs out of memory, a dropped replica keeps a map, which expire() does not subtract.
+MEMBERLIST_ASSERT(map_bytes <= bytes_);
+MEMBERLIST_ASSERT(bytes_ <= context_.limits.total_bytes);
+#endif
+}
+
 // --- changes -------------------------------------------------------------------------------------
 
 Result<void> Replicas::write(std::string_view key, std::optional<std::string_view> value) {
@@ -62,6 +83,7 @@ Result<void> Replicas::write(std::string_view key, std::optional<std::string_vie
 }
 
 Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const Origin& origin) {
+MEMBERLIST_ASSERT(section.writer != context_.self);
     auto found = replicas_.find(section.writer);
     if (found == replicas_.end()) found = replicas_.emplace(section.writer, Replica{}).first;
     Replica& replica = found->second;
@@ -216,6 +238,7 @@ std::vector<std::uint64_t> Replicas::digests(std::size_t count) const {
 }
 
 Bytes Replicas::compare() const {
+assert_invariants();
     const std::size_t maps = replicas_.size() - hidden_.size() - dropped_.size();
     Bytes out = begin_message(Message::compare, digests(std::clamp<std::size_t>(maps / 8, 1, 128)));
     append_section(own_.map->head(), out);
@@ -254,6 +277,7 @@ void Replicas::append_news(std::string_view writer, std::uint64_t version, std::
 
 const std::shared_ptr<const View>& Replicas::view() {
     if (view_ != nullptr) return view_;
+assert_invariants();
     auto view = std::make_shared<View>();
     for (const auto& [writer, replica] : replicas_) {
         if (replica.is_shown() && replica.version > 0) view->maps.push_back(replica.map);

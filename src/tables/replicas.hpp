@@ -1,5 +1,20 @@
 // Replicas: our own map and those of the others, with the rules of docs/internals/tables.md for
 // accepting a section and for answering. Bounded by TableLimits::total_bytes. Not thread-safe.
+//
+// Each map has one writer. Its epoch is a random number that the writer draws when it opens the
+// table. The replica of a map is:
+//   empty    until a section of the writer has been accepted; the epoch is 0
+//   shown    while the application sees the map
+//   omitted  while the map does not fit `total_bytes`
+//   ended    once the writer has said that it no longer has the table
+//   hidden   once the writer has failed or left; the map is kept in case it returns
+//   dropped  once a hidden map has been freed; its epoch and version are still remembered
+//
+// What always holds:
+// - Our own replica is shown, and only write() changes it.
+// - A map has the epoch and version of its replica. An omitted or ended replica has no map.
+// - `hidden_` and `dropped_` together have one entry for each replica with `hidden_since`.
+// - `bytes_` covers all maps, and is at most `total_bytes`.
 #pragma once
 
 #include <map>
@@ -66,6 +81,7 @@ private:
     };
     using ByTime = std::set<std::pair<TimePoint, std::string>>;
 
+void assert_invariants() const;
     const Replica& find(std::string_view writer) const;
     Outcome apply(Replica& replica, const Section& section, const Origin& origin);
     void store(Replica& replica, SharedMap map);

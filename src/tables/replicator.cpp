@@ -21,7 +21,7 @@ Result<void> Replicator::write(std::string_view key, std::optional<std::string_v
 void Replicator::on_joined(TimePoint now, const std::string& member) {
     if (member == context_.self || partners_.contains(member)) return;
     // A suspect that has refuted is no latecomer, but has been a member all along.
-    partners_.add(context_.disputed.contains(member) ? TimePoint::min() : now, member);
+    partners_.add(context_.disputed.contains(member) ? Arrival(FromTheStart{}) : JoinedAt{now}, member);
     syncs_.on_joined();
     if (replicas_.on_return(now, member))
         pulls_.add(now, member, {.source = member, .noticed_at = ++context_.logical_time});

@@ -6,7 +6,9 @@ Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled,
     // Rule 1: we have its word, or it has none to give.
     if (member.answered > poll.begun || member.is<Refusing>() || member.is<Ignoring>()) return Need::nothing;
     // Rule 2: if latecomers counted, no sync would end in a cluster that keeps growing.
-    if (!member.is<Holder>() && member.joined > poll.skips_from) return Need::nothing;
+    const auto* const joined = std::get_if<JoinedAt>(&member.arrival);
+const bool is_latecomer = joined != nullptr && joined->time > poll.skips_from;
+if (is_latecomer && !member.is<Holder>()) return Need::nothing;
     // Rule 3: it may be the only one with the entries.
     if (last_settled <= poll.begun) return member.is<Unnamed>() ? Need::waiting : Need::its_answer;
     // Rules 4 and 5: the holder that is caught up has told us what it has of this member.

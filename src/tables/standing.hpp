@@ -27,10 +27,17 @@ struct Unnamed {
 
 using Standing = std::variant<Unknown, Holder, Refusing, Ignoring, Unnamed>;
 
+// When a member joined. A sync does not wait for every member that joins after it has begun.
+struct FromTheStart {};
+struct JoinedAt {
+    TimePoint time;
+};
+using Arrival = std::variant<FromTheStart, JoinedAt>;
+
 // What one member has shown us since it last joined.
 struct Evidence {
     Standing standing = Unknown{};
-    TimePoint joined{};
+    Arrival arrival = FromTheStart{};
     LogicalTime answered = 0;  // the last compare that it has answered
     LogicalTime failed = 0;    // when a compare with it last ended without an answer
 

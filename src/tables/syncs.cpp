@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/backoff.hpp"
 #include "base/deadline.hpp"
 #include "memberlist/text.hpp"
@@ -26,6 +27,22 @@ std::string entries_missing_from(const std::vector<std::string>& sources) {
 }
 
 }  // namespace
+
+void Syncs::assert_invariants() const {
+#ifndef NDEBUG
+MEMBERLIST_ASSERT(is_node_ready() || !is_caught_up());
+const auto is_since_ready = [&](LogicalTime time) { return was_node_ready_at(time) && time <= context_.logical_time; };
+for (const auto& [caller, sync] : syncs_) {
+const auto* const poll = std::get_if<Poll>(&sync.stage);
+const auto* const pulling = std::get_if<Pulling>(&sync.stage);
+MEMBERLIST_ASSERT(std::holds_alternative<AwaitingJoin>(sync.stage) ? sync.restarts == 0 : is_node_ready());
+MEMBERLIST_ASSERT(poll == nullptr || is_since_ready(poll->begun));
+MEMBERLIST_ASSERT(pulling == nullptr || is_since_ready(pulling->up_to));
+MEMBERLIST_ASSERT(!std::holds_alternative<Resting>(sync.stage) || sync.restarts > 0);
+MEMBERLIST_ASSERT(caller != the_table || !sync.deadline);
+}
+#endif
+}
 
 void Syncs::begin(TimePoint now, OpId id, Duration timeout) {
     syncs_[id] = {.deadline = deadline_after(now, timeout)};
@@ -73,6 +90,7 @@ void Syncs::restart(TimePoint now, Sync& sync) const {
 }
 
 void Syncs::advance(TimePoint now) {
+assert_invariants();
     bool has_synced = false;
     for (auto next = syncs_.begin(); next != syncs_.end();) {
         const auto entry = next++;
@@ -87,6 +105,7 @@ void Syncs::advance(TimePoint now) {
         syncs_.erase(entry);
     }
     if (has_synced) syncs_.erase(the_table);
+assert_invariants();
 }
 
 bool Syncs::advance(TimePoint now, Sync& sync) {

@@ -2,6 +2,18 @@
 //
 // The table has a sync of its own until it is caught up, so that it gets there whether or not the
 // application asks. Not thread-safe.
+//
+// A sync asks the members which versions they have, and fetches what we lack. Its stages are:
+//   AwaitingJoin -> Poll     when the node is ready, that is, has joined its seeds
+//   Poll -> Pulling          when enough members have answered; see need_of()
+//   Pulling -> done          when the versions in their answers have arrived
+//   Poll, Pulling -> Resting when the answers turn out not to suffice; a new Poll follows
+//
+// What always holds:
+// - Until the node is ready, each sync is AwaitingJoin, and the table is not caught up.
+// - The logical time in a Poll or in Pulling lies after the node became ready, and not in the future.
+// - A sync that is AwaitingJoin has never been restarted, and one that is Resting has.
+// - The table's own sync has no deadline, so only a sync that is done makes the table caught up.
 #pragma once
 
 #include "tables/partners.hpp"
@@ -63,6 +75,7 @@ private:
     using Caller = std::optional<OpId>;
     static constexpr Caller the_table = std::nullopt;
 
+void assert_invariants() const;
     // Returns whether the sync is done.
     bool advance(TimePoint now, Sync& sync);
     void restart(TimePoint now, Sync& sync) const;

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "wire/big_endian.hpp"
 
 namespace memberlist::tables {
@@ -208,6 +209,7 @@ std::optional<std::string_view> WriterMap::find(std::string_view key) const {
 
 // The last block whose first key is not above `key`, or block 0. There must be one.
 std::size_t WriterMap::block_of(std::string_view key) const {
+MEMBERLIST_ASSERT(!blocks_.empty());
     const auto others = std::span(blocks_).subspan(1);
     return static_cast<std::size_t>(std::ranges::upper_bound(others, key, is_below, &Block::first_key) -
                                     others.begin());

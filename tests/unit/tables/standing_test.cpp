@@ -39,7 +39,7 @@ TEST_CASE("a sync needs of a member what the cases of both languages say") {
                                                         {"ignoring", Ignoring{}},
                                                         {"unnamed", Unnamed{at_second(until)}}};
         member.standing = standings.at(standing);
-        member.joined = at_second(joined);
+        member.arrival = JoinedAt{at_second(joined)};
         CHECK(need_of(member, poll, settled, at_second(now)) == needs.at(need));
         covered.insert(member.standing.index());
     }
