@@ -11,7 +11,7 @@ namespace memberlist::consul {
 
 namespace {
 
-// Another server would send the same oversized answer.
+// Whether asking another server is pointless. An oversized answer would be the same there.
 bool is_final(const Result<HttpAnswer>& answer) {
     return answer || answer.error().code == Errc::shutting_down ||
            answer.error().code == Errc::limit_exceeded;
@@ -22,7 +22,8 @@ bool is_bad_answer(const Error& error) {
            error.code == Errc::stream_closed;
 }
 
-// A server's answer or a fault of TLS says more than an address that nobody listens on.
+// Whether to prefer this error in the report. A server's answer or a fault of TLS says more than an
+// address that nobody listens on.
 bool names_a_cause(const Error& error) {
     return is_bad_answer(error) || transports::is_tls_failure(error.code);
 }
@@ -62,7 +63,8 @@ Result<ApiClient> ApiClient::create(const serf::Serf& node, serf::ConsulApi api)
 Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()> gives_up) {
     const std::string last_token = settings_.token();
     if (auto read = settings_.renew_token(); !read) return read.error();
-    // It may have been chosen without one.
+    // A new token needs a new choice of server: one chosen without a token may not be trusted with
+    // it.
     if (settings_.token() != last_token) connection_.close();
     const auto why_give_up = [&]() -> std::error_code {
         if (gives_up()) return Errc::shutting_down;
@@ -77,7 +79,8 @@ Result<HttpAnswer> ApiClient::ask(const HttpRequest& request, FunctionRef<bool()
     }
 }
 
-// A refusal restores the usual order: the configured address may be a proxy that adds a token.
+// A server that has failed is tried last next time. One that has merely refused us restores the
+// usual order, because the configured address may be a proxy that adds a token.
 void ApiClient::forget_server(const Error& why) {
     last_failed_ = is_bad_answer(why) || may_lack_leader(why) ? connected_to_ : SocketAddress();
     connection_.close();
@@ -88,7 +91,8 @@ Result<HttpAnswer> ApiClient::ask_each(const HttpRequest& request, WhyGiveUp why
     const FailoverRules rules = settings_.rules(datacenter_);
     const auto configured = connection_.resolve(settings_.host(), why_give_up);
     FailoverPlan plan = plan_failover(rules, configured.value_or(std::vector<IpAddress>()), servers_);
-    // A server can hang or lack a leader while gossip finds it alive.
+    // The server that failed last goes to the end: it can hang or lack a leader while gossip finds
+    // it alive.
     std::stable_partition(plan.destinations.begin(), plan.destinations.end(),
                           [&](const auto& any) { return any.address != last_failed_; });
     Error cause = configured ? Error(Errc::resolve_failed) : configured.error();
@@ -139,7 +143,7 @@ Result<HttpAnswer> ApiClient::exchange(const HttpRequest& request, WhyGiveUp why
     return Error{Errc::remote_error, "Consul answers " + status_text(*answer)};
 }
 
-// In a random order, so that the clients of a failed server spread over the others.
+// Lists the servers in a random order, so that the clients of a failed one spread over the others.
 void ApiClient::list_servers() {
     std::vector<serf::Member> members = node_.members();
     std::erase_if(members, [&](const serf::Member& any) { return !claims_to_be_server(any, datacenter_); });
@@ -152,7 +156,7 @@ bool ApiClient::has_lost_a_server() {
     for (serf::Member& listed : servers_) {
         const auto server = node_.find_member(listed.name);
         if (server && server->status == serf::MemberStatus::alive) {
-            listed.status = server->status;  // one that has returned can be lost again
+            listed.status = server->status;  // a server that has returned can be lost again
         } else if (listed.status == serf::MemberStatus::alive) {
             return true;
         }

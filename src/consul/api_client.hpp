@@ -12,7 +12,7 @@ namespace memberlist::consul {
 
 class ApiClient {
 public:
-    // Reads the files. Error: `invalid_argument`.
+    // Reads the token and certificate files that `api` names. Error: `invalid_argument`.
     static Result<ApiClient> create(const serf::Serf& node, serf::ConsulApi api);
 
     // Neither the answer nor the error contains the token. A status that blames the server is an
@@ -36,7 +36,7 @@ private:
     ApiSettings settings_;
     HttpConnection connection_;
     SocketAddress connected_to_;
-    SocketAddress last_failed_;          // it took a request, but gave no answer of use
+    SocketAddress last_failed_;          // the last server to give no usable answer; tried last
     std::vector<serf::Member> servers_;  // as gossip last listed them
     TimePoint servers_listed_{};
     Rng rng_;

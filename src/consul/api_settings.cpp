@@ -41,7 +41,7 @@ Result<void> ApiSettings::read_address() {
     while (rest.ends_with('/')) rest.remove_suffix(1);
     authority_ = rest.substr(0, rest.find('/'));
     path_prefix_ = rest.substr(authority_.size());
-    // Go dials this host if there is only a port.
+    // An address with only a port means localhost, as in Go.
     if (authority_.rfind(':') == 0) authority_.insert(0, "localhost");
     const auto server = HostPort::parse(authority_);
     if (!server || server->host.empty() || server->port == 0 || !is_visible_ascii(rest) ||

@@ -12,7 +12,7 @@ namespace memberlist::consul {
 
 class ApiSettings {
 public:
-    // Reads the files. Error: `invalid_argument`.
+    // Reads the token and certificate files that `api` names. Error: `invalid_argument`.
     static Result<ApiSettings> create(serf::ConsulApi api);
 
     // Reads the token's file again. If that fails, as with a pipe, the last token stays.
@@ -22,7 +22,7 @@ public:
     std::size_t answer_bytes_max() const { return api_.answer_bytes_max; }
     FailoverRules rules(std::string datacenter) const;
     std::string encode(const HttpRequest& request) const;
-    // For a server whose certificate is for `name`. Null without TLS.
+    // The TLS client that expects a certificate for `name`. Null without TLS.
     Result<std::shared_ptr<transports::Tls>> tls_for(const std::string& name);
 
 private:

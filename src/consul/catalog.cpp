@@ -11,7 +11,7 @@ namespace {
 
 bool is_ours(const Json& entry) { return text_field(field(entry, "Meta"), marker_key) == marker_value; }
 
-// Go writes an empty list as null.
+// Consul writes an empty list as null, so all empty values count as equal.
 bool is_as_wanted(const Json& entry, const Json& wanted) {
     const auto fields = wanted.items();
     return std::all_of(fields.begin(), fields.end(), [&](const auto& one) {
@@ -61,7 +61,7 @@ void Catalog::begin_health_writes(const serf::Member& self, std::vector<WantedSe
 
 void Catalog::on_answer(const Result<Json>& answer) {
     using enum CatalogCall::Purpose;
-MEMBERLIST_ASSERT(!calls_.empty());
+    MEMBERLIST_ASSERT(!calls_.empty());
     const CatalogCall call = std::move(calls_.front());
     calls_.pop_front();
     if (!answer) note(answer.error());
@@ -73,7 +73,7 @@ MEMBERLIST_ASSERT(!calls_.empty());
         case read_checks_after_adding: on_checks_after_adding(answer); break;
         case replace_check: on_replaced(call.id, answer); break;
         case remove_check:
-            // It must not pass for a check that has the wanted health.
+            // A removed check is forgotten, or has_wanted_health() would still find it.
             if (answer) checks_.erase(call.id);
             break;
         case add_service:
@@ -82,19 +82,20 @@ MEMBERLIST_ASSERT(!calls_.empty());
 }
 
 void Catalog::on_services(const Json& answer) {
-MEMBERLIST_ASSERT(calls_.empty());
+    MEMBERLIST_ASSERT(calls_.empty());
     if (auto listed = make_.check_node(answer); !listed) return note(std::move(listed));
     address_status_ = check_listed_address(field(answer, "Node"), make_.self().address.ip);
     listed_services_ = field(answer, "Services");
     kept_foreign_.clear();
-    // A node without checks of its own that finds its services in order saves a call.
+    // If the services are as wanted, and the node's only check was Consul's own serfHealth, the
+    // checks need not be read again.
     const bool has_only_gossip_check = checks_.size() == 1;
     if (has_only_gossip_check && outdated().empty()) return remove_unwanted_services();
     calls_.push_back(make_.read_checks(CatalogCall::Purpose::read_checks));
 }
 
 void Catalog::on_checks(const Result<Json>& answer) {
-MEMBERLIST_ASSERT(calls_.empty());
+    MEMBERLIST_ASSERT(calls_.empty());
     added_ = take_checks(answer) ? outdated() : std::vector<WantedService>();
     if (added_.empty()) {
         remove_unwanted_services();
@@ -108,9 +109,10 @@ MEMBERLIST_ASSERT(calls_.empty());
     calls_.push_back(make_.read_checks(CatalogCall::Purpose::read_checks_after_adding));
 }
 
-// If Consul has removed the node in between, registering has brought it back without serfHealth.
+// If Consul removed our node just before we added services, adding has brought it back without the
+// check serfHealth. DNS would offer those services even after a crash, so they are removed again.
 void Catalog::on_checks_after_adding(const Result<Json>& answer) {
-MEMBERLIST_ASSERT(calls_.empty());
+    MEMBERLIST_ASSERT(calls_.empty());
     if (const auto taken = take_checks(answer); !taken && taken.error().code == Errc::unknown_node) {
         for (const WantedService& wanted : added_)
             calls_.push_back(make_.remove_service(id_of(wanted.service), wanted.service.name));
@@ -194,7 +196,7 @@ void Catalog::remove_unwanted_services() {
     }
 }
 
-// The checks of other services share the fate of those services.
+// Checks of services that we do not want are skipped: Consul removes a check with its service.
 void Catalog::remove_unwanted_checks() {
     for (const auto& [id, check] : checks_) {
         const WantedService* const wanted = find_wanted(check.service_id);

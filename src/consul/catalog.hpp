@@ -32,7 +32,7 @@ public:
     // fails, a sync must follow.
     void begin_health_writes(const serf::Member& self, std::vector<WantedService> services);
 
-    // Null once the pass is over.
+    // The call to make next, or null once the pass is over.
     const CatalogCall* next_call() const { return calls_.empty() ? nullptr : &calls_.front(); }
     void on_answer(const Result<Json>& answer);
     // The first error of the pass. `unknown_node`: the node is not listed yet.
@@ -62,7 +62,7 @@ private:
     ListedChecks checks_;
     std::vector<std::string> kept_foreign_;
 
-    // Of the current pass.
+    // The state of the current pass.
     CatalogCalls make_;
     std::vector<WantedService> wanted_;
     std::vector<WantedService> added_;

@@ -44,7 +44,8 @@ ListedCheck listed_check(const Json& check) {
 
 // --- calls ---------------------------------------------------------------------------------------
 
-// catalog/node would hide our entries, because it checks the token against their ids.
+// The endpoint catalog/node would hide our services, because it checks the token against their ids
+// instead of their names.
 CatalogCall CatalogCalls::read_services() const {
     return read(CatalogCall::Purpose::read_services, "catalog/node-services/");
 }
@@ -82,7 +83,8 @@ CatalogCall CatalogCalls::remove_check(const std::string& id, const std::string&
     return write(CatalogCall::Purpose::remove_check, id, service, {{"CheckID", id}});
 }
 
-// A follower's old copy could show a health that we are about to write, and so spare the write.
+// Reads go to the leader. A follower's old copy could happen to show the health that we want, and
+// we would then skip a write that is needed.
 CatalogCall CatalogCalls::read(CatalogCall::Purpose purpose, const std::string& path) const {
     return {purpose, {target_of(path + url_encoded(self_.name), self_.tags) + from_leader}, reading()};
 }

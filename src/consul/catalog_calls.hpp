@@ -13,7 +13,7 @@ struct ListedCheck {
     serf::ConsulHealth health = serf::ConsulHealth::critical;
     std::string output;
     std::uint64_t modify_index = 0;
-    /// Those that the service had when the check was last written, if Consul tells them.
+    /// The tags that the service had when the check was last written, if Consul reports them.
     std::optional<std::vector<std::string>> service_tags = {};
 };
 using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
@@ -31,8 +31,8 @@ struct CatalogCall {
 
     Purpose purpose = Purpose::read_services;
     HttpRequest request;
-    std::string permission;  ///< For json_of().
-    std::string id = {};     ///< Of the service or the check that it writes.
+    std::string permission;  ///< What the token needs for this call; named in errors.
+    std::string id = {};     ///< The id of the service or check that the call writes.
 };
 
 inline constexpr const char* gossip_check = "serfHealth";
@@ -54,8 +54,9 @@ public:
     CatalogCall add_service(const serf::ConsulService& service) const;
     // The check comes in the same request, so a critical service is not offered for a moment.
     CatalogCall add_service_and_check(const WantedService& wanted) const;
-    // Only if the check is still as we know it: a request that we have given up may linger in a
-    // stalled server, and must not undo a later one. It cannot bring back a removed node either.
+    // Writes the check only if it is unchanged since `known`: a request that we have given up may
+    // linger in a stalled server, and must not undo a later one. The call cannot bring back a
+    // removed node.
     CatalogCall replace_check(const WantedService& wanted, const ListedCheck& known) const;
     // `id` must not be empty, or Consul removes the whole node.
     CatalogCall remove_service(const std::string& id, const std::string& service) const;
@@ -63,7 +64,8 @@ public:
 
     // Whether the answer to read_services() lists this node. `unknown_node`: not yet.
     Result<void> check_node(const Json& answer) const;
-    // Fails without serfHealth, because DNS would then give out a service even after a crash.
+    // The checks in an answer to read_checks(). Fails if they lack serfHealth, Consul's check that
+    // the node is alive, because DNS would then give out a service even after a crash.
     Result<ListedChecks> checks_in(const Result<Json>& answer) const;
 
 private:

@@ -6,7 +6,8 @@ namespace memberlist::consul {
 
 namespace {
 
-// Consul advises at most seven servers. Invented ones must not make a request endless.
+// Consul advises at most seven servers. Any member can claim to be one, so without a limit a
+// request could try addresses endlessly.
 constexpr std::size_t servers_tried_max = 9;
 
 // `consul tls cert create -client` and auto_encrypt issue certificates for these names and for
@@ -19,7 +20,8 @@ bool needs_proof(const FailoverRules& rules) {
     return rules.has_secret && rules.mode != serf::ConsulFailover::any;
 }
 
-// Returns none if servers from gossip must not be asked.
+// The names that the certificate of a server found by gossip may have. Returns none if such servers
+// must not be asked.
 std::vector<std::string> names_of_gossiped_servers(const FailoverRules& rules) {
     if (rules.mode == serf::ConsulFailover::off) return {};
     if (needs_proof(rules) && rules.channel != Channel::verified_tls) return {};

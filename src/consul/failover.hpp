@@ -32,7 +32,7 @@ struct Destination {
     SocketAddress address;
     /// With TLS, the certificate must be for one of these. An empty one stands for `address`.
     std::vector<std::string> tls_names;
-    bool needs_proof = false;  ///< ConsulFailover::any would accept more names.
+    bool needs_proof = false;  ///< `tls_names` is narrowed to names that only servers have.
 };
 
 struct FailoverPlan {

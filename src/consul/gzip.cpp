@@ -54,7 +54,8 @@ Result<std::string> inflate(std::string_view blocks, std::size_t bytes_max) {
         progress.next_out = piece.data();
         progress.avail_out = piece.size();
         inflater.write(progress, zlib::Flush::none, error);
-        // It stops with room left only at the end, at a fault, or for lack of input.
+        // The inflater leaves output space unused only at the end, at a fault, or for lack of
+        // input.
         const bool is_stuck = error || progress.avail_out > 0;
         if (is_stuck && error != zlib::error::end_of_stream) return broken_gzip();
         const std::size_t size = piece.size() - progress.avail_out;

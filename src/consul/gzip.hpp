@@ -8,7 +8,7 @@
 
 namespace memberlist::consul {
 
-// Takes one member, as Go's writer makes it. Errors:
+// Inflates a single gzip stream, as Go's writer makes it. Errors:
 // - `limit_exceeded`: the text has more than `bytes_max` bytes. No more than that is inflated.
 // - `malformed_message`
 Result<std::string> gunzip(std::string_view compressed, std::size_t bytes_max);

@@ -87,14 +87,14 @@ std::error_code HttpConnection::open(const SocketAddress& to, std::shared_ptr<tr
     link_->expire_after(dial_timeout);
     const std::error_code error = run(*io_, *link_, link_->dial(to, std::move(tls)), why_give_up);
     if (error) close();
-    // A firewall that has forgotten the connection then costs no more than a failed dial.
+    // With this limit, a connection that a firewall has forgotten fails as quickly as a dial.
     if (!error) std::ignore = link_->limit_unacknowledged(dial_timeout);
     return error;
 }
 
 Result<HttpAnswer> HttpConnection::exchange(const std::string& request, Duration timeout,
                                             AnswerReader& reader, WhyGiveUp why_give_up) {
-MEMBERLIST_ASSERT(is_open());
+    MEMBERLIST_ASSERT(is_open());
     std::shared_ptr<transports::Link> link = std::move(link_);
     Result<std::optional<HttpAnswer>> read = std::optional<HttpAnswer>();
     link->expire_after(timeout);

@@ -13,7 +13,7 @@ namespace memberlist::consul {
 namespace {
 
 constexpr std::string_view protocol_name = "HTTP/";
-// Each takes far more memory than its line. Ordinary answers have a dozen.
+// A stored field takes far more memory than its line, hence a limit. Ordinary answers have a dozen.
 constexpr std::size_t fields_kept_max = 10'000;
 
 }  // namespace
@@ -30,7 +30,8 @@ Result<void> HeadReader::feed(std::string_view& text) {
         const std::size_t end = text.find('\n');
         line_ += text.substr(0, end);
         text.remove_prefix(end == text.npos ? text.size() : end + 1);
-        // Another protocol may never end its line.
+        // The start of the line is checked at once, because a server that is not HTTP may never end
+        // it.
         if (expected_ == Expected::status_line &&
             !protocol_name.starts_with(std::string_view(line_).substr(0, protocol_name.size())))
             return not_http();
@@ -59,7 +60,7 @@ Result<void> HeadReader::on_status_line(std::string_view line) {
 }
 
 void HeadReader::on_field_line(std::string_view line) {
-MEMBERLIST_ASSERT(head_.status >= 100);
+    MEMBERLIST_ASSERT(head_.status >= 100);
     if (line.empty()) {
         const bool is_interim = head_.status < 200;
         expected_ = is_interim ? Expected::status_line : Expected::nothing;

@@ -4,8 +4,8 @@
 // Beast's parser refuses what simple servers send and Consul's checks pass: bare line feeds, a
 // status without a reason, and fields of any length. The caller limits the bytes. Not thread-safe.
 //
-// The reader expects a status line, then fields, and then nothing. An interim answer starts it over.
-// What always holds: fields are read only after a valid status line.
+// The reader expects a status line, then fields, and then nothing. An interim answer starts it
+// over. What always holds: fields are read only after a valid status line.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@ namespace memberlist::consul {
 struct HttpHead {
     bool is_version_1_0 = false;
     unsigned status = 0;
-    std::map<std::string, std::string> fields;  ///< The first of each name, which is in lower case.
+    std::map<std::string, std::string> fields;  ///< By lower-case name; of repeats, the first.
 
     // Empty if there is no such field.
     std::string field(const std::string& name) const;
@@ -40,7 +40,7 @@ private:
     void on_field_line(std::string_view line);
 
     Expected expected_ = Expected::status_line;
-    std::string line_;  // as far as it has come
+    std::string line_;  // the part of the current line that has arrived
     HttpHead head_;
 };
 

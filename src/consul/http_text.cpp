@@ -26,7 +26,8 @@ std::optional<std::uint64_t> number_in(const std::string& text) {
 }
 
 HttpAnswer answer_of(const HttpHead& head, std::string body) {
-    // A server that has never had a leader gives Go's longest duration.
+    // The time since the last contact with a leader is capped against overflow: a server that has
+    // never had one reports Go's longest duration.
     constexpr std::uint64_t year_ms = std::uint64_t{365} * 24 * 3'600 * 1'000;
     const std::uint64_t contact_ms =
         std::min(number_in(head.field("x-consul-lastcontact")).value_or(0), year_ms);

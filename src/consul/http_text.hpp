@@ -18,7 +18,7 @@ struct HttpRequest {
     std::string target;
     std::string body = {};
     Duration blocks_for{};  ///< How long the server may hold back its answer on purpose.
-    /// For each server, on top of that. Consul waits 7 s for a leader.
+    /// How long each server may take beyond `blocks_for`. Consul itself waits 7 s for a leader.
     Duration timeout = std::chrono::seconds(15);
     /// Whether other servers get the request if one may lack a leader.
     bool seeks_leader = true;
@@ -37,7 +37,8 @@ struct HttpAnswer {
     bool lacks_leader = false;   ///< X-Consul-KnownLeader is "false".
 };
 
-// A server without a leader holds a request for a while, and then answers 500.
+// Whether the error may come from a server without a leader, which holds a request for a while, and
+// then answers 500.
 bool may_lack_leader(const Error& error);
 
 // Errors: `limit_exceeded` if the body grows beyond `bytes_max`, and `malformed_message`.

@@ -10,7 +10,7 @@ namespace memberlist::consul {
 
 struct InstanceList {
     std::vector<serf::ConsulInstance> offered;  ///< Sorted by node and id.
-    /// "NODE/ID" of those whose port does not exist. Consul's catalog takes any integer.
+    /// "NODE/ID" of the instances whose port is out of range. Consul's catalog takes any integer.
     std::set<std::string> skipped;
 };
 

@@ -12,10 +12,10 @@ namespace memberlist::consul {
 
 namespace {
 
-// Shorter than Consul's five minutes, because only an answer shows that the connection works.
-// Consul adds up to a sixteenth, and 1.22.4 cuts off an answer that takes 30 s.
+// How long a query may block. It is less than Consul's five minutes, because only an answer shows
+// that the connection works. Consul adds up to a sixteenth, and 1.22.4 cuts off an answer at 30 s.
 constexpr std::chrono::seconds query_wait{25};
-// A server answers from its own copy at once, unless it hangs.
+// A stale query needs little time: a server answers it from its own copy at once, unless it hangs.
 constexpr std::chrono::seconds stale_timeout{3};
 // A token bucket: a few changes in a row arrive at once, and constant change is polled.
 constexpr int query_burst = 8;
@@ -29,7 +29,7 @@ serf::Tags in_datacenter(serf::Tags tags, const std::string& datacenter) {
 }
 
 Listing listing_of(const HttpAnswer& answer, const InstanceList& list) {
-    // The index 0 would never block.
+    // The index is at least 1, because a query with the index 0 would never block.
     Listing listing{std::max<std::uint64_t>(answer.index.value_or(0), 1), list.offered.empty()};
     if (answer.is_copy) listing.source = Listing::Source::copy;
     if (answer.lacks_leader) listing.source = Listing::Source::copy_without_leader;
@@ -45,11 +45,11 @@ Lookup::Lookup(const serf::ConsulQuery& query, const serf::Tags& tags)
       worst_offered_(query.only_passing ? serf::ConsulHealth::passing : serf::ConsulHealth::warning) {}
 
 void Lookup::assert_invariants() const {
-MEMBERLIST_ASSERT((knowledge_ == Knowledge::none) == (query_.index == 0));
-MEMBERLIST_ASSERT(query_.kind != Query::Kind::stale || knowledge_ == Knowledge::none);
-MEMBERLIST_ASSERT(query_.kind != Query::Kind::plain || !is_known());
-MEMBERLIST_ASSERT(!status_ || knowledge_ == Knowledge::confirmed);
-MEMBERLIST_ASSERT(query_.kind != Query::Kind::blocking || (status_ && failures_ == 0));
+    MEMBERLIST_ASSERT((knowledge_ == Knowledge::none) == (query_.index == 0));
+    MEMBERLIST_ASSERT(query_.kind != Query::Kind::stale || knowledge_ == Knowledge::none);
+    MEMBERLIST_ASSERT(query_.kind != Query::Kind::plain || !is_known());
+    MEMBERLIST_ASSERT(!status_ || knowledge_ == Knowledge::confirmed);
+    MEMBERLIST_ASSERT(query_.kind != Query::Kind::blocking || (status_ && failures_ == 0));
 }
 
 HttpRequest Lookup::request() const {
@@ -110,16 +110,17 @@ Lookup::Outcome Lookup::on_answer(TimePoint now, const Result<HttpAnswer>& answe
             // After a stale query, the status still says why the leader has not answered.
             query_.kind == Query::Kind::stale ? retry_leader(now) : on_failure(now, list.error());
     }
-assert_invariants();
+    assert_invariants();
     return outcome;
 }
 
 void Lookup::publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome) {
-MEMBERLIST_ASSERT(knowledge >= knowledge_);
+    MEMBERLIST_ASSERT(knowledge >= knowledge_);
     std::ranges::set_difference(list.skipped, skipped_, std::back_inserter(outcome.newly_skipped));
     skipped_ = std::move(list.skipped);
     has_seen_instance_ = has_seen_instance_ || !list.offered.empty();
-    // The first copy differs from what we have, because no copy is empty.
+    // The first confirmed list is news even if it is empty. A first unconfirmed list needs no such
+    // rule: it is never empty, so it differs from the initial one.
     const bool is_first_confirmed = knowledge == Knowledge::confirmed && knowledge_ != Knowledge::confirmed;
     outcome.is_news = is_first_confirmed || list.offered != *published_.list;
     knowledge_ = knowledge;
@@ -134,7 +135,8 @@ void Lookup::ask_soon(TimePoint now, Query::Kind kind) {
     due_ = bucket_full_ - query_burst * query_interval;
 }
 
-// A list that we have is at least as recent as the copy of a server that is cut off.
+// Only a watch without any list falls back to a server's own copy. A list that we have is at least
+// as recent as the copy of a server that is cut off.
 void Lookup::on_failure(TimePoint now, const Error& error) {
     status_ = error;
     if (knowledge_ != Knowledge::none || !may_lack_leader(error)) return retry_leader(now);

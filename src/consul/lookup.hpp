@@ -10,7 +10,7 @@
 //   copy never replaces a better list.
 // - The status is a success only with a confirmed list, and a query blocks only after a success.
 //
-// If on_answer() throws, the object must be discarded, so call it on a copy.
+// If on_answer() throws, the object may be half updated, so call it on a copy.
 #pragma once
 
 #include <set>
@@ -46,7 +46,7 @@ public:
     bool is_known() const { return knowledge_ >= Knowledge::allowed; }
 
 private:
-    // What the published list is worth. It never goes down.
+    // What the published list is worth, from least to most.
     enum class Knowledge : std::uint8_t {
         none,
         unconfirmed,  // a server's copy that we have asked for
@@ -54,7 +54,7 @@ private:
         confirmed,    // a leader has vouched for it
     };
 
-void assert_invariants() const;
+    void assert_invariants() const;
     Result<InstanceList> read(const Result<HttpAnswer>& answer) const;
     void publish(InstanceList list, std::uint64_t index, Knowledge knowledge, Outcome& outcome);
     void ask_soon(TimePoint now, Query::Kind kind);

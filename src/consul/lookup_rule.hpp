@@ -25,13 +25,13 @@ struct Query {
     };
 
     Kind kind = Kind::plain;
-    std::uint64_t index = 0;         ///< Of the list that the watch has published, or 0.
+    std::uint64_t index = 0;         ///< Consul's index of the published list, or 0.
     bool has_missed_leader = false;  ///< The leader has failed to give the watch its first list.
 };
 
-// Of an answer that holds a list.
+// What judge() needs to know of an answer that holds a list of instances.
 struct Listing {
-    // What the answer's head says. Only a plain query leaves that open.
+    // Who has answered, according to the HTTP headers. That matters only for a plain query.
     enum class Source : std::uint8_t { leader, copy, copy_without_leader };
 
     std::uint64_t index = 0;
@@ -41,8 +41,8 @@ struct Listing {
 
 enum class Judgment : std::uint8_t {
     publish,              ///< A leader vouches for the list.
-    publish_allowed,      ///< No leader does, but the operator allows programs to rely on the copy.
-    publish_unconfirmed,  ///< The list is all that can be had.
+    publish_allowed,      ///< A server's copy, on which the operator lets programs rely.
+    publish_unconfirmed,  ///< A server's copy, published for lack of anything better.
     ask_leader,           ///< The answer does not prove that the list is current.
     ask_consistent,       ///< The answer may show the past, and so may the leader's next one.
     fail_over,            ///< The request has failed, and the next one chooses its server anew.
@@ -58,20 +58,22 @@ constexpr Judgment judge(const Query& query, const std::optional<Listing>& listi
         case Query::Kind::plain: {
             if (listing->source == Listing::Source::leader) return may_show_past ? ask_consistent : publish;
             if (listing->is_empty) return ask_consistent;
-            // A copy serves only in place of a leader. A server may still name one that has gone.
+            // A server's copy is published only if no leader answers. Our own failure to reach the
+            // leader counts, too, because a server may still name one that has gone.
             const bool lacks_leader =
                 listing->source == Listing::Source::copy_without_leader || query.has_missed_leader;
             return lacks_leader ? publish_allowed : ask_leader;
         }
         case Query::Kind::to_leader: return may_show_past ? ask_consistent : publish;
-        // The last instance can really go, and the index goes back if the servers lose their data.
+        // A consistent answer is believed even if it is empty or older: the last instance can
+        // really go, and the index goes back if the servers lose their data.
         case Query::Kind::consistent: return publish;
-        // Only a leader can commit a change. An index that stays may come from a server that is cut
-        // off.
+        // A higher index proves a leader, because only a leader can commit a change. An unchanged
+        // index may come from a server that is cut off.
         case Query::Kind::blocking:
             if (may_show_past) return ask_consistent;
             return listing->index > query.index ? publish : ask_leader;
-        // The leader has just failed, so nobody can confirm a "none".
+        // A stale query follows a failure of the leader, so nobody can confirm an empty list.
         case Query::Kind::stale: return listing->is_empty ? fail_over : publish_unconfirmed;
     }
     return fail_over;

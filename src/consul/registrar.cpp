@@ -8,14 +8,15 @@ namespace memberlist::consul {
 
 namespace {
 
-// Nothing tells us when the node joins, leaves or refutes its death, so we look.
+// No event tells the registrar when the node joins, leaves or refutes its death, so it polls.
 constexpr std::chrono::seconds node_look_interval{1};
-// A join is usually a moment away, and a restarted service keeps its old health until we write.
+// A node that is alone is polled faster for `join_time`. Its join is usually a moment away, and
+// Consul shows a restarted service with its old health until we write.
 constexpr std::chrono::milliseconds join_look_interval{20};
 constexpr std::chrono::seconds join_time{10};
-// After stop(), for a pass that has added a service.
+// How long a pass that has added a service may go on after stop().
 constexpr std::chrono::seconds last_pass_time{6};
-// Consul needs a moment to list a new member, which is worth no warning.
+// So many syncs may find our node unlisted without a warning: Consul needs a moment to list it.
 constexpr std::size_t quiet_failures = 3;
 
 }  // namespace
@@ -26,11 +27,11 @@ Registrar::Registrar(TimePoint now, std::vector<serf::ConsulService> services, C
 }
 
 void Registrar::assert_invariants() const {
-MEMBERLIST_ASSERT(synced_version_ <= tried_version_ && tried_version_ <= version_);
-MEMBERLIST_ASSERT(updated_version_ <= version_);
-MEMBERLIST_ASSERT(!pass_ || pass_->version == tried_version_);
-MEMBERLIST_ASSERT(!pass_ || !pass_->has_added || pass_->kind == SyncStep::sync);
-MEMBERLIST_ASSERT(!status_ || (has_registered_ && synced_version_ > 0));
+    MEMBERLIST_ASSERT(synced_version_ <= tried_version_ && tried_version_ <= version_);
+    MEMBERLIST_ASSERT(updated_version_ <= version_);
+    MEMBERLIST_ASSERT(!pass_ || pass_->version == tried_version_);
+    MEMBERLIST_ASSERT(!pass_ || !pass_->has_added || pass_->kind == SyncStep::sync);
+    MEMBERLIST_ASSERT(!status_ || (has_registered_ && synced_version_ > 0));
 }
 
 // --- the application -----------------------------------------------------------------------------
@@ -57,7 +58,8 @@ void Registrar::hurry_notes(TimePoint now) {
 
 void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 
-// An entry that arrives after our leave would stay in DNS without a check, so we wait for it.
+// A service that reaches Consul after our node has left would stay in DNS without a check. So a
+// pass that has added one gets time to notice that, and to remove it.
 bool Registrar::gives_up(TimePoint now) const {
     if (!stopped_at_) return false;
     return !pass_ || !pass_->has_added || now >= *stopped_at_ + last_pass_time;
@@ -69,7 +71,7 @@ Registrar::Step Registrar::next(TimePoint now, const NodeFacts& node) {
     expire_health(now);
     release_notes(now);
     while (!gives_up(now)) {
-assert_invariants();
+        assert_invariants();
         if (pass_) {
             if (auto call = next_call(node)) return std::move(*call);
             end_pass(now, node);
@@ -138,7 +140,7 @@ TimePoint Registrar::next_deadline(TimePoint now, const NodeFacts& node) const {
 // --- passes --------------------------------------------------------------------------------------
 
 void Registrar::begin_pass(SyncStep kind, const serf::Member& self) {
-MEMBERLIST_ASSERT(!pass_ && kind != SyncStep::wait);
+    MEMBERLIST_ASSERT(!pass_ && kind != SyncStep::wait);
     pass_ = Pass{.kind = kind, .version = version_};
     tried_version_ = version_;
     kind == SyncStep::sync ? catalog_.begin_sync(self, wanted_) : catalog_.begin_health_writes(self, wanted_);
@@ -159,12 +161,12 @@ std::optional<CatalogCall> Registrar::next_call(const NodeFacts& node) {
 }
 
 void Registrar::on_answer(const Result<Json>& answer) {
-MEMBERLIST_ASSERT(pass_.has_value());
-catalog_.on_answer(answer);
+    MEMBERLIST_ASSERT(pass_.has_value());
+    catalog_.on_answer(answer);
 }
 
 void Registrar::end_pass(TimePoint now, const NodeFacts& node) {
-MEMBERLIST_ASSERT(pass_ && catalog_.next_call() == nullptr);
+    MEMBERLIST_ASSERT(pass_ && catalog_.next_call() == nullptr);
     const Pass pass = std::exchange(pass_, std::nullopt).value_or(Pass{});
     if (stopped_at_) return;
     Result<void> result = catalog_.result();

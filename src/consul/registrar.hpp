@@ -21,7 +21,7 @@ namespace memberlist::consul {
 
 // What gossip says about our node.
 struct NodeFacts {
-    std::optional<serf::Member> self;  ///< Absent once it has left.
+    std::optional<serf::Member> self;  ///< Absent once our node has left.
     bool is_alone = false;
     std::uint32_t incarnation = 0;
 };
@@ -57,34 +57,36 @@ public:
     Result<void> set_health(TimePoint now, std::string_view name, serf::ConsulHealth health,
                             std::string_view note);
     Result<void> update(const serf::ConsulService& service);
-    // Somebody is about to wait for version(), so it must cover the notes that are held.
+    // Releases the notes (the outputs of checks) that are held back to save writes. Call it before
+    // waiting for version(), so that the version covers them.
     void hurry_notes(TimePoint now);
     void stop(TimePoint now);
 
-    // A call must be followed by on_answer() or on_lack_of_resources().
+    // What to do next. A CatalogCall must be followed by on_answer() or on_lack_of_resources().
     Step next(TimePoint now, const NodeFacts& node);
     void on_answer(const Result<Json>& answer);
     // Drops the pass, and tries again later.
     void on_lack_of_resources(TimePoint now) noexcept;
-    // Whether the call under way is no longer worth its answer.
+    // Whether the registrar has been stopped, and the call under way should be abandoned.
     bool gives_up(TimePoint now) const;
     std::vector<Report> take_reports() { return std::exchange(reports_, {}); }
 
     const std::vector<WantedService>& services() const { return wanted_; }
     const Result<void>& status() const { return status_; }
     bool has_registered() const { return has_registered_; }
-    // Grows with each change of the wanted services or their health. A held note is none yet.
+    // Grows with each change of the wanted services or their health. A note that is held back
+    // counts only once it is released.
     std::uint64_t version() const { return version_; }
     bool has_synced(std::uint64_t version) const { return status_ && synced_version_ >= version; }
 
 private:
     struct Pass {
         SyncStep kind = SyncStep::sync;
-        std::uint64_t version = 0;  // that it writes
+        std::uint64_t version = 0;  // the version() that this pass writes
         bool has_added = false;
     };
 
-void assert_invariants() const;
+    void assert_invariants() const;
     void expire_health(TimePoint now);
     void release_notes(TimePoint now);
     Owed owed() const;
@@ -97,8 +99,8 @@ void assert_invariants() const;
 
     std::vector<WantedService> wanted_;
     std::uint64_t version_ = 1;
-    std::uint64_t updated_version_ = 0;  // of the last update()
-    std::uint64_t tried_version_ = 0;    // of the last pass
+    std::uint64_t updated_version_ = 0;  // version() after the last update()
+    std::uint64_t tried_version_ = 0;    // version() when the last pass began
     std::uint64_t synced_version_ = 0;
     Catalog catalog_;
     SyncSchedule schedule_;

@@ -74,7 +74,8 @@ public:
         return set;
     }
 
-    // Events are filtered by the new tags before Consul can show them.
+    // The node learns the new tags under the lock, so it filters events by them before Consul shows
+    // them.
     Result<void> update(const ConsulService& service) {
         const std::lock_guard lock(mutex_);
         if (auto updated = registrar_.update(service); !updated) return updated;
@@ -118,7 +119,8 @@ private:
         changed_.notify_all();
         lock.unlock();
 
-        // A node that never gets to ask needs the alert, too.
+        // The metric is also set without a sync, so that its alert fires for a node that never
+        // joins.
         if (!is_registered) measure(false, 0);
         for (const Registrar::Report& report : reports)
             std::visit([this](const auto& any) { on(any); }, report);
@@ -143,7 +145,7 @@ private:
                           [&] { return registrar_.version() != version || registrar_.gives_up(now()); });
     }
 
-    // Without services, there is nothing that an operator would miss.
+    // A registration without services reports no metrics, because its failure deserves no alert.
     void measure(bool is_registered, std::uint64_t failed_syncs) const {
         if (service_count_ == 0) return;
         report_metrics(node_.memberlist(),
@@ -244,7 +246,7 @@ Result<std::unique_ptr<ConsulRegistration>> start_registrar(const Serf& node,
         auto loop = std::make_unique<RegistrationLoop>(node, std::move(registrar), std::move(*client),
                                                        std::move(log));
         return std::unique_ptr<ConsulRegistration>(std::make_unique<Registration>(std::move(loop)));
-    } catch (const std::system_error& lack) {  // of threads
+    } catch (const std::system_error& lack) {  // no thread could be started
         return Error{lack.code()};
     }
 }

@@ -26,7 +26,7 @@ bool is_dotted_name(std::string_view text, std::size_t bytes_max) {
 
 bool is_number(std::string_view text) { return text.find_first_not_of("0123456789") == text.npos; }
 
-// There is at least one, which may be empty.
+// Splits a DNS name at its dots. Returns at least one label, which may be empty.
 std::vector<std::string_view> labels_of(std::string_view name) {
     if (name.ends_with('.')) name.remove_suffix(1);
     std::vector<std::string_view> labels;
@@ -45,11 +45,12 @@ bool is_service_address(const std::string& text) {
 
 std::optional<TimePoint> expiry_of(TimePoint now, const ConsulService& service) {
     if (!service.health_ttl) return std::nullopt;
-    // The sum must not overflow.
+    // The time to live is capped, so that adding it to `now` cannot overflow.
     return now + std::min<Duration>(*service.health_ttl, std::chrono::years(10));
 }
 
-// Returns whether there is news to write. Callers act on the health, so only a note can wait.
+// Returns whether there is a change to write. The service's clients act on its health, so only a
+// change of the note alone may be deferred.
 bool report_health(TimePoint now, WantedService& wanted, serf::ConsulHealth health, const std::string& note) {
     wanted.next_note.drop();
     if (wanted.service.health != health) {
@@ -167,7 +168,8 @@ bool expire(TimePoint now, WantedService& wanted) {
     wanted.note = "the program has not reported its health for " + std::to_string(ttl_ms) + " ms";
     wanted.service.health = serf::ConsulHealth::critical;
     wanted.expires.reset();
-    // An earlier note must not replace this reason, and the next report must end it at once.
+    // The schedule is reset, so that no held note replaces the one about the expiry, and the note
+    // of the next report is written at once.
     wanted.next_note = {};
     return true;
 }

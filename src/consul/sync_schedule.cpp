@@ -12,8 +12,9 @@ namespace {
 constexpr std::chrono::seconds urgent_pause{5};
 constexpr std::chrono::milliseconds pause_at_rate_limit{20};
 
-// A wrong health or tag misleads callers, so it does not wait for the long pauses after failures.
-// A new one may well be written: perhaps Consul refuses only another service.
+// An outdated health or tag misleads a service's clients, so unwritten changes skip the long
+// backoff. A change that has not been tried waits least: perhaps Consul refuses only another
+// service.
 Duration pause_after_failure(Owed owed) {
     return owed == Owed::retry ? urgent_pause : std::chrono::seconds(1);
 }
@@ -46,7 +47,7 @@ void SyncSchedule::on_synced(TimePoint now, bool has_succeeded) {
     } else {
         due_ = now + (std::exchange(needs_second_look_, false) ? idle_pause / 6 : idle_pause);
     }
-MEMBERLIST_ASSERT(due_ <= last_sync_ + idle_pause);
+    MEMBERLIST_ASSERT(due_ <= last_sync_ + idle_pause);
 }
 
 void NoteSchedule::hurry() {

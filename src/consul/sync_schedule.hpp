@@ -44,14 +44,15 @@ private:
     TimePoint last_sync_{};
     std::optional<std::uint32_t> incarnation_;
     std::size_t failures_ = 0;
-    bool needs_second_look_ = false;  // Consul may act on the old news after our first one
-    // Each goes through the servers' Raft log.
+    bool needs_second_look_ = false;  // sync again soon: Consul may act late on our supposed death
+    // Writes are limited, because each goes through the servers' Raft log.
     RateLimit writes_{4, std::chrono::milliseconds(500)};
 };
 
-// When a service's note becomes owed, if nothing else about its health has changed. A heartbeat may
-// have a new note each time, and each write goes through Raft and wakes all watches of the service.
-// Consul's agent defers such writes, too (agent/local/state.go UpdateCheck).
+// NoteSchedule: when to write a service's note, the output of its check, if its health is
+// unchanged. A heartbeat may have a new note each time, and each write goes through Raft and wakes
+// all watches of the service. Consul's agent defers such writes, too (agent/local/state.go
+// UpdateCheck).
 class NoteSchedule {
 public:
     static constexpr Duration pause = std::chrono::seconds(15);
@@ -61,7 +62,8 @@ public:
     void drop() { held_.reset(); }
     // Makes the held note due, because somebody waits for it.
     void hurry();
-    // The held note, if it is due. The first one is, and each one that is taken begins a pause.
+    // Returns the held note if it is due. The first note is due at once, and each later one `pause`
+    // after the last was taken.
     std::optional<std::string> take(TimePoint now);
     std::optional<TimePoint> next_deadline() const { return held_ ? pause_ends_ : std::nullopt; }
 

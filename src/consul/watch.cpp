@@ -62,7 +62,7 @@ private:
     void step() {
         const auto answer = client_.ask(lookup_.request(), [this] { return is_stopped_.load(); });
         if (is_stopped_) return;
-        consul::Lookup next = lookup_;  // readers must not wait for the parser
+        consul::Lookup next = lookup_;  // a copy, so that the answer is parsed without the lock
         const consul::Lookup::Outcome outcome = next.on_answer(consul::now(), answer);
         {
             const std::lock_guard lock(mutex_);
@@ -162,7 +162,7 @@ Result<std::unique_ptr<ConsulWatch>> watch_service(const Serf& node, ConsulQuery
         if (!client) return client.error();
         return std::unique_ptr<ConsulWatch>(std::make_unique<Watch>(
             std::make_shared<WatchLoop>(node, std::move(query), std::move(*client), std::move(log))));
-    } catch (const std::system_error& lack) {  // of threads
+    } catch (const std::system_error& lack) {  // no thread could be started
         return Error{lack.code()};
     }
 }

@@ -14,7 +14,7 @@ namespace memberlist::tables {
 
 inline constexpr std::size_t name_bytes_max = 128;
 inline constexpr std::size_t key_bytes_max = 1'024;
-// With its tombstones, a map fits into one reply. So no replica is ever half updated.
+// The limit lets a map and its tombstones fit one reply, so no replica is ever half updated.
 inline constexpr std::size_t map_bytes_max = std::size_t{16} << 20;
 inline constexpr std::size_t sections_max = 65'536;
 
@@ -60,10 +60,10 @@ struct Message {
 
 Bytes begin_message(Message::Type type, std::span<const std::uint64_t> digests = {});
 void append_section(const Section& section, Bytes& out);
-// Checks every record, too. nullopt: malformed.
+// Decodes a payload and validates all of its records. Returns nullopt if it is malformed.
 std::optional<Message> decode_message(BytesView payload);
 
-// What a map adds to its digest.
+// The hash of one map's state. A digest in a compare is the sum of such hashes over several maps.
 std::uint64_t digest_of(std::uint64_t epoch, std::uint64_t version);
 
 }  // namespace memberlist::tables

@@ -10,7 +10,8 @@
 
 namespace memberlist::tables {
 
-// Numbers requests, pending pulls, syncs and evidence in the order in which they happened.
+// A counter that orders the events of one table, even those at the same clock time. The logical
+// time at which a request is made also serves as its id.
 using LogicalTime = std::uint64_t;
 
 struct Outputs {
@@ -20,7 +21,7 @@ struct Outputs {
         Kind kind = news;
         std::string member;
         Bytes payload{};
-        LogicalTime request = 0;  // to be returned with the result; news has none
+        LogicalTime request = 0;  // the id to report with the result; 0 for news
         Duration timeout{};
     };
     struct EndedSync {
@@ -30,7 +31,7 @@ struct Outputs {
 
     std::vector<Send> sends;
     std::vector<EndedSync> ended_syncs;
-    std::optional<std::string> why_stuck;  // once, when the table turns out unable to catch up
+    std::optional<std::string> why_stuck;  // set once each time the table gets unable to catch up
     std::uint64_t failed_pulls = 0;
     std::vector<std::string> omitted;  // members whose maps have ceased to fit
     std::vector<std::string> malformed_senders;
@@ -38,9 +39,9 @@ struct Outputs {
 
 struct Timing {
     Duration round{};           // between rounds of news, and between waves of compares
-    Duration compare{};         // between compares at rest
-    Duration answer_timeout{};  // before we turn to another member
-    Duration pull_timeout{};    // the longest
+    Duration compare{};         // between the periodic compares that repair lost news
+    Duration answer_timeout{};  // how long we wait for a member before we ask another
+    Duration pull_timeout{};    // the limit up to which the timeout of a pull doubles
 };
 
 // What the node knows of its members, for all of its tables. See Inquiries.
@@ -57,9 +58,9 @@ struct Context {
     std::string self;
     TableLimits limits;
     Timing timing;
-    std::size_t packet_bytes = 0;  // of the largest news
+    std::size_t packet_bytes = 0;  // the largest payload that fits a packet
     Rng rng;
-    MemberKnowledge* knowledge = nullptr;  // outlives the table; null if that stands alone
+    MemberKnowledge* knowledge = nullptr;  // outlives the table; null if no node shares any
     DisputedMembers disputed{};
     Outputs out{};
     LogicalTime logical_time = 0;

@@ -11,7 +11,8 @@ Result<void> check_ttl(Duration ttl) {
 }
 
 Result<void> Expiries::set_after(Write write, std::string_view key, std::optional<TimePoint> end) {
-    // All memory is taken first. An entry that was written without its expiry would stay forever.
+    // The expiry is allocated before the write. If memory ran out after it, the entry would stay
+    // forever.
     Expiries added;
     if (end) {
         const auto entry = added.by_time_.emplace(*end, key);
@@ -21,7 +22,7 @@ Result<void> Expiries::set_after(Write write, std::string_view key, std::optiona
     remove(key);
     by_time_.merge(added.by_time_);
     by_key_.merge(added.by_key_);
-MEMBERLIST_ASSERT(by_key_.size() == by_time_.size());
+    MEMBERLIST_ASSERT(by_key_.size() == by_time_.size());
     return {};
 }
 

@@ -14,7 +14,7 @@ void Inquiries::on_asked(TimePoint now, const std::string& member) {
 void Inquiries::send_due(TimePoint now) {
     for (auto next = inquiries_.begin(); next != inquiries_.end();) {
         const auto entry = next++;
-MEMBERLIST_ASSERT(partners_.contains(entry->first));
+        MEMBERLIST_ASSERT(partners_.contains(entry->first));
         if (std::holds_alternative<Following>(entry->second)) {
             entry->second = begin(now, entry->first);
             continue;
@@ -29,14 +29,16 @@ MEMBERLIST_ASSERT(partners_.contains(entry->first));
     }
 }
 
-// The member has had its time to answer our compare, so an earlier result is not taken blindly.
+// Another table may have found that the member ignores requests. That result is adopted only here,
+// after the member has had time to disprove it by answering our own compare.
 Inquiries::Stage Inquiries::begin(TimePoint now, const std::string& member) {
-MEMBERLIST_ASSERT(!is_open(member));
+    MEMBERLIST_ASSERT(!is_open(member));
     if (const MemberKnowledge* const node = context_.knowledge) {
         if (node->is_under_inquiry(member)) return Following{now + context_.timing.round};
         if (node->ignores_requests(member)) partners_.note_ignoring(member);
     }
-    // A sync may be waiting for that result, so the next turn follows at once.
+    // The member's standing is decided. A sync may be waiting for that, so the deadline `now` makes
+    // the table advance again at once.
     if (!partners_.is_in_doubt(member)) return Waiting{now};
     return FirstPing{.ping = send_ping(member), .sent = now};
 }
@@ -57,7 +59,7 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, LogicalTi
         if (presence == Presence::acks) {
             stage = Questioning{send_questions(member)};
         } else {
-            stage = Waiting{first->sent + first_wait()};  // a ping can fail at once
+            stage = Waiting{first->sent + first_wait()};  // no busy loop if pings fail at once
         }
     } else if (auto* const last = std::get_if<LastPing>(&stage);
                last != nullptr && last->ping.is_decided_by(ping, presence)) {
@@ -69,7 +71,8 @@ void Inquiries::on_ping_over(TimePoint now, const std::string& member, LogicalTi
     }
 }
 
-// Any end but a timeout means that the member has spoken, or that the question never left.
+// Only a timeout suggests that the member ignores requests. Any other result means that it has
+// replied, or that the question never left.
 void Inquiries::on_question_over(TimePoint now, const std::string& member, LogicalTime question,
                                  bool has_timed_out) {
     const auto found = inquiries_.find(member);
@@ -100,8 +103,8 @@ Inquiries::Ping Inquiries::send_ping(const std::string& member) {
     return ping;
 }
 
-// A pull of nothing has an answer of two bytes, which passes wherever an ack does. The stream gets
-// through where packets are lost, and the packets where TCP is blocked.
+// A question is a pull that names no map. Its answer has two bytes, and so passes wherever an ack
+// does. The stream gets through where packets are lost, and the packets where TCP is blocked.
 LogicalTime Inquiries::send_questions(const std::string& member) {
     using Send = Outputs::Send;
     for (const Send::Kind kind : {Send::stream_request, Send::plain_request, Send::plain_request}) {

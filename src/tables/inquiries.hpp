@@ -2,16 +2,16 @@
 // paused or unlucky with its packets. Both are silent, but only the first is sure to lack the
 // table.
 //
-// An inquiry puts questions between two pings. If both pings are acked, the member was there to
-// hear the questions. The pings also introduce us, because a holder that has missed the gossip
-// about us drops our requests. Without loss, a plain member pays once per holder: six acks, two
-// packets and a stream. The other tables of the node take that result. Not thread-safe.
+// An inquiry sends small requests, the questions, between two pings. If both pings are acked, the
+// member was there to hear the questions. The pings also introduce us, because a member that has
+// missed the gossip about us drops our requests. Without loss, an inquiry costs a plain Go member
+// six acks, two packets and a stream. All tables of our node share the result. Not thread-safe.
 //
-// The stages are Waiting -> FirstPing -> Questioning -> LastPing, and each can fall back to Waiting.
-// While another table inquires about the same member, Following comes before FirstPing.
+// The stages are Waiting -> FirstPing -> Questioning -> LastPing, and each can fall back to
+// Waiting. While another table inquires about the same member, Following comes before FirstPing.
 //
 // What always holds:
-// - Only current members have an inquiry, and it begins only while none of its requests is awaited.
+// - Only current members have an inquiry, and one that is_open() is not begun again.
 // - In FirstPing and LastPing, the result of at least one copy of the ping is still to come.
 #pragma once
 
@@ -24,12 +24,12 @@ namespace memberlist::tables {
 enum class Presence : std::uint8_t {
     silent,
     acks,
-    reads_requests,  // it has greeted a connection, so its silence has another cause
+    reads_requests,  // the member has sent our protocol's greeting, so it is no plain Go member
 };
 
 class Inquiries {
 public:
-    // Both outlive this object.
+    // `context` and `partners` outlive this object.
     Inquiries(Context& context, Partners& partners) : context_(context), partners_(partners) {}
 
     // A compare has gone to the member. Begins an inquiry if the member is in doubt and has none.
@@ -45,7 +45,7 @@ public:
     TimePoint next_deadline() const;
 
 private:
-    // Most members answer the compare, and need no inquiry.
+    // The pause before the first ping. Most members answer our compare during it, and need no ping.
     struct Waiting {
         TimePoint until;
     };
@@ -58,22 +58,23 @@ private:
         LogicalTime id = 0;
         int open_copies = 0;
 
-        // Takes the result of a copy. Returns whether it is that of this ping.
+        // Counts the result of one copy. Returns whether that decides this ping: the member has
+        // shown itself, or all copies have failed. Copies of other pings are ignored.
         bool is_decided_by(LogicalTime copy, Presence presence) {
-MEMBERLIST_ASSERT(open_copies > 0);
+            MEMBERLIST_ASSERT(open_copies > 0);
             return copy == id && (presence != Presence::silent || --open_copies == 0);
         }
     };
-    // Is the member there at all?
+    // The first ping tests whether the member is reachable at all.
     struct FirstPing {
         Ping ping;
         TimePoint sent;
     };
-    // It is there, and has its time to answer.
+    // The member has acked, and we wait for its answer to the questions.
     struct Questioning {
         LogicalTime last_question = 0;
     };
-    // Was it still there while it said nothing?
+    // The questions have timed out. The last ping tests whether the member is still reachable.
     struct LastPing {
         Ping ping;
     };

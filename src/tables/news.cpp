@@ -16,15 +16,16 @@ void News::send_due(TimePoint now) {
     if (now < next_deadline()) return;
     next_round_ = now + context_.timing.round;
     const std::vector<Bytes> packets = take_round();
-MEMBERLIST_ASSERT(fresh_.empty());
+    MEMBERLIST_ASSERT(fresh_.empty());
     for (const std::string& member : partners_.pick_for_news()) {
         for (const Bytes& packet : packets)
             context_.out.sends.push_back({.kind = Outputs::Send::news, .member = member, .payload = packet});
     }
 }
 
-// Under steady writes, repeats would be two fifths of all bytes, although a writer's next change
-// soon reveals a loss. After a mere burst, no change follows, so its repeats are needed.
+// Returns the packets of one round: the fresh changes, and those of the last round again in case
+// they were lost. Steady writes go without these costly repeats, because a writer's next change
+// soon reveals a loss. After a short burst, no change follows, so its repeats are needed.
 std::vector<Bytes> News::take_round() {
     constexpr std::uint64_t burst_rounds_max = 20;
     const Versions repeated = std::exchange(sent_once_, fresh_);
@@ -35,7 +36,8 @@ std::vector<Bytes> News::take_round() {
     return pack(sent_once_);
 }
 
-// Ours comes first. The others begin behind it, so that each holder leaves out different ones.
+// Packs our own change first, and then those of the writers that follow us by name. If not all
+// changes fit, each member thus leaves out different ones.
 std::vector<Bytes> News::pack(const Versions& changes) {
     constexpr std::size_t packets_max = 4;
     const Bytes start = begin_message(Message::news);

@@ -12,7 +12,7 @@ namespace memberlist::tables {
 
 class News {
 public:
-    // All outlive this object.
+    // All arguments outlive this object.
     News(Context& context, const Replicas& replicas, Partners& partners)
         : context_(context), replicas_(replicas), partners_(partners) {}
 
@@ -34,7 +34,8 @@ private:
     Partners& partners_;
     Versions fresh_;
     Versions sent_once_;
-    // Rounds in a row that had fresh changes, and more than a packet with their repeats.
+    // How many rounds in a row had fresh changes and, with the repeats, needed more than one
+    // packet.
     std::uint64_t crowded_rounds_ = 0;
     TimePoint next_round_ = TimePoint::min();
 };

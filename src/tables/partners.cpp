@@ -10,9 +10,10 @@ namespace memberlist::tables {
 
 // --- evidence ------------------------------------------------------------------------------------
 
-// A cluster that has doubled may have met another, whose holders do not look for us.
+// A cluster that has doubled may have merged with another. The table's holders there have finished
+// their syncs and do not look for us, so we search for them among the unknown members.
 void Partners::add(Arrival arrival, const std::string& member) {
-MEMBERLIST_ASSERT(member != context_.self && !contains(member));
+    MEMBERLIST_ASSERT(member != context_.self && !contains(member));
     partners_[member].arrival = arrival;
     if (partners_.size() + 1 >= 2 * fewest_members_) has_doubled_ = true;
     if (has_doubled_) fewest_members_ = partners_.size() + 1;
@@ -44,7 +45,8 @@ void Partners::note_ignoring(std::string_view member) {
     if (partner != nullptr && partner->is<Unknown>()) partner->standing = Ignoring{};
 }
 
-// Waiting for one more round trip costs nothing, because the pull takes as long.
+// Answers of the unnamed members may be on their way, so a sync waits one more round trip for them.
+// That costs nothing, because pulling the maps from `holder` takes as long.
 void Partners::note_all_named(TimePoint now, std::string_view holder) {
     const Partner* const asked = find(holder);
     if (asked == nullptr || !asked->open) return;
@@ -58,8 +60,8 @@ void Partners::note_all_named(TimePoint now, std::string_view holder) {
 void Partners::on_compared(TimePoint now, const Compare& compare, Answer answer) {
     Partner* const partner = find(compare.member);
     if (partner == nullptr || !partner->open || partner->open->id != compare.id) return;
-MEMBERLIST_ASSERT(compare.id > std::max(partner->answered, partner->failed));
-MEMBERLIST_ASSERT(partner->failures == 0 || partner->failed > partner->answered);
+    MEMBERLIST_ASSERT(compare.id > std::max(partner->answered, partner->failed));
+    MEMBERLIST_ASSERT(partner->failures == 0 || partner->failed > partner->answered);
     const bool was_unknown = partner->open->is_to_unknown;
     partner->open.reset();
     if (answer == Answer::none) {
@@ -72,7 +74,7 @@ MEMBERLIST_ASSERT(partner->failures == 0 || partner->failed > partner->answered)
     partner->failures = 0;
     if (answer != Answer::settled) return;
     last_settled_ = std::max(last_settled_, compare.id);
-    if (was_unknown) has_doubled_ = false;  // it has named the holders of the other cluster
+    if (was_unknown) has_doubled_ = false;  // the answer names the holders that we searched for
 }
 
 // --- questions -----------------------------------------------------------------------------------
@@ -113,11 +115,11 @@ bool Partners::has_any(Choice is_chosen) const {
 // --- whom to ask ---------------------------------------------------------------------------------
 
 std::vector<Partners::Compare> Partners::take_due(TimePoint now, std::span<const Poll> polls) {
-MEMBERLIST_ASSERT(fewest_members_ <= partners_.size() + 1);
+    MEMBERLIST_ASSERT(fewest_members_ <= partners_.size() + 1);
     std::vector<Compare> due;
     const auto ask = [&](const std::vector<Entry*>& entries) {
         for (Entry* const entry : entries) {
-MEMBERLIST_ASSERT(!entry->second.open);
+            MEMBERLIST_ASSERT(!entry->second.open);
             due.push_back({entry->first, ++context_.logical_time});
             entry->second.open = OpenCompare{
                 .id = context_.logical_time, .sent = now, .is_to_unknown = entry->second.is<Unknown>()};
@@ -131,8 +133,10 @@ MEMBERLIST_ASSERT(!entry->second.open);
     return due;
 }
 
-// If each holder has had its turn and none speaks for the others, the unnamed members have to speak
-// for themselves. Holders are often unsettled only for a moment, so the tick asks them again soon.
+// Keeps a sync going when every holder has answered or failed, but no answer was settled
+// (complete). The members that we skipped because no holder had named them must then be asked
+// directly. Holders are often unsettled only for a moment, so the next periodic compare is brought
+// forward.
 void Partners::seek_settled_answer(TimePoint now, const Poll& poll) {
     const auto has_turn_left = [&](const Partner& any) {
         return any.is<Holder>() && std::max(any.answered, any.failed) <= poll.begun;
@@ -145,7 +149,8 @@ void Partners::seek_settled_answer(TimePoint now, const Poll& poll) {
     next_tick_ = std::min(next_tick_, now + std::max(context_.timing.round, age));
 }
 
-// Waves grow only while members are silent. The answers of many holders would repeat each other.
+// How many more compares may be sent now. The number grows only while members are silent, because
+// the answers of many holders would repeat each other.
 std::size_t Partners::room_in_wave(TimePoint now) const {
     constexpr std::ptrdiff_t first_wave = 16;
     constexpr std::ptrdiff_t open_max = 256;
@@ -159,7 +164,7 @@ std::size_t Partners::room_in_wave(TimePoint now) const {
 }
 
 std::vector<Partners::Entry*> Partners::pick_wave(TimePoint now, std::span<const Poll> polls) {
-    // A compare can fail at once, for example while its member leaves.
+    // A compare can fail at once, for example while its member leaves, so retries need pauses.
     const Backoff pauses{context_.timing.round, context_.timing.answer_timeout / 3};
     std::size_t wanted = 0;
     std::vector<Entry*> picked = pick(room_in_wave(now), [&](const Partner& partner) {
@@ -186,7 +191,8 @@ std::vector<Partners::Entry*> Partners::pick_at_tick(TimePoint now) {
         if (partner.is<Holder>()) ++holders;
         return partner.is<Holder>() && !partner.open;
     });
-    // What this costs the members without tables does not grow with the number of holders.
+    // A member that is not known as a holder is asked with a chance of 1 in `holders`, so that the
+    // load on members without the table does not grow with the number of holders.
     if (context_.rng.below(holders) != 0) return picked;
     const auto may_be_holder = [](const Partner& any) {
         return !any.is<Holder>() && !any.is<Refusing>() && !any.open;
@@ -201,7 +207,8 @@ std::vector<Partners::Entry*> Partners::pick_at_tick(TimePoint now) {
     return picked;
 }
 
-// As each holder tells the next one by name, news passes all of them.
+// Picks the next holder by name and two random ones. The former makes a ring, on which news reaches
+// every holder; the latter make it spread quickly.
 std::vector<std::string> Partners::pick_for_news() {
     const auto is_holder = [](const Entry& entry) { return entry.second.is<Holder>(); };
     auto next = std::find_if(partners_.upper_bound(context_.self), partners_.end(), is_holder);

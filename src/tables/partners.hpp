@@ -71,7 +71,7 @@ private:
     };
     struct Partner : Evidence {
         std::optional<OpenCompare> open;
-        std::size_t failures = 0;  // of compares, in a row
+        std::size_t failures = 0;  // how many compares in a row have failed
         TimePoint last_failure{};
 
         bool is_unsearched() const { return is<Unknown>() && failures == 0; }
@@ -89,11 +89,11 @@ private:
 
     Context& context_;
     std::map<std::string, Partner, std::less<>> partners_;
-    std::size_t fewest_members_ = 1;  // since the last search
-    bool has_doubled_ = false;        // until the search has ended
-    LogicalTime last_settled_ = 0;         // the last compare that got a settled answer
+    std::size_t fewest_members_ = 1;  // the cluster's smallest size since the last search
+    bool has_doubled_ = false;        // the cluster has doubled, and the search is not over
+    LogicalTime last_settled_ = 0;    // the last compare that got a settled answer
     TimePoint next_tick_{};
-    std::optional<TimePoint> next_wave_;  // while a member is left to ask, or to wait for
+    std::optional<TimePoint> next_wave_;  // set while a member is left to ask, or to wait for
 };
 
 }  // namespace memberlist::tables

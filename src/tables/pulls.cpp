@@ -9,11 +9,12 @@ namespace memberlist::tables {
 
 namespace {
 
-constexpr std::size_t sources_max = 32;  // without those that have stalled
+constexpr std::size_t sources_max = 32;  // members pulled from at once, not counting stalled ones
 constexpr std::size_t maps_per_pull = 4'096;
 // We turn to other members if a source seems slower than 8 Mbit/s.
 constexpr Duration usual_time_per_byte = std::chrono::microseconds(1);
-// The slow link may be our own, and then each further pull makes all the others late.
+// Overdue bytes count at 1 Mbit/s. The slow link may be our own, and then each further pull would
+// make all the others late.
 constexpr Duration slow_time_per_byte = std::chrono::microseconds(8);
 // We still take an answer at 0.5 Mbit/s, because its bytes would otherwise cross the link again.
 constexpr Duration longest_time_per_byte = std::chrono::microseconds(16);
@@ -30,8 +31,10 @@ std::optional<LogicalTime> Pulls::add(TimePoint now, std::string_view writer, Pe
     const auto [found, is_new] = waiting_.try_emplace(std::string(writer), pending);
     if (is_new) return std::nullopt;
     PendingPull& known = found->second;
-    // Epochs have no order. A holder that was cut off may still name one that has ended.
-    const bool is_overruled = known.is_epoch_from_writer && !pending.is_epoch_from_writer && pending.epoch != 0;
+    // Epochs are random, so only the writer can say which is current. Another member may have been
+    // cut off, and still name one that has ended.
+    const bool is_overruled =
+        known.is_epoch_from_writer && !pending.is_epoch_from_writer && pending.epoch != 0;
     const bool promises_more =
         known.epoch != 0 && (pending.epoch == known.epoch ? pending.version > known.version : !is_overruled);
     if (!has_stalled(now, pending.source) && (promises_more || has_stalled(now, known.source)))
@@ -66,15 +69,19 @@ Pulls::Load Pulls::load_at(TimePoint now) const {
     return load;
 }
 
-// Zero for a change that fits a packet, which never waits for large ones.
+// The estimated size of the answer, for pacing. A change that fits a packet counts as zero, so that
+// it never waits for large ones.
 std::size_t Pulls::bulk_bytes_of(const PendingPulls::value_type& entry) const {
     const auto& [writer, pending] = entry;
-    const std::size_t bytes = replicas_.missing_bytes(
-        {.writer = writer, .epoch = pending.epoch, .version = pending.version, .map_bytes = pending.map_bytes});
+    const std::size_t bytes = replicas_.missing_bytes({.writer = writer,
+                                                       .epoch = pending.epoch,
+                                                       .version = pending.version,
+                                                       .map_bytes = pending.map_bytes});
     return bytes > context_.packet_bytes ? bytes : 0;
 }
 
-// In this order, no busy writer starves another, and a stalled pull is repeated last.
+// The waiting pulls whose source is free. The oldest comes first, so that no busy writer starves
+// another, and a stalled pull is repeated last.
 std::vector<Pulls::PendingPulls::iterator> Pulls::oldest_first() {
     std::vector<PendingPulls::iterator> all;
     for (auto entry = waiting_.begin(); entry != waiting_.end(); ++entry) {
@@ -106,16 +113,17 @@ Pulls::BySource Pulls::take_due(TimePoint now, Load& load) {
     return due;
 }
 
-// Only the timeout tells us of a lost answer. It doubles with each failure.
+// Only its timeout reveals that a pull's answer is lost, so the timeout starts short. It doubles
+// each time the source times out, in case the link is merely slow.
 void Pulls::send(TimePoint now, const std::string& source, Pull pull, const Load& load) {
-MEMBERLIST_ASSERT(!open_.contains(source));
-MEMBERLIST_ASSERT(!pull.wanted.empty() && pull.wanted.size() <= maps_per_pull);
+    MEMBERLIST_ASSERT(!open_.contains(source));
+    MEMBERLIST_ASSERT(!pull.wanted.empty() && pull.wanted.size() <= maps_per_pull);
     Bytes request = begin_message(Message::pull);
     std::size_t most_bytes = 0;  // the source may have to send whole maps after all
     for (auto& [writer, pending] : pull.wanted) {
-MEMBERLIST_ASSERT(pending.source == source);
-MEMBERLIST_ASSERT(!is_under_way(now, writer));
-MEMBERLIST_ASSERT(pending.answered_version <= pending.version);
+        MEMBERLIST_ASSERT(pending.source == source);
+        MEMBERLIST_ASSERT(!is_under_way(now, writer));
+        MEMBERLIST_ASSERT(pending.answered_version <= pending.version);
         const Section position = replicas_.position(writer);
         pending.pulled_epoch = position.epoch;
         append_section(position, request);
@@ -148,7 +156,7 @@ TimePoint Pulls::next_deadline(TimePoint now) const {
 }
 
 Pulls::PendingPulls Pulls::finish(TimePoint now, const std::string& source, std::error_code error) {
-MEMBERLIST_ASSERT(open_.contains(source));
+    MEMBERLIST_ASSERT(open_.contains(source));
     ++timeouts_[source];
     if (error != Errc::timed_out) timeouts_.erase(source);
     auto pull = open_.extract(source);
@@ -177,7 +185,7 @@ void Pulls::on_gone(const std::string& member) {
     failures_.erase(member);
 }
 
-// A writer that we cannot reach may have been confirmed by others.
+// A pull is needless if other members have meanwhile supplied that version, or its epoch has ended.
 bool Pulls::is_dispensable(const PendingPulls::value_type& entry) const {
     const auto& [writer, pending] = entry;
     const std::uint64_t epoch = pending.epoch != 0 ? pending.epoch : replicas_.position(writer).epoch;

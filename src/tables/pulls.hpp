@@ -1,11 +1,10 @@
 // Pulls: the maps in which we are behind, and the requests that fetch them.
 //
-// A member has one pull open, and a map is in one pull, unless that has stalled. Answers that are
-// too large for a packet share our link, so we await about a megabyte of them at a time: if all
-// came at once, all would be late, and be fetched again. Not thread-safe.
+// Answers that are too large for a packet share our link, so we await about a megabyte of them at a
+// time: if all came at once, all would be late, and be fetched again. Not thread-safe.
 //
 // A PendingPull notes that we lack a version of one writer's map, and names a source: a member that
-// has it. It is first waiting, and then part of an open Pull, which is one request to that source.
+// has it. It first waits, and then joins an open Pull, which is one request to that source.
 // An open Pull has "stalled" once its answer is overdue. Other sources may then be asked instead.
 //
 // What always holds:
@@ -27,20 +26,21 @@ public:
         // What the source is said to have. Epoch 0 asks the writer for whatever it has.
         std::uint64_t epoch = 0;
         std::uint64_t version = 0;
-        bool is_news = false;  // we pass on what it brings
+        bool is_news = false;  // the change is recent, so we pass it on once it arrives
         LogicalTime noticed_at = 0;
         std::size_t map_bytes = 0;
-        std::uint64_t pulled_epoch = 0;        // what the pull has named
-        bool is_epoch_from_writer = false;     // the writer itself has named `epoch`
-        std::uint64_t answered_version = 0;  // the highest in an answer, as opposed to news
+        std::uint64_t pulled_epoch = 0;      // our replica's epoch when the request left
+        bool is_epoch_from_writer = false;   // the writer itself has named `epoch`
+        std::uint64_t answered_version = 0;  // the highest version named by an answer, not by news
     };
     using PendingPulls = std::map<std::string, PendingPull, std::less<>>;  // by writer
 
-    // Both outlive this object.
+    // `context` and `replicas` outlive this object.
     Pulls(Context& context, const Replicas& replicas) : context_(context), replicas_(replicas) {}
 
-    // A writer has one pending pull, for a source that has not stalled if possible. If that is for
-    // less than an answer has named, returns the noticed_at of the pending pull that was dropped.
+    // Notes that we lack a version of the writer's map. Only one pull per writer waits, so of two,
+    // one is dropped, preferably one whose source has stalled. If that loses a version that an
+    // answer has named, returns `noticed_at` of the dropped pull, because a sync may depend on it.
     std::optional<LogicalTime> add(TimePoint now, std::string_view writer, PendingPull pending);
     void send_due(TimePoint now);
     // When the next pull stalls, if a pending pull may be waiting for that.
@@ -100,7 +100,7 @@ private:
     PendingPulls waiting_;
     BySource open_;
     std::optional<TimePoint> last_progress_;
-    std::map<std::string, std::size_t> timeouts_;            // in a row, by source
+    std::map<std::string, std::size_t> timeouts_;            // timeouts in a row, by source
     std::map<std::string, Failures, std::less<>> failures_;  // by writer
 };
 

@@ -40,20 +40,21 @@ Replicas::Replicas(Context& context) : context_(context), own_(replicas_[context
 // This visits every replica, so it is called only from functions that do so anyway.
 void Replicas::assert_invariants() const {
 #ifndef NDEBUG
-MEMBERLIST_ASSERT(own_.is_shown());
-std::size_t map_bytes = 0;
-std::size_t gone_writers = 0;
-for (const auto& [writer, replica] : replicas_) {
-if (replica.hidden_since) ++gone_writers;
-if (replica.map == nullptr) continue;
-map_bytes += replica.map->bytes();
-MEMBERLIST_ASSERT(replica.map->epoch() == replica.epoch && replica.map->version() == replica.version);
-MEMBERLIST_ASSERT(!replica.is_omitted && !replica.has_ended());
-}
-MEMBERLIST_ASSERT(gone_writers == hidden_.size() + dropped_.size());
-// If show() runs out of memory, a dropped replica keeps a map, which expire() does not subtract.
-MEMBERLIST_ASSERT(map_bytes <= bytes_);
-MEMBERLIST_ASSERT(bytes_ <= context_.limits.total_bytes);
+    MEMBERLIST_ASSERT(own_.is_shown());
+    std::size_t map_bytes = 0;
+    std::size_t gone_writers = 0;
+    for (const auto& [writer, replica] : replicas_) {
+        if (replica.hidden_since) ++gone_writers;
+        if (replica.map == nullptr) continue;
+        map_bytes += replica.map->bytes();
+        MEMBERLIST_ASSERT(replica.map->epoch() == replica.epoch && replica.map->version() == replica.version);
+        MEMBERLIST_ASSERT(!replica.is_omitted && !replica.has_ended());
+    }
+    MEMBERLIST_ASSERT(gone_writers == hidden_.size() + dropped_.size());
+    // If show() runs out of memory, a dropped replica keeps a map, which expire() does not
+    // subtract.
+    MEMBERLIST_ASSERT(map_bytes <= bytes_);
+    MEMBERLIST_ASSERT(bytes_ <= context_.limits.total_bytes);
 #endif
 }
 
@@ -83,7 +84,7 @@ Result<void> Replicas::write(std::string_view key, std::optional<std::string_vie
 }
 
 Replicas::Outcome Replicas::accept(TimePoint now, const Section& section, const Origin& origin) {
-MEMBERLIST_ASSERT(section.writer != context_.self);
+    MEMBERLIST_ASSERT(section.writer != context_.self);
     auto found = replicas_.find(section.writer);
     if (found == replicas_.end()) found = replicas_.emplace(section.writer, Replica{}).first;
     Replica& replica = found->second;
@@ -92,7 +93,8 @@ MEMBERLIST_ASSERT(section.writer != context_.self);
     if (section.kind == Section::ended) return is_same_epoch ? Outcome::ask_writer : Outcome::ignored;
     if (replica.is_former(section.epoch) && !is_from_writer) return Outcome::ignored;
     if (is_from_writer && origin.pulled_epoch) replica.awaits_writer_until = TimePoint::min();
-    // Our first pull from the writer may fail, or bring less than this section shows.
+    // The writer has just returned, and only its own answer counts. It is asked again, because our
+    // first pull from it may fail, or bring less than this section shows.
     if (now < replica.awaits_writer_until) return Outcome::ask_writer;
     if (!is_same_epoch) {
         const bool is_vouched = section.kind == Section::snapshot && origin.pulled_epoch == replica.epoch;
@@ -161,7 +163,8 @@ void Replicas::on_gone(TimePoint now, const std::string& writer) {
     view_.reset();
 }
 
-// It may have restarted, and others may not have noticed yet.
+// A writer that returns may have restarted, while other members still offer its old map. So for a
+// while, only the writer's own answer is accepted.
 bool Replicas::on_return(TimePoint now, const std::string& writer) {
     const auto found = replicas_.find(writer);
     if (found == replicas_.end() || found->second.epoch == 0 || found->second.has_ended()) return false;
@@ -209,7 +212,8 @@ const Replicas::Replica& Replicas::find(std::string_view writer) const {
 
 Section Replicas::position(std::string_view writer) const {
     const Replica& replica = find(writer);
-    return {.writer = writer, .epoch = replica.epoch, .version = replica.map != nullptr ? replica.version : 0};
+    return {
+        .writer = writer, .epoch = replica.epoch, .version = replica.map != nullptr ? replica.version : 0};
 }
 
 bool Replicas::has(std::string_view writer, std::uint64_t epoch, std::uint64_t version) const {
@@ -217,7 +221,8 @@ bool Replicas::has(std::string_view writer, std::uint64_t epoch, std::uint64_t v
     return replica.is_shown() && replica.epoch == epoch && replica.version >= version;
 }
 
-// A head does not say which entries have changed, so each version counts as an average one.
+// A head does not say which entries have changed, so each missing version counts as one entry of
+// average size.
 std::size_t Replicas::missing_bytes(const Section& head) const {
     const Replica& replica = find(head.writer);
     if (replica.map == nullptr || replica.epoch != head.epoch) return head.map_bytes;
@@ -232,13 +237,14 @@ std::vector<std::uint64_t> Replicas::digests(std::size_t count) const {
     std::vector<std::uint64_t> sums(count);
     for (const auto& [writer, replica] : replicas_) {
         if (replica.is_shown())
-            sums[static_cast<std::size_t>(replica.epoch % count)] += digest_of(replica.epoch, replica.version);
+            sums[static_cast<std::size_t>(replica.epoch % count)] +=
+                digest_of(replica.epoch, replica.version);
     }
     return sums;
 }
 
 Bytes Replicas::compare() const {
-assert_invariants();
+    assert_invariants();
     const std::size_t maps = replicas_.size() - hidden_.size() - dropped_.size();
     Bytes out = begin_message(Message::compare, digests(std::clamp<std::size_t>(maps / 8, 1, 128)));
     append_section(own_.map->head(), out);
@@ -277,7 +283,7 @@ void Replicas::append_news(std::string_view writer, std::uint64_t version, std::
 
 const std::shared_ptr<const View>& Replicas::view() {
     if (view_ != nullptr) return view_;
-assert_invariants();
+    assert_invariants();
     auto view = std::make_shared<View>();
     for (const auto& [writer, replica] : replicas_) {
         if (replica.is_shown() && replica.version > 0) view->maps.push_back(replica.map);

@@ -27,11 +27,13 @@ namespace memberlist::tables {
 
 class Replicas {
 public:
-    static constexpr std::size_t answer_bytes = std::size_t{1} << 20;  // beyond it, one is cut
+    // Past this size, an answer gets only heads.
+    static constexpr std::size_t answer_bytes = std::size_t{1} << 20;
 
     struct Origin {
         std::string_view sender;
-        std::optional<std::uint64_t> pulled_epoch;  // what the pull named, if the section answers one
+        // The epoch in our pull, if the section answers one.
+        std::optional<std::uint64_t> pulled_epoch;
     };
     enum class Outcome : std::uint8_t { ignored, known, changed, lacking, ask_writer };
 
@@ -40,7 +42,7 @@ public:
 
     // Sets or erases our entry. If that changes nothing, the version stays. See Table::set().
     Result<void> write(std::string_view key, std::optional<std::string_view> value);
-    // The section's writer is another member.
+    // Applies a received section if the rules allow it. Its writer must be another member.
     Outcome accept(TimePoint now, const Section& section, const Origin& origin);
     // The writer no longer has the table. Returns false unless `epoch` was its current one.
     bool end_epoch(std::string_view writer, std::uint64_t epoch);
@@ -49,25 +51,27 @@ public:
     bool on_return(TimePoint now, const std::string& writer);
     void expire(TimePoint now);
 
-    // The head that asks for what we lack.
+    // The epoch and version that we have of the writer's map, as a pull states them.
     Section position(std::string_view writer) const;
     bool has(std::string_view writer, std::uint64_t epoch, std::uint64_t version) const;
-    // An estimate of what it takes to bring our replica up to this head.
+    // An estimate of the bytes needed to bring our replica up to the version in `head`.
     std::size_t missing_bytes(const Section& head) const;
     bool shows(std::string_view writer) const { return find(writer).is_shown(); }
-    bool is_former(std::string_view writer, std::uint64_t epoch) const { return find(writer).is_former(epoch); }
+    bool is_former(std::string_view writer, std::uint64_t epoch) const {
+        return find(writer).is_former(epoch);
+    }
     Bytes compare() const;
     void answer_compare(std::span<const std::uint64_t> theirs, Bytes& out) const;
     void answer_pull(const Section& position, Bytes& out) const;
     // Appends a section of about `bytes_max` at most for a replica at `version`, or nothing.
     void append_news(std::string_view writer, std::uint64_t version, std::size_t bytes_max, Bytes& out) const;
-    // The same object until something changes.
+    // What the application sees. Returns the same object until something changes.
     const std::shared_ptr<const View>& view();
 
 private:
     struct Replica {
         std::uint64_t epoch = 0;
-        std::uint64_t version = 0;  // outlives the map, so that no older one is accepted
+        std::uint64_t version = 0;  // kept without the map, so that no older version is accepted
         SharedMap map;
         std::vector<std::uint64_t> former_epochs;
         std::optional<TimePoint> hidden_since;
@@ -81,7 +85,7 @@ private:
     };
     using ByTime = std::set<std::pair<TimePoint, std::string>>;
 
-void assert_invariants() const;
+    void assert_invariants() const;
     const Replica& find(std::string_view writer) const;
     Outcome apply(Replica& replica, const Section& section, const Origin& origin);
     void store(Replica& replica, SharedMap map);

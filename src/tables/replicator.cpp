@@ -20,7 +20,8 @@ Result<void> Replicator::write(std::string_view key, std::optional<std::string_v
 
 void Replicator::on_joined(TimePoint now, const std::string& member) {
     if (member == context_.self || partners_.contains(member)) return;
-    // A suspect that has refuted is no latecomer, but has been a member all along.
+    // A disputed member was a suspect when we joined, and appears only now that it has refuted. It
+    // has been a member all along, so syncs must wait for it.
     partners_.add(context_.disputed.contains(member) ? Arrival(FromTheStart{}) : JoinedAt{now}, member);
     syncs_.on_joined();
     if (replicas_.on_return(now, member))
@@ -64,16 +65,16 @@ std::optional<Bytes> Replicator::on_request(TimePoint now, const std::string& se
     return answer;
 }
 
-// On our word, the asker does without members that it cannot hear. So we must know of no holder
-// whose map our answer would leave out. If we list nobody but the asker, its other members are from
-// a cluster that we have not met.
+// Whether our answer is marked as settled, which lets the asker's sync skip members that it cannot
+// reach. So we must know of no holder whose map our answer would leave out. If we list nobody but
+// the asker, its other members are from a cluster that we have not met.
 bool Replicator::can_speak_for_others(const std::string& asker) {
     return partners_.has_other_than(asker) && syncs_.is_caught_up() && !partners_.is_searching() &&
            !pulls_.is_far_behind(asker) && replicas_.view()->omitted.empty();
 }
 
-void Replicator::on_reply(TimePoint now, const std::string& sender, LogicalTime request, std::error_code error,
-                          BytesView payload) {
+void Replicator::on_reply(TimePoint now, const std::string& sender, LogicalTime request,
+                          std::error_code error, BytesView payload) {
     if (error == Errc::shutting_down)
         syncs_.fail_all({Errc::shutting_down, "this node has left the cluster"});
     const Reply reply{
@@ -98,8 +99,10 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
     }
     const bool is_settled = reply.answer->type == Message::settled_answer;
     accept_or_pull(now, reply.sender, *reply.answer);
-    // A member that we meet later may come from another cluster, of which this holder knows
-    // nothing. So may the members of a seed that had not answered when the compare left.
+    // A settled answer names all holders, so the other members need no compare. We rely on that
+    // only while catching up: a member that we meet later may come from another cluster, of which
+    // this holder knows nothing. So may the members of a seed that had not answered when the
+    // compare left.
     if (is_settled && !syncs_.is_caught_up() && syncs_.was_node_ready_at(reply.request))
         partners_.note_all_named(now, reply.sender);
     partners_.on_compared(now, compare, is_settled ? Answer::settled : Answer::unsettled);
@@ -108,8 +111,9 @@ void Replicator::on_compare_over(TimePoint now, const Reply& reply, std::uint64_
         syncs_.on_unlisted_writer(now);
 }
 
-// An epoch that we remember is of a member that we have seen go. A disputed writer may have entries
-// that the holder has not heard of.
+// Whether the section shows entries of a member that gossip has yet to tell us about. If we
+// remember its epoch, we have seen that member go instead. A disputed writer counts even with an
+// empty map, because it may have entries that the sender has not heard of.
 bool Replicator::is_of_unlisted_writer(const Section& section) const {
     const bool may_have_entries = section.map_bytes > 0 || context_.disputed.contains(section.writer);
     return section.kind != Section::ended && may_have_entries && section.writer != context_.self &&
@@ -156,7 +160,8 @@ bool Replicator::take_pulled(TimePoint now, const Reply& reply, const Section& s
     return true;
 }
 
-// A refusal says nothing about an epoch that we have learned of since our request.
+// The sender says that it lacks the table, which ends `epoch`. If we have learned of another epoch
+// since our request, the sender may have opened the table after it refused, so nothing ends.
 void Replicator::on_refused(const Reply& reply, std::uint64_t epoch) {
     if (replicas_.position(reply.sender).epoch != epoch) return;
     if (!partners_.note_refusal(reply.sender, reply.request)) return;
@@ -177,15 +182,16 @@ Outcome Replicator::accept(TimePoint now, const Section& section, const Replicas
     return outcome;
 }
 
-// What we learn by asking is old, and the others have it. A newcomer must not gossip all of that.
+// Applies each section, or pulls what it shows us to lack. Changes from answers are not passed on
+// as news: the other members have them already, and a newcomer would gossip the whole table.
 void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const Message& message) {
     const bool is_news = message.type < Message::answer;
     for (const Section& section : message.sections) {
         const Outcome outcome = accept(now, section, {sender, std::nullopt}, is_news);
         if (outcome == Outcome::lacking) {
-            const auto dropped = pulls_.add(
-                now, section.writer,
-                {sender, section.epoch, section.version, is_news, ++context_.logical_time, section.map_bytes});
+            const auto dropped = pulls_.add(now, section.writer,
+                                            {sender, section.epoch, section.version, is_news,
+                                             ++context_.logical_time, section.map_bytes});
             if (dropped) syncs_.on_answer_unused(now, *dropped);
         }
         if (outcome == Outcome::ask_writer)
@@ -209,7 +215,8 @@ Outputs Replicator::advance(TimePoint now) {
     return std::exchange(context_.out, {});
 }
 
-// When an application dies, all its entries expire together. Probes must get through in between.
+// When an application stops renewing its entries, all expire together. Each turn erases only a few,
+// so that the node's thread can answer probes in between.
 void Replicator::erase_expired(TimePoint now) {
     constexpr int entries_per_turn = 64;
     for (int erased = 0; erased < entries_per_turn; ++erased) {
@@ -229,7 +236,8 @@ void Replicator::send_compares(TimePoint now) {
                                       .payload = payload,
                                       .request = id,
                                       .timeout = context_.timing.answer_timeout});
-        // Until the cluster has taken us in, even holders ack our pings and ignore our questions.
+        // Until we have joined, even holders ack our pings and drop our requests, so an inquiry
+        // would mistake them for members without tables.
         if (syncs_.is_node_ready()) inquiries_.on_asked(now, member);
     }
 }

@@ -79,8 +79,9 @@ private:
     News news_{context_, replicas_, partners_};
     Inquiries inquiries_{context_, partners_};
     Syncs syncs_{context_, partners_, pulls_, replicas_};
-    std::map<LogicalTime, std::uint64_t> compares_;  // open ones, with the member's epoch at the time
-    bool is_stuck_ = false;                     // see Outputs::why_stuck
+    // Open compares, each with its member's epoch then.
+    std::map<LogicalTime, std::uint64_t> compares_;
+    bool is_stuck_ = false;  // see Outputs::why_stuck
 };
 
 }  // namespace memberlist::tables

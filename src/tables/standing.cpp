@@ -3,13 +3,14 @@
 namespace memberlist::tables {
 
 Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled, TimePoint now) {
-    // Rule 1: we have its word, or it has none to give.
+    // Rule 1: the member has answered during this poll, or has no table to answer from.
     if (member.answered > poll.begun || member.is<Refusing>() || member.is<Ignoring>()) return Need::nothing;
     // Rule 2: if latecomers counted, no sync would end in a cluster that keeps growing.
     const auto* const joined = std::get_if<JoinedAt>(&member.arrival);
-const bool is_latecomer = joined != nullptr && joined->time > poll.skips_from;
-if (is_latecomer && !member.is<Holder>()) return Need::nothing;
-    // Rule 3: it may be the only one with the entries.
+    const bool is_latecomer = joined != nullptr && joined->time > poll.skips_from;
+    if (is_latecomer && !member.is<Holder>()) return Need::nothing;
+    // Rule 3: until a holder that is caught up answers, any member may be the only one with some
+    // entries.
     if (last_settled <= poll.begun) return member.is<Unnamed>() ? Need::waiting : Need::its_answer;
     // Rules 4 and 5: the holder that is caught up has told us what it has of this member.
     if (const auto* const unnamed = std::get_if<Unnamed>(&member.standing))

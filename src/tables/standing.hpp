@@ -8,20 +8,22 @@
 
 namespace memberlist::tables {
 
-// There is no evidence either way. Silence is none.
+// Nothing shows whether the member holds the table. Silence proves nothing, as packets get lost.
 struct Unknown {};
-// It has sent a payload, or another holder has named its map.
+// The member has the table open: it has sent a payload, or another holder has named its map.
 struct Holder {
     LogicalTime since = 0;
 };
-// It has said that it lacks the table. If it opens the table later, its own sync finds us.
+// The member has said that it lacks the table. If it opens the table later, its own sync finds us.
 struct Refusing {};
-// It hears us, but reads no requests, as a plain Go member. See Inquiries.
+// The member acks pings, but reads no requests, like a plain Go member. See Inquiries.
 struct Ignoring {};
-// The settled answer from which we caught up did not name it. That spares a newcomer from asking
-// every plain Go member, but is only as good as the holders who still speak for the others.
+// The member was missing from a settled answer, in which a holder that is caught up names all
+// holders. That spares a newcomer from asking every plain Go member, but counts only as long as
+// some holder gives settled answers.
 struct Unnamed {
-    // Its own answer may be just behind, and the holder may be cut off from it.
+    // A sync waits until then for the member's own answer, because the holder may be cut off from
+    // it.
     TimePoint awaited_until;
 };
 
@@ -50,7 +52,7 @@ struct Evidence {
 // One attempt of a sync to hear from the members.
 struct Poll {
     LogicalTime begun = 0;
-    TimePoint skips_from{};  // silent members have had their time by then
+    TimePoint skips_from{};  // from then on, the sync may skip silent members
 };
 
 enum class Need : std::uint8_t {

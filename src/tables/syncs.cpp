@@ -30,17 +30,20 @@ std::string entries_missing_from(const std::vector<std::string>& sources) {
 
 void Syncs::assert_invariants() const {
 #ifndef NDEBUG
-MEMBERLIST_ASSERT(is_node_ready() || !is_caught_up());
-const auto is_since_ready = [&](LogicalTime time) { return was_node_ready_at(time) && time <= context_.logical_time; };
-for (const auto& [caller, sync] : syncs_) {
-const auto* const poll = std::get_if<Poll>(&sync.stage);
-const auto* const pulling = std::get_if<Pulling>(&sync.stage);
-MEMBERLIST_ASSERT(std::holds_alternative<AwaitingJoin>(sync.stage) ? sync.restarts == 0 : is_node_ready());
-MEMBERLIST_ASSERT(poll == nullptr || is_since_ready(poll->begun));
-MEMBERLIST_ASSERT(pulling == nullptr || is_since_ready(pulling->up_to));
-MEMBERLIST_ASSERT(!std::holds_alternative<Resting>(sync.stage) || sync.restarts > 0);
-MEMBERLIST_ASSERT(caller != the_table || !sync.deadline);
-}
+    MEMBERLIST_ASSERT(is_node_ready() || !is_caught_up());
+    const auto is_since_ready = [&](LogicalTime time) {
+        return was_node_ready_at(time) && time <= context_.logical_time;
+    };
+    for (const auto& [caller, sync] : syncs_) {
+        const auto* const poll = std::get_if<Poll>(&sync.stage);
+        const auto* const pulling = std::get_if<Pulling>(&sync.stage);
+        MEMBERLIST_ASSERT(std::holds_alternative<AwaitingJoin>(sync.stage) ? sync.restarts == 0
+                                                                           : is_node_ready());
+        MEMBERLIST_ASSERT(poll == nullptr || is_since_ready(poll->begun));
+        MEMBERLIST_ASSERT(pulling == nullptr || is_since_ready(pulling->up_to));
+        MEMBERLIST_ASSERT(!std::holds_alternative<Resting>(sync.stage) || sync.restarts > 0);
+        MEMBERLIST_ASSERT(caller != the_table || !sync.deadline);
+    }
 #endif
 }
 
@@ -60,12 +63,14 @@ void Syncs::on_joined() {
     if (!std::exchange(has_met_a_member_, true)) syncs_[the_table] = {};
 }
 
-// Only new compares show what is missing, and who else has it.
+// After a failed pull, each sync polls again: only new answers show what is still missing, and
+// which other member has it.
 void Syncs::on_pull_failed(TimePoint now) {
     for (auto& [caller, sync] : syncs_) restart(now, sync);
 }
 
-// A sync that is already pulling needs nothing that is named later.
+// No pull will fetch the version that an answer gave at the time `named`, so the syncs that need it
+// poll again. A sync that began pulling before that time does not need it.
 void Syncs::on_answer_unused(TimePoint now, LogicalTime named) {
     for (auto& [caller, sync] : syncs_) {
         const auto* const pulling = std::get_if<Pulling>(&sync.stage);
@@ -73,8 +78,9 @@ void Syncs::on_answer_unused(TimePoint now, LogicalTime named) {
     }
 }
 
-// Gossip is about to tell us of that member, or the holder of its end. If neither happens soon, the
-// writer is outside the cluster as we know it.
+// An answer has entries of a writer that is not in our member list. Gossip should soon tell us that
+// it has joined, or tell the sender that it has gone, so young syncs poll again. Older ones take
+// the writer to be outside the cluster, or they might never end.
 void Syncs::on_unlisted_writer(TimePoint now) {
     for (auto& [caller, sync] : syncs_) {
         if (now < sync.first_poll + context_.timing.answer_timeout) restart(now, sync);
@@ -90,7 +96,7 @@ void Syncs::restart(TimePoint now, Sync& sync) const {
 }
 
 void Syncs::advance(TimePoint now) {
-assert_invariants();
+    assert_invariants();
     bool has_synced = false;
     for (auto next = syncs_.begin(); next != syncs_.end();) {
         const auto entry = next++;
@@ -105,7 +111,7 @@ assert_invariants();
         syncs_.erase(entry);
     }
     if (has_synced) syncs_.erase(the_table);
-assert_invariants();
+    assert_invariants();
 }
 
 bool Syncs::advance(TimePoint now, Sync& sync) {
@@ -145,7 +151,9 @@ std::vector<Poll> Syncs::polls() const {
     return polls;
 }
 
-// Rule 3, for the disputed members that we do not list yet. They count as silent.
+// The nodes that were suspects when we joined, and are not in our member list yet. Each may be the
+// only one with some entries, so a poll waits for them until a holder that is caught up has
+// answered (rule 3 of "Syncing" in docs/internals/tables.md).
 std::vector<std::string> Syncs::awaited_suspects(const Poll& poll) const {
     std::vector<std::string> names;
     if (partners_.has_settled_answer(poll)) return names;
@@ -174,9 +182,9 @@ std::string Syncs::obstacle(TimePoint now, const Sync& sync) const {
     return "the holders do not agree yet on who is a member";
 }
 
-// A member that has crashed holds a sync up until it is declared failed, which is worth no warning.
-// While the node joins, its seeds have a warning of their own. A slow link is no obstacle while
-// maps keep arriving.
+// The result becomes a warning, so harmless delays are left out. `wait_max` gives a crashed member
+// time to be declared failed. A join that hangs has a warning of its own. A slow link is no
+// obstacle while maps keep arriving.
 std::optional<std::string> Syncs::lasting_obstacle(TimePoint now) const {
     const Duration wait_max = 10 * context_.timing.answer_timeout;
     if (const auto own = syncs_.find(the_table); own != syncs_.end()) {

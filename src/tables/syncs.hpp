@@ -11,7 +11,8 @@
 //
 // What always holds:
 // - Until the node is ready, each sync is AwaitingJoin, and the table is not caught up.
-// - The logical time in a Poll or in Pulling lies after the node became ready, and not in the future.
+// - The logical time in a Poll or in Pulling lies after the node became ready, and not in the
+//   future.
 // - A sync that is AwaitingJoin has never been restarted, and one that is Resting has.
 // - The table's own sync has no deadline, so only a sync that is done makes the table caught up.
 #pragma once
@@ -23,15 +24,15 @@ namespace memberlist::tables {
 
 class Syncs {
 public:
-    // All outlive this object.
+    // All arguments outlive this object.
     Syncs(Context& context, const Partners& partners, const Pulls& pulls, Replicas& replicas)
         : context_(context), partners_(partners), pulls_(pulls), replicas_(replicas) {}
 
-    // Outputs::ended_syncs reports its end.
+    // Begins a sync for the application. Outputs::ended_syncs reports its end.
     void begin(TimePoint now, OpId id, Duration timeout);
     // Returns false if there is no such sync.
     bool cancel(OpId id) { return syncs_.erase(id) > 0; }
-    // Ends those of the application.
+    // Ends the application's syncs with the error `why`. The table's own sync goes on.
     void fail_all(const Error& why);
 
     void on_node_ready() {
@@ -75,7 +76,7 @@ private:
     using Caller = std::optional<OpId>;
     static constexpr Caller the_table = std::nullopt;
 
-void assert_invariants() const;
+    void assert_invariants() const;
     // Returns whether the sync is done.
     bool advance(TimePoint now, Sync& sync);
     void restart(TimePoint now, Sync& sync) const;

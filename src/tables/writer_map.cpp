@@ -14,12 +14,14 @@ namespace {
 
 constexpr std::size_t tombstone_bytes_min = 4'096;
 
-// A change copies one block and the pointers to all others. This keeps both cheap.
+// A change copies one block and the pointers to all others. A block size that grows with the square
+// root of the map's size keeps both cheap.
 std::size_t block_bytes_for(std::size_t map_bytes) {
     return std::max<std::size_t>(2'048, std::size_t{8} << std::bit_width(map_bytes) / 2);
 }
 
-// As `a < b`. Most keys are short, so a call of memcmp() would cost more than the comparison itself.
+// As `a < b`. Most keys are short, so a call of memcmp() would cost more than the comparison
+// itself.
 constexpr auto is_below = [](std::string_view a, std::string_view b) {
     constexpr std::size_t word = sizeof(std::uint64_t);
     const std::size_t common = std::min(a.size(), b.size());
@@ -46,7 +48,7 @@ struct WriterMap::Block {
     using Offset = std::uint16_t;
 
     std::string_view first_key;
-    Bytes records;                // at least one
+    Bytes records;                // encoded; never empty
     std::vector<Offset> offsets;  // where each record begins
     std::uint64_t newest = 0;
     Totals totals;
@@ -79,7 +81,7 @@ public:
         if (!blocks.empty()) flush();
         for (const SharedBlock& block : blocks) adopt(block);
     }
-    // Adds the records of both. Those in `fresh` replace those of their keys in `old`.
+    // Adds the records of `old` and `fresh`. If both have a key, the record in `fresh` wins.
     void merge(const Block& old, BytesView fresh) {
         if (pending_.empty()) pending_.reserve(old.records.size() + fresh.size());
         BytesView rest = old.records;
@@ -132,7 +134,7 @@ private:
     WriterMap map_;
     const std::size_t block_bytes_;
     Bytes pending_;
-    std::vector<Block::Offset> offsets_;  // a block gets a copy, which has no room to spare
+    std::vector<Block::Offset> offsets_;  // reused; each block gets a copy of the exact size
 };
 
 // Walks through the records of blocks.
@@ -180,7 +182,8 @@ WriterMap WriterMap::with(BytesView records, std::uint64_t version) const {
     builder.add(blocks.subspan(next));
     while (auto record = take_record(records)) builder.add(*record);  // if there is no block yet
     WriterMap map = builder.finish();
-    // No clock decides this. A replica that has missed so many erasures gets a snapshot instead.
+    // Tombstones are limited by size, not by age. A replica that has missed the dropped ones gets a
+    // snapshot instead of a delta.
     while (map.tombstone_bytes() > std::max(tombstone_bytes_min, map.bytes() / 8))
         map = map.without_older_tombstones();
     return map;
@@ -207,9 +210,9 @@ std::optional<std::string_view> WriterMap::find(std::string_view key) const {
     return record && record->key == key ? record->value : std::nullopt;
 }
 
-// The last block whose first key is not above `key`, or block 0. There must be one.
+// The last block whose first key is not above `key`, or block 0.
 std::size_t WriterMap::block_of(std::string_view key) const {
-MEMBERLIST_ASSERT(!blocks_.empty());
+    MEMBERLIST_ASSERT(!blocks_.empty());
     const auto others = std::span(blocks_).subspan(1);
     return static_cast<std::size_t>(std::ranges::upper_bound(others, key, is_below, &Block::first_key) -
                                     others.begin());

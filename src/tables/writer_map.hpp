@@ -37,7 +37,7 @@ public:
     void visit_from(std::string_view first,
                     FunctionRef<bool(std::string_view key, std::string_view value)> visit) const;
     void visit_changes_since(const WriterMap& earlier, OnChange on_change) const;
-    // The same from the key `first` on, until `visit` returns false.
+    // Like visit_changes_since(), but from the key `first` on, and until `visit` returns false.
     void visit_changes_from(
         std::string_view first, const WriterMap& earlier,
         FunctionRef<bool(std::string_view key, std::optional<std::string_view> value)> visit) const;
@@ -81,7 +81,7 @@ struct View {
 
     std::size_t entries() const;
     std::size_t stored_bytes() const;  // with the tombstones
-    // Null if there is none.
+    // The writer's map, or null if the view has none.
     const WriterMap* find(std::string_view writer) const;
     // Visits the maps that differ. A missing map counts as an empty one.
     void visit_changes_since(
