@@ -35,11 +35,14 @@ bool Batches::may_skip_compression(const Outgoing& message) const {
            dialect_of(boot_id_) == Dialect::extended;
 }
 
-std::size_t Batches::next_bytes_limit() const {
-    if (speed_.plain_bytes_max() == 0 || queue_.empty()) return bytes_limit_;
+// How much the next batch may hold to go without LZW. The earliest deadline counts, because all
+// queued messages wait for this batch.
+std::size_t Batches::plain_bytes_max(TimePoint now) const {
+    if (queue_.empty()) return 0;
     const Outgoing& first = queue_.messages().begin()->second;
-    const bool goes_plain = may_skip_compression(first) && first.message.size() > compressed_from_bytes;
-    return goes_plain ? std::min(bytes_limit_, speed_.plain_bytes_max()) : bytes_limit_;
+    if (!may_skip_compression(first) || first.message.size() <= compressed_from_bytes) return 0;
+    const TimePoint deadline = std::min(queue_.next_deadline(), now + std::chrono::hours(1));
+    return speed_.plain_bytes_max(first.message.size(), deadline - now);
 }
 
 Record Batches::record_of(TimePoint now, MessageId message_id, const Outgoing& message,
@@ -62,7 +65,8 @@ Batches::Frame Batches::next(TimePoint now) {
     MEMBERLIST_ASSERT(boot_id_ != 0);
     MEMBERLIST_ASSERT(bytes_limit_ >= bytes_min && bytes_limit_ <= bytes_max);
     MEMBERLIST_ASSERT(!begun_ || dialect_of(boot_id_) == Dialect::extended);
-    const std::size_t bytes_limit = next_bytes_limit();
+    const std::size_t plain_limit = plain_bytes_max(now);
+    const std::size_t bytes_limit = plain_limit > 0 ? std::min(bytes_limit_, plain_limit) : bytes_limit_;
     tokens_.fresh = context_.next_token();
     Batch batch{.tokens = tokens_, .channel = channel_, .records = {}, .dialect = dialect_of(boot_id_)};
     message_ids_.clear();
@@ -85,9 +89,10 @@ Batches::Frame Batches::next(TimePoint now) {
         note_sent(message);
     }
     const std::size_t large_bytes = message_ids_.size() * compressed_from_bytes;
-    follows_speed_ = has_only_calls && bytes_ >= large_bytes;
-    const bool is_plain = follows_speed_ && bytes_ <= speed_.plain_bytes_max();
-    Frame frame{encode_frame(batch, context_.buffers), bytes_ > large_bytes && !is_plain};
+    sample_ = Sample::none;
+    if (has_only_calls && bytes_ >= large_bytes)
+        sample_ = plain_limit > 0 ? Sample::plain : Sample::compressed;
+    Frame frame{encode_frame(batch, context_.buffers), bytes_ > large_bytes && sample_ != Sample::plain};
     // A batch exceeds the limit only for release 0.3, which takes no pieces. Its size then does not
     // reflect the link's speed, so we allow for a very slow link.
     const std::chrono::microseconds per_byte(bytes_ > bytes_limit_ ? 64 : 4);
@@ -112,7 +117,8 @@ BatchResult Batches::on_confirmation(TimePoint now, BytesView frame) {
     tokens_.returned = confirmed->tokens.fresh;
     last_heard_ = now;
     adapt_size(now - sent_);
-    if (follows_speed_) speed_.on_confirmed(bytes_, now - sent_);
+    if (sample_ == Sample::plain) speed_.on_plain_confirmed(bytes_, now - sent_);
+    if (sample_ == Sample::compressed) speed_.on_compressed_confirmed(bytes_, now - sent_);
     const auto begun = std::exchange(begun_, std::nullopt);
     for (std::size_t i = 0; i < confirmed->statuses.size(); ++i) {
         const auto status = static_cast<StatusCode>(confirmed->statuses[i]);

@@ -51,13 +51,15 @@ public:
     bool has_begun_message() const { return begun_.has_value(); }
 
 private:
+    // What the time of a batch tells LinkSpeed. Only large requests and replies tell anything.
+    enum class Sample : std::uint8_t { none, compressed, plain };
     struct Begun {
         MessageId message_id = 0;
         std::size_t bytes = 0;  // how much of the message has been sent
     };
 
     bool may_skip_compression(const Outgoing& message) const;
-    std::size_t next_bytes_limit() const;
+    std::size_t plain_bytes_max(TimePoint now) const;
     Record record_of(TimePoint now, MessageId message_id, const Outgoing& message,
                      std::size_t bytes_limit) const;
     void note_sent(Outgoing& message);
@@ -77,7 +79,7 @@ private:
     std::vector<MessageId> message_ids_;
     std::size_t bytes_ = 0;
     TimePoint sent_{};
-    bool follows_speed_ = false;  // `speed_` has decided whether to compress this batch
+    Sample sample_ = Sample::none;
 };
 
 }  // namespace memberlist::messaging

@@ -22,7 +22,9 @@ struct Line {
         batches.on_greeting(now, {1, boot_id, "b"}, round_trip);
     }
     void add(Kind kind, std::size_t bytes, Traffic traffic = Traffic::application) {
-        queue.add(++message_id, {.to = {}, .message = Bytes(bytes), .kind = kind, .traffic = traffic});
+        queue.add(
+            ++message_id,
+            {.to = {}, .message = Bytes(bytes), .kind = kind, .traffic = traffic, .deadline = now + timeout});
     }
     // Sends what is queued, and returns how many kB went plain.
     std::size_t flush() {
@@ -48,6 +50,7 @@ struct Line {
         return plain;
     }
 
+    Duration timeout = 1min;
     Duration per_byte = 8ns;
     TimePoint now{};
     MessageId message_id = 0;
@@ -63,7 +66,7 @@ constexpr Duration at_5_mbit = 1600ns;
 TEST_CASE("requests and replies skip LZW once their connection has proven fast", "[messaging]") {
     const Kind kind = GENERATE(Kind::request, Kind::answer);
     Line line;
-    CHECK(line.send(1, kind) == 0);
+    CHECK(line.send(140, kind) == 0);
     CHECK(line.send(10, kind) == 600);
     line.add(kind, 3'000'000);
     CHECK(line.flush() == 3000);
@@ -73,7 +76,7 @@ TEST_CASE("requests and replies skip LZW once their connection has proven fast",
 
 TEST_CASE("messages, tables, LZ4 and members without pieces stay compressed", "[messaging]") {
     Line line;
-    line.send(5);
+    line.send(150);
     CHECK(line.send(5, Kind::message) == 0);
     CHECK(line.send(5, Kind::answer, Traffic::background) == 0);
     line.add(Kind::message, 30'000);
@@ -81,8 +84,8 @@ TEST_CASE("messages, tables, LZ4 and members without pieces stay compressed", "[
     CHECK(line.flush() == 0);
     line.greet(100us, 1);
     line.add(Kind::request, LinkSpeed::trial_bytes + 1);
-    CHECK(line.send(5) == 0);
-    CHECK(Line(CompressionMethod::lz4).send(5) == 0);
+    CHECK(line.send(150) == 0);
+    CHECK(Line(CompressionMethod::lz4).send(150) == 0);
 }
 
 TEST_CASE("a slow link loses little to trials, however well its payload shrinks", "[messaging]") {
@@ -90,16 +93,41 @@ TEST_CASE("a slow link loses little to trials, however well its payload shrinks"
     Line always(CompressionMethod::lz4);
     line.per_byte = always.per_byte = at_5_mbit;
     line.greet(GENERATE(as<Duration>(), 100us, 1s));
-    CHECK(line.send(100) == 16);
-    line.send(1900);
+    CHECK(line.send(200) == 16);
+    line.send(1800);
     always.send(2000);
     CHECK(line.now.time_since_epoch() < always.now.time_since_epoch() * 105 / 100);
+}
+
+TEST_CASE("a call stakes only a small part of its time on the link staying fast", "[messaging]") {
+    Line line;
+    line.send(150);
+    line.add(Kind::request, 4'000'000);
+    line.flush();
+    line.per_byte = at_5_mbit;
+    line.timeout = 400ms;
+    CHECK(line.send(1) == 0);
+    line.timeout = 2s;
+    line.add(Kind::request, 1'000'000);
+    CHECK(line.flush() == 0);
+    line.timeout = 4s;
+    line.add(Kind::request, 1'000'000);
+    CHECK(line.flush() == 500);
+}
+
+TEST_CASE("a rate limiter's bursts do not add up to a fast link", "[messaging]") {
+    LinkSpeed speed;
+    for (int i = 0; i < 10; ++i) {
+        speed.on_compressed_confirmed(4'000'000, 40ms);
+        speed.on_compressed_confirmed(4'000'000, 1s);
+    }
+    CHECK(speed.plain_bytes_max(1'000'000, 1min) == 0);
 }
 
 TEST_CASE("a link whose compressed batches are slow gets no trial", "[messaging]") {
     Line line;
     line.per_byte = 20us;
-    CHECK(line.send(100) == 0);
+    CHECK(line.send(200) == 0);
 }
 
 TEST_CASE("LZW returns when the link slows down, but not after a busy moment", "[messaging]") {
@@ -116,18 +144,18 @@ TEST_CASE("LZW returns when the link slows down, but not after a busy moment", "
 
 TEST_CASE("a burst that was fast permits only a small plain batch", "[messaging]") {
     LinkSpeed speed;
-    speed.on_confirmed(1'000'000, 10ms);
-    speed.on_confirmed(LinkSpeed::trial_bytes, 1us);
-    CHECK(speed.plain_bytes_max() == 4 * LinkSpeed::trial_bytes);
+    speed.on_compressed_confirmed(LinkSpeed::bytes_before_trial, 10ms);
+    speed.on_plain_confirmed(LinkSpeed::trial_bytes, 1us);
+    CHECK(speed.plain_bytes_max(1'000'000, 1min) == 4 * LinkSpeed::trial_bytes);
 }
 
 TEST_CASE("a long pause of the member counts against its link for half a minute of work", "[messaging]") {
     LinkSpeed speed;
-    speed.on_confirmed(1'000'000, 10ms);
-    speed.on_confirmed(LinkSpeed::trial_bytes, 1min);
-    CHECK(speed.plain_bytes_max() == 0);
-    for (int i = 0; i < 3300; ++i) speed.on_confirmed(1'000'000, 10ms);
-    CHECK(speed.plain_bytes_max() == LinkSpeed::trial_bytes);
+    speed.on_compressed_confirmed(LinkSpeed::bytes_before_trial, 10ms);
+    speed.on_plain_confirmed(LinkSpeed::trial_bytes, 1min);
+    CHECK(speed.plain_bytes_max(1'000'000, 1min) == 0);
+    for (int i = 0; i < 3300; ++i) speed.on_compressed_confirmed(1'000'000, 10ms);
+    CHECK(speed.plain_bytes_max(1'000'000, 1min) == LinkSpeed::trial_bytes);
 }
 
 }  // namespace
