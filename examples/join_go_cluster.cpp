@@ -23,7 +23,7 @@ int main(int argc, char** argv) try {
         std::cerr << "usage: join_go_cluster NAME IP:PORT SEED...\n";
         return 2;
     }
-    const SocketAddress address = SocketAddress::parse(argv[2]).value();  // value() throws on an error
+    const SocketAddress address = SocketAddress::parse(argv[2]).value();  // throws on an error
 
     Config config = Config::production(Config::lan());  // Go's DefaultLANConfig; or wan(), local()
     config.name = argv[1];

@@ -1,6 +1,6 @@
 // `rpc-peer payloads` has the arguments, input and output of tests/bench/live/payloads.cpp. Of its
-// tasks, members and push-pull use memberlist alone, and echo uses net/rpc. Our Go package does read
-// and write, and two more echoes: package-echo and uncompressed-echo.
+// tasks, members and push-pull use memberlist alone, and echo uses net/rpc. Our Go package does
+// read and write, and two more echoes: package-echo and uncompressed-echo.
 
 package main
 

@@ -48,7 +48,7 @@ struct JoinPlan {
     std::uint64_t turn = 0;  ///< For `seed_rejoin`: selects the address to try; vary it.
     /// After each address that was joined, it gets the summary that a timeout would give now.
     std::function<void(JoinSummary)> on_progress{};
-    /// For `alone`: the join begins within Config::founding_delay, so its failures found no cluster.
+    /// For `alone`: the join begins within Config::founding_delay, so it founds no cluster.
     bool delays_founding = false;
     /// For `alone`: the seeds may be starting or stopping together with this node.
     bool expects_closed_ports = false;

@@ -60,7 +60,7 @@ private:
     core::Reconnector& reconnector_;
     Rng rng_;
     std::optional<TimePoint> next_;
-    TimePoint alone_since_;                     // the first attempt since the start, or since we had company
+    TimePoint alone_since_;                     // the first attempt since we last had company
     std::size_t attempts_ = 0;                  // those that have lengthened the pause
     std::optional<TimePoint> seed_rejoin_due_;  // only while we have company
     bool has_reached_a_host_name_ = false;

@@ -45,7 +45,7 @@ public:
         virtual endpoint::Admission admission(const IpAddress& from) = 0;
         virtual bool may_read(StreamId id) = 0;
 
-        // May take the memory of data that has been sent. This is no report, so write() may call it.
+        // May take the memory of sent data. This is no report, so write() may call it.
         virtual void reuse(Bytes& /*sent*/) {}
         // For DeferredExceptions, where the carrier calls a sink between two reports.
         virtual const Executor* given_executor() const { return nullptr; }

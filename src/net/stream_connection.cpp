@@ -78,7 +78,7 @@ void StreamConnection::take_data(const std::error_code&) {
         is_one_way_ = false;
         observer_.on_data(id_, BytesView(read_buffer_).first(static_cast<std::size_t>(size)));
         if (is_closed_) return;
-        if (static_cast<std::size_t>(size) < read_buffer_.size()) break;  // another read would find nothing
+        if (static_cast<std::size_t>(size) < read_buffer_.size()) break;  // that was all
     }
     if (!is_finishing_) wait_for_data();
 }

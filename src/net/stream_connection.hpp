@@ -29,7 +29,7 @@ public:
         // The last report: dialing failed, the stream broke, or finish() is done (without an
         // error).
         virtual void on_closed(StreamId id, std::error_code error) = 0;
-        // May take the memory of data that has been sent. This is no report, so write() may call it.
+        // May take the memory of sent data. This is no report, so write() may call it.
         virtual void reuse(Bytes& /*sent*/) {}
     };
 

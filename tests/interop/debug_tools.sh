@@ -415,7 +415,8 @@ check_ping() {
     expect "a ping without a key is not answered" 1 "1 sent, 0 answered" "$ping" "${address[sealed]}" --label blue "${once[@]}"
     expect "a ping with a wrong label is not answered" 1 "1 sent, 0 answered" "$ping" "${address[labeled]}" --label red "${once[@]}"
     "$ping" "${address[labeled]}" --label red >"$dir/endless.out" 2>"$dir/endless.log" & pid[endless]=$!
-    await endless "^memberlist-debug-ping: .* at ${address[labeled]}" log  # without --count, the cause comes before the end
+    # Without --count, the cause comes before the end.
+    await endless "^memberlist-debug-ping: .* at ${address[labeled]}" log
     stop endless KILL
     stop plain TERM
     before=$EPOCHREALTIME

@@ -37,7 +37,7 @@ struct Segment {
     SocketAddress to;
     BytesView payload;  ///< Points into the frame.
     Missing missing = Missing::nothing;
-    std::uint32_t sequence = 0;        ///< TCP: sequence number of the first payload byte, or of the SYN.
+    std::uint32_t sequence = 0;        ///< TCP: of the first payload byte, or of the SYN.
     bool is_first = false;             ///< TCP: SYN.
     bool is_last = false;              ///< TCP: FIN.
     bool is_reset = false;             ///< TCP: RST.

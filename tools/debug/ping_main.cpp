@@ -207,7 +207,8 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
     if (output_error()) return ExitCode::failure;
     Schedule schedule(io, options, *pinger, report);
     schedule.send_next();
-    // A long run cannot leave the cause to its end. Another thread looks, so that the times stay right.
+    // A long run cannot leave the cause to its end. Another thread looks, so that the times stay
+    // right.
     std::future<void> early_report;
     asio::steady_timer patience(io, options.timeout + 3s);
     patience.async_wait([&](std::error_code) {

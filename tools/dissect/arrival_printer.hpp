@@ -36,8 +36,8 @@ public:
     // Prints the totals: "12 packets of 840 bytes, 1 stream of 102 bytes, 1 of them broken, 2 cut".
     // The last part appears only if something was cut, and the rate only with `seconds`. In JSON:
     // {"event": "summary", "packets", "packet_bytes", "streams", "stream_bytes", "broken", "cut",
-    // "seconds", "packets_per_second"}, and the fields of `more`. A stream counts once, however many
-    // messages it has.
+    // "seconds", "packets_per_second"}, and the fields of `more`. A stream counts once, however
+    // many messages it has.
     void print_summary(std::optional<double> seconds, const nlohmann::ordered_json& more = {}) const;
 
     std::uint64_t count() const { return packets_ + streams_; }

@@ -9,7 +9,8 @@ namespace memberlist::tools {
 namespace {
 
 // A member on the same host reaches it even at a wrong address. So those decide that are known to
-// run elsewhere: on other hosts if it answers on this one, and on this one if we find nothing there.
+// run elsewhere: on other hosts if it answers on this one, and on this one if we find nothing
+// there.
 bool is_missed_across_hosts(const Observations& seen, std::size_t index) {
     const ObservedMember& member = seen.members[index];
     const bool runs_here = member.answers_packets && member.is_on_this_host();

@@ -80,7 +80,7 @@ struct ObservedMember {
     transports::Rings last_rings = {};
     std::string rings_error = {};  ///< Why they cannot be read; only with dskit's transport.
     Pace pace = Pace::steady;
-    Duration slowest_answer = {};         ///< To a packet, including those that came after the timeout.
+    Duration slowest_answer = {};         ///< To a packet, even if it came after the timeout.
     std::error_code stream_failure = {};  ///< The code of `stream_error`.
     /// The address from which this host sends packets to it. Absent without UDP or a route.
     std::optional<IpAddress> asked_from = {};

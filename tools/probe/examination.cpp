@@ -66,7 +66,7 @@ Examination examine(const Contact& contact, std::string_view name) {
     }
     if (evidence.stream == StreamAnswer::understood && !name.empty())
         evidence.has_other_name = try_stream(contact, name).evidence.stream == StreamAnswer::closed;
-    // Loss must not look like blocked UDP. But a node that cannot read our packets logs each of them.
+    // Loss must not look like blocked UDP. But a node that cannot read our packets logs each one.
     const int tries = evidence.stream == StreamAnswer::understood ? 16 : 1;
     if (!contact.route.framing) evidence.answers_packets = answers_packet(contact, tries);
     return result;

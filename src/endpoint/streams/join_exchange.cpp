@@ -36,7 +36,7 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
     if (!*merged) return Next::more;
     const core::NodeContext& us = swim_.state();
     const bool may_be_balanced = us.members.live_count() > 2 && is_check_through_proxy();
-    // The ping for our own name would make a Go member warn, so it is spared another member's address.
+    // Another member's address needs no ping for our own name, about which Go would warn.
     const bool may_be_ours = stream.was_joined_since_dial() && us.members.find_live(attempt_.to) == nullptr;
     auto next = joins_.on_reply(attempt_,
                                 {.record = merge_.own_record(),

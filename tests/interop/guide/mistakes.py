@@ -87,7 +87,8 @@ def all_name(name, causes, **setup):
 
 
 OTHER_NETWORK = "ip address add 10.8.0.1/32 dev lo"
-# The members know the node only as 10.7.0.3. Packets to its own address are dropped, as if they had no route.
+# The members know the node only as 10.7.0.3. Packets to its own address are dropped, as if they had
+# no route.
 NAT = (f"iptables -w -t nat -A PREROUTING -d 10.7.0.3 -j DNAT --to {NODE}; iptables -w -t nat -A POSTROUTING -o eth0 -j SNAT --to 10.7.0.3; "
        f"iptables -w -t raw -A PREROUTING -i eth0 -d {NODE} -j DROP")
 # Each socket of a tool loses its first three answers.

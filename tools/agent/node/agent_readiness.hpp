@@ -21,7 +21,7 @@ bool has_found_only_itself(const JoinSummary& summary);
 class AgentReadiness {
 public:
     // With `needs_member`, it has joined only once it lists another member or is its own only seed.
-    // That is for a node without Config::founding_delay, which founds a cluster at its first failure.
+    // That is for a node without `founding_delay`, which founds a cluster at its first failure.
     explicit AgentReadiness(bool needs_member) : has_joined_(!needs_member) {}
 
     // `event`: memberlist's or Serf's. `members`: how many members this node lists after it.
