@@ -15,7 +15,7 @@ class Plan:
     table: tuple = (10_000, 150)
     crowd: int = 1_000  # members in the table of a node that is flooded
     requests_seconds: float = 15
-    requests_long_seconds: float = 60
+    requests_long_seconds: float = 300
     starts: int = 31
     # Of idle clusters, each with the seconds to watch it.
     sizes: tuple = ((10, 20), (30, 60), (100, 20), (300, 15), (1_000, 15))
