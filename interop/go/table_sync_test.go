@@ -150,7 +150,8 @@ func TestSyncWaitsForNoPlainMemberOnWhomTheSeedsAgree(t *testing.T) {
 		w.sync(w.open(others[0]))
 		time.Sleep(time.Minute)
 		node := w.create("b", Options{})
-		_, err := node.Join(append(seed("seed"), seed("p")...))
+		// The sync rightly waits for the holder a, which gossip would tell of b at random.
+		_, err := node.Join(seeds("spa"))
 		w.ok(err)
 		w.ok(w.open(node).Sync(w.within(100 * time.Millisecond)))
 	})
