@@ -13,7 +13,7 @@ metadata. With a key, OpenSSL takes most of the time. [benchmarks.md](internals/
 {rows}
 """
 MEMORY = """\
-`scripts/bench` measures the resident memory (RSS) of `memberlist-agent` and of [a plain Go node](../interop/plain-peer/main.go), 20 seconds
+`scripts/bench` measures the resident memory (RSS) of `memberlist-agent` and of a plain Go node (`interop/plain-peer`), 20 seconds
 after they have learned of the members. Each member has 64 bytes of metadata, and compression is off. Most of an empty agent is shared
 program code. Go's figures vary widely, because they depend on when it has last collected its garbage.
 
