@@ -285,4 +285,15 @@ TEST_CASE_METHOD(Bench, "at twice the capacity, the excess is refused at once, a
     CHECK(host.requests.size() == accepted.size() + 2);
 }
 
+TEST_CASE("a cleared queue of deliveries has all of its room again") {
+    Deliveries queue(1'000);
+    queue.add(from("b", CallPart::none, 900));
+    queue.add(from("c", CallPart::reply));
+    REQUIRE_FALSE(queue.has_room(from("d", CallPart::none, 200)));
+    CHECK(queue.clear() == 1);
+    CHECK(queue.size() == 0);
+    queue.add(from("b"));
+    CHECK(queue.has_room(from("d", CallPart::none, 200)));
+}
+
 }  // namespace memberlist::messaging::overload_test
