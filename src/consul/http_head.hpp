@@ -8,6 +8,7 @@
 // over. What always holds: fields are read only after a valid status line.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
