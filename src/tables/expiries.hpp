@@ -25,7 +25,7 @@ public:
     using Write = FunctionRef<Result<void>()>;
 
     // Calls `write`. If that succeeds, `key` expires at `end` from now on, or never. If it fails,
-    // or memory epochs out, the entry and its expiry both stay as they were.
+    // or memory runs out, the entry and its expiry both stay as they were.
     Result<void> set_after(Write write, std::string_view key, std::optional<TimePoint> end);
     // The key that expired first, if any has.
     std::optional<std::string> first_due(TimePoint now) const;
