@@ -73,9 +73,10 @@ Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permis
     return Error{Errc::refused_by_policy, said + "; set CONSUL_HTTP_TOKEN to a token with " + permission};
 }
 
-const Json& field(const Json& object, const std::string& name) {
+const Json& field(const Json& object, std::string_view name) {
     static const Lasting<Json> none;
-    return object.contains(name) ? object[name] : none.value();
+    const auto found = object.find(std::string(name));
+    return found == object.end() ? none.value() : *found;
 }
 
 std::string text_field(const Json& object, const std::string& name) {

@@ -25,7 +25,7 @@ inline constexpr const char* from_leader = "&leader";
 Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission);
 
 // These return null, an empty text or nullopt if there is no such field of that type.
-const Json& field(const Json& object, const std::string& name);
+const Json& field(const Json& object, std::string_view name);
 std::string text_field(const Json& object, const std::string& name);
 std::optional<std::uint64_t> number_field(const Json& object, const std::string& name);
 
