@@ -30,7 +30,8 @@ std::optional<Json> decoded_tags(const Json& encoded) {
         if (!name || !value) return std::nullopt;
         tags[std::string(as_text(*name))] = as_text(*value);
     }
-    return tags;
+    // In place, because a Json also has a conversion of its own to an optional.
+    return std::optional<Json>(std::in_place, std::move(tags));
 }
 
 }  // namespace
