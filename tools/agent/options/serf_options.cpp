@@ -96,7 +96,8 @@ OptionRows serf_options() {
          "Keep the tags in this file, a JSON object. They are written back when they change",
          {.needs = "--serf", .excludes = {"--tag"}, .field = "tags"}},
         {"Serf", "--snapshot", takes("FILE", parse_file, &SerfOptions::snapshot),
-         "Remember the members in this file, and join them after a restart", {.needs = "--serf"}},
+         "Remember the members in this file, and join them after a restart; after a leave, only with "
+         "--rejoin", {.needs = "--serf"}},
         {"Serf", "--keyring-file",
          takes_file(keyring_from_json, &Config::keyring, &SerfOptions::keyring_file),
          "Keep the keys in this file, a JSON list in base64. The first one encrypts. They are written back "
