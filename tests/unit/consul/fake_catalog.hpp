@@ -57,7 +57,11 @@ struct FakeCatalog {
         return {200, Json{{"Results", Json::array({Json{{"Check", store(check)}}})}}.dump()};
     }
 
-    static Json values_of(const Json& object) { return std::vector<Json>(object.begin(), object.end()); }
+    static Json values_of(const Json& object) {
+        Json values = Json::array();
+        for (const Json& value : object) values.push_back(value);
+        return values;
+    }
     std::string web_check(const char* name) const { return checks.at("memberlist:web:80").at(name); }
     std::string ids() const {
         std::string all;
