@@ -13,6 +13,15 @@
 
 namespace memberlist::transports {
 
+namespace {
+
+int peek(SSL* connection) {
+    std::uint8_t byte = 0;
+    return SSL_peek(connection, &byte, 1);
+}
+
+}  // namespace
+
 TlsStream::TlsStream(asio::ip::tcp::socket& socket, SSL* connection)
     : socket_(socket),
       connection_(connection),
@@ -138,7 +147,11 @@ asio::awaitable<std::error_code> TlsStream::write(BytesView bytes) {
     };
     std::error_code error;
     while (!error && !bytes.empty()) error = co_await complete(write_record);
-    co_return error;
+    if (error != asio::error::connection_reset && error != asio::error::broken_pipe) co_return error;
+    // In TLS 1.3, a client writes before the server has judged its certificate. The alert of a
+    // server that has hung up then still waits in the input.
+    const std::error_code alert = co_await complete(peek);
+    co_return alert == TlsErrc::refused_by_peer ? alert : error;
 }
 
 }  // namespace memberlist::transports

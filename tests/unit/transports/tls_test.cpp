@@ -1,4 +1,9 @@
 // Whom a node trusts, and what it says about the others.
+#include <asio/co_spawn.hpp>
+#include <asio/io_context.hpp>
+#include <asio/use_future.hpp>
+
+#include "transports/link.hpp"
 #include "transports/tls_contexts.hpp"
 #include "unit/transports/test_nodes.hpp"
 
@@ -85,6 +90,31 @@ TEST_CASE("a client needs a certificate of our CA") {
     CHECK(seed.notes("signed by an unknown CA"));
     CHECK(test::eventually([&] { return seed.drops(Errc::refused_by_policy) > 0; }));
     CHECK(seed.list.member_count() == 1);
+}
+
+TEST_CASE("a client that only writes learns that its certificate was refused") {
+    const Authority ours;
+    const Authority theirs("theirs");
+    const TlsOptions server = ours.issue("server");
+    TlsOptions client = theirs.issue("client");
+    client.ca_file = server.ca_file;
+    const TestNode seed("seed", framing, load(server));
+
+    asio::io_context context;
+    const auto result_of = [&](asio::awaitable<std::error_code> call) {
+        auto result = asio::co_spawn(context, std::move(call), asio::use_future);
+        context.restart();
+        context.run();
+        return result.get();
+    };
+    const auto link = std::make_shared<Link>(context.get_executor());
+    REQUIRE_FALSE(result_of(link->dial(seed.list.bound_address(), load(client))));
+    std::error_code error;
+    REQUIRE(test::eventually([&] {
+        if (!error) error = result_of(link->write(as_bytes("x")));
+        return static_cast<bool>(error);
+    }));
+    CHECK(error == TlsErrc::refused_by_peer);
 }
 
 TEST_CASE("certificates that are only for servers work if clients are not verified") {
