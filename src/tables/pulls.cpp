@@ -45,7 +45,9 @@ std::optional<LogicalTime> Pulls::add(TimePoint now, std::string_view writer, Pe
     known.noticed_at = std::min(known.noticed_at, dropped.noticed_at);
     known.is_news |= dropped.is_news;
     known.is_epoch_from_writer |= is_same_epoch && dropped.is_epoch_from_writer;
-    if (!is_same_epoch) return std::nullopt;
+    // A pull without an epoch fetches whatever the writer has, so it takes over any named version.
+    if (known.epoch == 0) known.version = std::max(known.version, dropped.version);
+    if (!is_same_epoch && known.epoch != 0 && dropped.epoch != 0) return std::nullopt;
     if (dropped.answered_version > known.version) return dropped.noticed_at;
     known.answered_version = std::max(known.answered_version, dropped.answered_version);
     return std::nullopt;

@@ -23,7 +23,8 @@ class Pulls {
 public:
     struct PendingPull {
         std::string source;
-        // What the source is said to have. Epoch 0 asks the writer for whatever it has.
+        // What the source is said to have. Epoch 0 asks the writer for whatever it has; if that
+        // pull fails us, a sync still needs `version`.
         std::uint64_t epoch = 0;
         std::uint64_t version = 0;
         bool is_news = false;  // the change is recent, so we pass it on once it arrives

@@ -188,15 +188,16 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
     const bool is_news = message.type < Message::answer;
     for (const Section& section : message.sections) {
         const Outcome outcome = accept(now, section, {sender, std::nullopt}, is_news);
-        if (outcome == Outcome::lacking) {
-            const auto dropped = pulls_.add(now, section.writer,
-                                            {sender, section.epoch, section.version, is_news,
-                                             ++context_.logical_time, section.map_bytes});
-            if (dropped) syncs_.on_answer_unused(now, *dropped);
-        }
+        std::optional<LogicalTime> dropped;
+        if (outcome == Outcome::lacking)
+            dropped = pulls_.add(now, section.writer,
+                                 {sender, section.epoch, section.version, is_news, ++context_.logical_time,
+                                  section.map_bytes});
         if (outcome == Outcome::ask_writer)
-            pulls_.add(now, section.writer,
-                       {std::string(section.writer), 0, 0, is_news, ++context_.logical_time});
+            dropped = pulls_.add(
+                now, section.writer,
+                {std::string(section.writer), 0, section.version, is_news, ++context_.logical_time});
+        if (dropped) syncs_.on_answer_unused(now, *dropped);
     }
 }
 

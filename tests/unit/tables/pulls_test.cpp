@@ -91,6 +91,27 @@ TEST_CASE("a holder's word about another epoch does not displace the writer's ow
     }
 }
 
+TEST_CASE("a named version is not lost in a pull without an epoch") {
+    Reader reader;
+    const auto hear = [&](const char* source, std::uint64_t epoch, std::uint64_t version) {
+        return reader.pulls.add(reader.now, "w", {.source = source, .epoch = epoch, .version = version});
+    };
+    hear("w", 0, 0);
+    SECTION("that pull takes the version over") {
+        CHECK_FALSE(hear("a", 7, 5));
+        REQUIRE(reader.asked() == "w");
+        const auto wanted = reader.pulls.finish(reader.now, "w", Errc::timed_out);
+        CHECK(wanted.at("w").version == 5);
+        CHECK(wanted.at("w").answered_version == 5);
+    }
+    SECTION("the loss is reported if the writer has stalled, and another source has less") {
+        REQUIRE(reader.asked() == "w");
+        reader.now += 2s;
+        CHECK_FALSE(hear("w", 0, 5));
+        CHECK(hear("a", 7, 4));
+    }
+}
+
 TEST_CASE("a change counts with its likely size, not with that of its map") {
     Reader reader;
     for (int key = 100; key < 200; ++key)

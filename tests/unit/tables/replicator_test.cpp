@@ -345,14 +345,16 @@ TEST_CASE("a sync has what a returned member wrote while its confirmation was un
     REQUIRE(bench.sync(1s));
     bench.node.on_gone(bench.now, "a");
     bench.node.on_joined(bench.now, "a");
-    member.reply = [&, pulls = 0](const Send& send) mutable {
+    const bool is_second_pull_lost = GENERATE(false, true);
+    member.reply = [&, pulls = 0](const Send& send) mutable -> Result<Bytes> {
         const bool is_pull = send.payload.front() == Message::pull;
         const bool is_confirmation = is_pull && pulls++ == 0;
+        if (is_pull && pulls == 2 && is_second_pull_lost) return Errc::timed_out;
         member.round_trip = is_confirmation ? 100ms : 2ms;
         return message_of(Message::settled_answer, "a", is_pull ? Section::snapshot : Section::head,
                           is_confirmation ? 1 : 2);
     };
-    REQUIRE(bench.sync(1s));
+    REQUIRE(bench.sync(is_second_pull_lost ? 3s : 1s));
     CHECK(bench.node.view()->maps.at(0)->head().version == 2);
 }
 
