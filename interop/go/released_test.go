@@ -32,6 +32,7 @@ var (
 		JoinUntilReady(ctx context.Context, seeds []string) error
 		Leave(timeout time.Duration) error
 		Request(ctx context.Context, member, topic string, payload []byte) ([]byte, error)
+		RequestOwner(ctx context.Context, key, topic string, payload []byte, filter func(*memberlist.Node) bool) ([]byte, error)
 		RequestReliable(ctx context.Context, member, topic string, payload []byte) ([]byte, error)
 		Send(ctx context.Context, member, topic string, payload []byte) error
 		Shutdown() error
@@ -58,6 +59,7 @@ var (
 	_ = Stats{Received: uint64(1), Malformed: uint64(1)} == Stats{}
 	_ = Message{Node: (*Node)(nil), Sender: "", Topic: "", Payload: []byte{}, Broadcast: true}
 	_ = Options{OnMessage: func(Message) {}, OnRequest: map[string]Handler{}, Limits: Limits{}}
+	_ = Options{FoundingDelay: time.Second}
 	_ = Handler(func(context.Context, Message) ([]byte, error) { return nil, nil })
 )
 

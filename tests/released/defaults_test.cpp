@@ -564,4 +564,10 @@ TEST_CASE("health, failover and watches in Consul keep their defaults", "[defaul
     CHECK((found.list && found.empty() && found.status));
 }
 
+TEST_CASE("no preset has a founding delay", "[defaults]") {
+    for (const Config& config : {Config::lan(), Config::wan(), Config::local(), Config::production(),
+                                 Config::fast(), Config::own_cluster("label", Bytes(16, 1))})
+        pin_empty<Duration>(config.founding_delay);
+}
+
 }  // namespace memberlist::released

@@ -224,4 +224,13 @@ void use_node_of_0_5_0(Memberlist& node, const Memberlist& constant, testing::Ne
     network.pause("a", 1s);
 }
 
+void use_node_of_0_6_0(Memberlist& node) {
+    const auto filter = [](const Node&) { return true; };
+    have_type<Result<Bytes>>(node.request_owner("key", "topic", "text", 1s, filter),
+                             node.request_owner("key", "topic", Bytes(), 1s, filter));
+    have_type<OpId>(
+        node.start_request_owner("key", "topic", "text", 1s, filter, Completion<Bytes>()),
+        node.start_request_owner("key", "topic", Bytes(), 1s, filter, Completion<Bytes>(), OpId()));
+}
+
 }  // namespace memberlist::released

@@ -24,6 +24,7 @@ expect(0.4.0 TRUE)
 expect(0.5 TRUE)
 expect(0.5.0 TRUE)
 expect(0.6 TRUE)
+expect(0.6.0 TRUE)
 
 include(${VERSION_FILE})
 string(REGEX MATCH "^([0-9]+)\\.([0-9]+)" _ ${PACKAGE_VERSION})

@@ -26,6 +26,7 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import sys
 import tempfile
 import threading
@@ -152,6 +153,33 @@ def serve_ring(cluster: Cluster) -> str:
     return f"127.0.0.1:{server.getsockname()[1]}"
 
 
+def contents_in(layer: dict[str, Any]) -> Iterator[str]:
+    """Yields the fields of every content in the codec's tree, each after the content's kind."""
+    for content in [layer["content"]] if "content" in layer else layer.get("parts", []):
+        yield from (f"{content['kind']} {field}" for field in fields_of(content) if "[]" not in field)
+        yield from contents_in(content)
+    for inner in layer.get("layers", []):
+        yield from contents_in(inner)
+
+
+def check_contents(released: Released, codec: pathlib.Path) -> None:
+    for message in (HERE / "stored/messages").read_text().splitlines():
+        if not message.startswith("#"):
+            text = output_of(codec, "encode", *message.split()).strip()
+            stream = ["--stream"] if message.startswith("push-pull") else []
+            answer = json.loads(output_of(codec, "decode", text, *stream, "--json"))
+            released.see("memberlist-debug-codec content", set(contents_in(answer["tree"])))
+
+
+def write_capture(path: pathlib.Path) -> str:
+    """Writes a pcap file with one empty UDP packet between the ports 1 and 2. Returns its path."""
+    packet = bytes.fromhex("4500001c 00000000 40110000 7f000001 7f000001  00010002 00080000")
+    raw_ip = 101
+    header = struct.pack("<IHH4I", 0xa1b2c3d4, 2, 4, 0, 0, 65535, raw_ip)
+    path.write_bytes(header + struct.pack("<4I", 0, 0, len(packet), len(packet)) + packet)
+    return str(path)
+
+
 def check_tools(cluster: Cluster) -> None:
     released = Released("tools")
 
@@ -175,6 +203,8 @@ def check_tools(cluster: Cluster) -> None:
         text = output_of(cluster.programs / "memberlist-debug-codec", "encode", *message.split()).strip()
         stream = ["--stream"] if message.startswith("push-pull") else []
         check(f"memberlist-debug-codec {message.split()[0]}", "decode", text, *stream)
+    check("memberlist-debug-codec pcap", "pcap", write_capture(cluster.folder / "capture"), "--port", "7946")
+    check_contents(released, cluster.programs / "memberlist-debug-codec")
     released.finish()
 
 
