@@ -193,10 +193,12 @@ void Replicator::accept_or_pull(TimePoint now, const std::string& sender, const 
             dropped = pulls_.add(now, section.writer,
                                  {sender, section.epoch, section.version, is_news, ++context_.logical_time,
                                   section.map_bytes});
-        if (outcome == Outcome::ask_writer)
-            dropped = pulls_.add(
-                now, section.writer,
-                {std::string(section.writer), 0, section.version, is_news, ++context_.logical_time});
+        if (outcome == Outcome::ask_writer) {
+            // The sender has no map of an epoch that has ended, whatever version it names.
+            const std::uint64_t version = section.kind == Section::ended ? 0 : section.version;
+            dropped = pulls_.add(now, section.writer,
+                                 {std::string(section.writer), 0, version, is_news, ++context_.logical_time});
+        }
         if (dropped) syncs_.on_answer_unused(now, *dropped);
     }
 }

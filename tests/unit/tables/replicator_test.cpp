@@ -358,6 +358,18 @@ TEST_CASE("a sync has what a returned member wrote while its confirmation was un
     CHECK(bench.node.view()->maps.at(0)->head().version == 2);
 }
 
+TEST_CASE("a sync does not wait for the last version of an epoch that has ended") {
+    Bench bench;
+    Member& writer = bench.add("writer");
+    writer.answers(message_of(Message::settled_answer, "writer"));
+    REQUIRE(bench.sync(1s));
+    writer.answers(Errc::timed_out);
+    Bytes answer = begin_message(Message::settled_answer);
+    append_section({.kind = Section::ended, .writer = "writer", .epoch = 7, .version = 2}, answer);
+    bench.add("other").answers(answer);
+    CHECK(bench.sync(5s));
+}
+
 TEST_CASE("a sync has what a writer has named while a pull from it was stalled") {
     Bench bench;
     std::uint64_t version = 1;
