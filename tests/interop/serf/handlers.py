@@ -30,6 +30,12 @@ def at_exit(node: CppNode, folder: pathlib.Path) -> int:
     node.leave()
     if not snapshot.read_text().endswith("event-clock: 1\n"):
         raise Failed(f"the snapshot counts an event as handled: {snapshot.read_text()}")
+    snapshot.write_text("other data\n")
+    node.start("--snapshot", str(snapshot), "--event-handler-grace", "100ms", "--event-handler", "user:slow=sleep 1000")
+    node.must("event", "slow")
+    node.leave()
+    if snapshot.read_text() != "other data\n":
+        raise Failed(f"a file that is no snapshot has changed: {snapshot.read_text()}")
     return 0
 
 

@@ -60,11 +60,22 @@ Result<std::unique_ptr<RpcServer>> open_rpc(const SerfOptions& options, const Co
     return server;
 }
 
+constexpr std::string_view event_clock = "event-clock: ";
+
+bool has_event_clock(const std::string& path) {
+    std::ifstream file(path);
+    for (std::string line; std::getline(file, line);) {
+        if (line.starts_with(event_clock)) return true;
+    }
+    return false;
+}
+
 // The snapshot counts an event as seen once it is queued. A snapshot's last clock holds, so with
 // this line the next run gets the events from `time` on from the other members.
 void rewind_snapshot(const std::string& path, serf::LamportTime time) {
+    if (!has_event_clock(path)) return;  // the node has not used the file, which may hold other data
     std::ofstream file(path, std::ios::app);
-    file << "event-clock: " << std::max<serf::LamportTime>(time, 1) - 1 << '\n' << std::flush;
+    file << event_clock << std::max<serf::LamportTime>(time, 1) - 1 << '\n' << std::flush;
     if (!file) complain("--snapshot " + path + ": cannot note the events that were not handled");
 }
 
