@@ -470,6 +470,8 @@ def check_binary(cluster: Cluster) -> None:
     (cluster.folder / "meta").write_bytes(b"a\xff")
     plain = cluster.start("plain", "--meta-file", "meta")
     expect("binary metadata", plain.get("/v1/members")["members"][0]["meta_hex"], "61ff")
+    plain.process.send_signal(signal.SIGUSR1)
+    plain.wait_for("member", meta_hex="61ff")
 
     serf = cluster.start("serf", "--serf", "--tag", os.fsdecode(b"a=\xff"), "--event-handler", r"query:ask=printf '\377'")
     expect("binary tags", serf.get("/v1/tags")["tags_hex"], {"61": "ff"})

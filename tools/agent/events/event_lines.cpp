@@ -55,8 +55,7 @@ struct FieldsOf {
     Json about(const Node& node) const { return node_fields(node, style); }
     Json with_meta(const Node& node) const {
         Json fields = about(node);
-        fields["meta"] = render_text(as_text(node.meta), node.meta.size(), style.free());
-        if (style.format == OutputFormat::json) add_hex_if_binary("meta", as_text(node.meta), fields);
+        add_meta(node, style, fields);
         return counted(std::move(fields));
     }
     Json counted(Json fields) const {
@@ -113,6 +112,11 @@ std::string event_lines(const Event& event, std::size_t members, const EventStyl
                         tools::LineClock::Time time) {
     if (const auto* tried = std::get_if<SeedsTried>(&event)) return lines_of(*tried, style, time);
     return event_line(style, time, name_of(event), std::visit(FieldsOf{style, members}, event));
+}
+
+void add_meta(const Node& node, const EventStyle& style, Json& fields) {
+    fields["meta"] = render_text(as_text(node.meta), node.meta.size(), style.free());
+    if (style.format == OutputFormat::json) add_hex_if_binary("meta", as_text(node.meta), fields);
 }
 
 Json node_fields(const Node& node, const EventStyle& style) {

@@ -105,7 +105,7 @@ void EventPrinter::print_member(const Node& member) {
     Json fields = node_fields(member, style_);
     fields["state"] = node_state_name(member.state);
     fields["incarnation"] = member.incarnation;
-    fields["meta"] = render_text(as_text(member.meta), member.meta.size(), style_.free());
+    add_meta(member, style_, fields);
     write("member", std::move(fields));
 }
 
