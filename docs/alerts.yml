@@ -12,7 +12,7 @@ groups:
       summary: "{{ $value }} failed member(s) of {{ $labels.job }} have not returned"
       description: >-
         The other members list them as failed and keep trying to reach them, for a day by default. Check that they are running. If
-        one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` names it
+        one is gone for good, run `memberlist-agent force-leave NAME` on a member that saw it fail. `memberlist-agent details` names it
         for an hour; after that, look for the event `failed` in the agent's output.
 
   - alert: MemberlistFlapping

@@ -39,7 +39,7 @@ tests:
         summary: 1 failed member(s) of cache have not returned
         description: >-
           The other members list them as failed and keep trying to reach them, for a day by default. Check that they are running. If
-          one is gone for good, run `memberlist-agent force-leave NAME` on any other member. `memberlist-agent details` names it
+          one is gone for good, run `memberlist-agent force-leave NAME` on a member that saw it fail. `memberlist-agent details` names it
           for an hour; after that, look for the event `failed` in the agent's output.
 
 - name: a member of a Serf cluster fails, and is later declared to have left
