@@ -43,6 +43,8 @@ Bytes SpareBuffers::take_large(std::size_t bytes) const {
         return spare.buffer.capacity() >= bytes && spare.buffer.capacity() < 2 * bytes;
     });
     if (found != shelf_->spares.rend()) return shelf_->remove(std::prev(found.base()));
+    // Messages of this size decide the node's peak of memory, which the spares must not raise.
+    while (bytes >= shelf_->bytes_max && !shelf_->spares.empty()) shelf_->remove(shelf_->spares.begin());
     lock.unlock();
     // Rounded up, so that the buffer also fits the same payload with one more header.
     const std::size_t step = shelf_->may_keep(bytes) ? std::bit_floor(bytes) / 16 : 1;

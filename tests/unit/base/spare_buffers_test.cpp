@@ -36,6 +36,16 @@ TEST_CASE("spare buffers are bounded in number and in bytes", "[base]") {
     CHECK(buffers.kept_bytes() == 900'000);
 }
 
+TEST_CASE("spare buffers give way to a buffer that is as large as their limit", "[base]") {
+    const SpareBuffers buffers(1'000'000);
+    give(buffers, 20'000);
+    give(buffers, 100'000);
+    CHECK(buffers.take(999'999).empty());
+    CHECK(buffers.kept_bytes() == 120'000);
+    CHECK(buffers.take(1'000'000).empty());
+    CHECK(buffers.kept_bytes() == 0);
+}
+
 TEST_CASE("a spare buffer is freed unless it is used", "[base]") {
     const SpareBuffers buffers(1 << 20);
     const TimePoint start(1s);
