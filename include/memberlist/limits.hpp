@@ -2,6 +2,43 @@
 //
 // Go has hardly any such limits. The ranges in the comments are the ones that Config::validate()
 // enforces.
+//
+// With the default limits, a node under attack can need all of the following memory at once. The
+// figures count contents. Bookkeeping comes on top, such as nearly 300 bytes for each outgoing
+// message.
+//
+// - the buffers of all streams: `held_bytes` (256 MiB), or twice that while they grow
+// - spare buffers: 16 MiB
+// - each stream whose message waits to be unpacked: another 0.5 MiB
+// - the system's socket buffers for streams that wait unread: about `held_bytes`
+// - the node's buffers for streams that wait unread, only with a `Transport`: half of `held_bytes`
+// - the message being unpacked, after decryption: 20 MiB
+// - the message being unpacked, after decompression: 40 MiB
+// - a ping, ack or error, after decompression: 1 MiB
+// - the decoded members of a push/pull: 1,048,576 members, of over 100 bytes each
+// - a second message being unpacked, from a stream that this node has dialed: as much as the first
+//   message
+// - the member table: `members_bytes` (16 MiB), or about twice that with bookkeeping
+// - the remembered keys of broadcasts: 64 MiB, in 65,536 keys
+// - the record of which broadcasts have arrived, for each sender: 150 bytes, or 32 KiB if many are
+//   missing
+// - answered requests, which a node with a request handler remembers to recognize repeats: 32 MiB
+// - queued outgoing messages that fit a packet: 20 MiB, in 81,920 messages
+// - queued outgoing messages that need a stream: 1.25 times `held_bytes`
+// - large messages that are arriving in pieces: 1.25 times `held_bytes`
+// - the payloads of received messages that wait for their handlers: 1.25 times `held_bytes`, in
+//   81,920 messages
+// - messages whose sender is not a member yet: 4 MiB
+// - the entries of each replicated table that this node has opened: `TableLimits::total_bytes` (256
+//   MiB)
+// - a table's records of erased keys, for each member: an eighth of that member's entries, or 4 KiB
+//   if that is more
+// - each queue for gossip (news of members, broadcasts, this node's waiting broadcasts, and relayed
+//   messages): 2 MiB, in 65,536 messages
+// - each `EventStream`: 16 MiB, or one larger event
+//
+// The last fifth of the room for outgoing messages, for pieces and for waiting messages is reserved
+// for peers that hold little of it, so that one peer cannot block the others.
 #pragma once
 
 #include <cstddef>
@@ -32,12 +69,20 @@ struct NodeLimits {
     std::size_t broadcasts = 65'536;
     /// Pings in flight on behalf of other members; 1 to 1048576.
     std::size_t relays = 4'096;
-    /// Accepted streams open at a time; 1 to 65535. At the limit, a new stream replaces the oldest
-    /// idle one if that has been open for a second. Otherwise it waits unread, within the bounds
-    /// that docs/guarantees.md states, or is refused. The default grows with a cluster of over 128
-    /// members. Without a Config::transport, the limit is capped at half of
-    /// the soft limit on open file descriptors (RLIMIT_NOFILE) when the node is created. If that
-    /// lowers it, the next two limits shrink in proportion. Go limits only push/pulls.
+    /// Accepted streams open at a time; 1 to 65535. The default grows by one for each member beyond
+    /// 128, until there are as many members as the node may keep connections (docs/guarantees.md).
+    /// If you set another value, it stays fixed. Without a Config::transport, the limit is capped
+    /// at half of the soft limit on open file descriptors (RLIMIT_NOFILE) when the node is created.
+    /// If that lowers it, the next two limits shrink in proportion. Go limits only push/pulls.
+    ///
+    /// At the limit, a new stream replaces the oldest idle one if that has been open for a second.
+    /// Otherwise it waits unread; one that has sent nothing may be refused. One stream may wait for
+    /// each 128 KiB of `held_bytes`, as long as all incoming streams take at most half of the
+    /// descriptors. If more arrive, the address with the most waiting streams loses its newest.
+    ///
+    /// A stream that makes progress is not closed to make room, but can still time out. A member's
+    /// kept connection may be closed at any time; the member then dials again, and repeats what was
+    /// not confirmed.
     std::size_t accepted_streams = 256;
     /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or
     /// an IPv6 /64 network. At the limit, the same rule applies among the source's streams. In a

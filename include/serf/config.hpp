@@ -1,5 +1,6 @@
-// serf::Config: the settings of a Serf node. Start from lan(), wan() or local(), then pass it to
-// Serf::create().
+// serf::Config: the settings of a Serf node. Start from lan(), wan() or local(), or from
+// consul_config() for Consul. In a service, set `node` to memberlist::Config::production(node).
+// Then pass the Config to Serf::create().
 #pragma once
 
 #include <cstddef>
@@ -49,14 +50,16 @@ struct MEMBERLIST_API Config {
     bool replays_events = false;
 
     /// Collects events for this long and then reports only the last one about each member, and the
-    /// last user event of each name. Zero: reports each event at once. Go's agent: 3 s.
+    /// last user event of each name. A member that joins and changes its tags gets both events.
+    /// Zero: reports each event at once. Go's agent: 3 s.
     Duration coalesce_period{};
     /// If no new event comes for this long, reports the collected ones without waiting for the end
     /// of `coalesce_period`. Go's agent: 1 s.
     Duration quiescent_period = std::chrono::seconds(1);
 
     /// A file that remembers the members, so that a restarted node finds its cluster without seeds.
-    /// Go's agent can read it. Empty: none. Go: SnapshotPath.
+    /// Go's agent can read it. A stalled disk holds up only the node's start and its shutdown.
+    /// Empty: none. Go: SnapshotPath.
     std::string snapshot;
     /// Whether a node that left returns to its cluster when it starts again. Go: RejoinAfterLeave.
     bool rejoins_after_leave = false;

@@ -105,14 +105,17 @@ public:
     virtual Result<void> status() const = 0;
     /// Whether status() has ever succeeded. Use it to say whether the program is ready, because an
     /// outage of Consul must not make all running instances unready. Thread-safe.
+    ///
+    /// It does not prove that the token may write: if Consul still has the same entries, as after a
+    /// crash, the node only reads them.
     virtual bool has_registered() const { return status().has_value(); }
 
     /// Sets the health of the services with this name, or of the one with the id "NAME:PORT". A
     /// service without a check gets one. Consul shows the first 4,096 bytes of `note` as the
     /// check's output. It does not block: the last value is written in the background, if it is a
-    /// change. A change of the note alone is written at once, but then at most every 15 seconds,
-    /// unless you call wait_until_synced(). Each call renews the service's `health_ttl`.
-    /// Thread-safe. Errors:
+    /// change. A change of the note alone is written at once, but then at most every 15 seconds for
+    /// each service, unless you call wait_until_synced(). Each call renews the service's
+    /// `health_ttl`. Thread-safe. Errors:
     /// - `invalid_argument`: there is no such service.
     virtual Result<void> set_health([[maybe_unused]] std::string_view name,
                                     [[maybe_unused]] ConsulHealth health,
@@ -123,6 +126,9 @@ public:
     /// before this call, or a later value. Use it before you stop serving. `Duration::max()` means
     /// no limit, and `no_timeout` that it does not wait. Thread-safe. Errors:
     /// - `timed_out`: the detail says what is in the way. The registration goes on trying.
+    ///
+    /// Do not call it in a node's callback. It blocks the node instead of failing with
+    /// `would_deadlock`, so the other members may declare the node failed.
     virtual Result<void> wait_until_synced([[maybe_unused]] Duration timeout) const { return status(); }
     /// Gives the service with this name and port new tags, metadata, weights and address. It stays
     /// listed, and keeps its health and `health_ttl`. It does not block: the last value is written

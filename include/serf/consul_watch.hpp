@@ -71,6 +71,9 @@ public:
     /// `status` then fails. `Duration::max()` means no limit, and `no_timeout` that it does not
     /// wait. Errors:
     /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
+    ///
+    /// Do not call it in a node's callback. It blocks the node instead of failing with
+    /// `would_deadlock`, so the other members may declare the node failed.
     virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
 };
 

@@ -1,9 +1,10 @@
 // How a thread waits for an operation of a node.
 //
-// The node itself ends an operation at its timeout. But a node on the application's executor stands
-// still while no thread runs the context, as when all of them wait here. So the caller of such a
-// node watches the timeout, too, and gives up a little later. It cancels nothing: a leave must
-// still be announced, and the timeout ends the operation once the node runs again.
+// The node itself ends an operation at its timeout. But it stands still while a callback waits for
+// a lock that the caller holds, or while no thread runs its executor. So the caller watches the
+// timeout, too, and gives up a little later. It cancels nothing: a leave must still be announced,
+// and the timeout ends the operation once the node runs again. So an operation must not refer to
+// its caller's stack.
 #pragma once
 
 #include <string_view>
@@ -24,6 +25,13 @@ Result<endpoint::Finish> wait_for(RunningNode& node, std::string_view alternativ
 // has not begun never does.
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Join join);
 Result<JoinSummary> wait_for_join(RunningNode& node, endpoint::Rejoin rejoin);
+
+// The same for a user message, which is dropped if the caller gives up before it has begun.
+Result<endpoint::Finish> wait_for_send(RunningNode& node, endpoint::SendReliable send);
+
+// The same for request_owner(). Its filter may refer to the caller's stack, so the node has it only
+// until this returns, and this waits for a filter that is running.
+Result<endpoint::Finish> wait_for_owner(RunningNode& node, OwnerRequests::Arguments arguments);
 
 // The `alternative` for a caller that does not know the name of its function.
 inline constexpr std::string_view any_start_function =

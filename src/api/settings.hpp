@@ -99,7 +99,8 @@ inline constexpr Setting<Config> of_node[] = {
     {"Joining and leaving", "leave_streams", &Config::leave_streams, {0, 255},
      "Members that receive our leave directly"},
     {"Joining and leaving", "leave_hands_over_state", &Config::leave_hands_over_state, {},
-     "Give them the application's state, too, if it has any. That of Serf goes only with events that are still queued"},
+     "Send the application's state, if any, to the members that receive our leave directly. "
+     "Serf's state goes only with events that are still queued"},
 
     {"Messages", "protocol_version", &Config::protocol_version, {1, 5},
      "Protocol version to speak. Version 1 requires the same port on all nodes", {"protocol"}},

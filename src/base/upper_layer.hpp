@@ -52,13 +52,17 @@ struct LayerPolicy {
     /// The core counts lost members in Stats::lost, and forgets them after Config::heal_retention.
     /// Otherwise, they stay until UpperLayer::has_given_up().
     bool core_owns_lost_members = true;
+    /// The layer's state tells who has left, and who has merely failed. So ours travels with our
+    /// leave, and the layer gets a peer's state before it hears of that push/pull's members.
+    bool state_explains_leaves = false;
 };
 
 // Serf repairs lost messages in push/pulls, and has its own list and timeout of failed members.
 inline constexpr LayerPolicy serf_policy{.user_messages_follow_ring = false,
                                          .syncs_after_refutation = true,
                                          .reconnects_back_off = false,
-                                         .core_owns_lost_members = false};
+                                         .core_owns_lost_members = false,
+                                         .state_explains_leaves = true};
 
 // A member that the previous run of this node knew.
 struct PreviousMember {
@@ -79,6 +83,8 @@ struct LayerConfig {
     /// The node's context is being destroyed. The layer must release the application's functions
     /// without calling them.
     std::function<void()> on_abandoned{};
+    /// Called on the node's thread after its last event, before a shutdown() returns.
+    std::function<void()> on_stopped{};
 };
 
 // Call it at most once. Does not block.
@@ -109,11 +115,14 @@ struct Turns {
 // The result must not be used after the last handle of `node` is gone.
 MEMBERLIST_API std::shared_ptr<Turns> schedule_turns(const Memberlist& node, TurnTaker taker);
 
-// Memberlist::block_on() for an operation with a timeout, which `start` returns. If no thread runs
-// the node, the call ends with `timed_out` (api/blocking_calls.hpp). The completion is then called
+// Memberlist::block_on() for an operation with a timeout, which `start` returns. If the node stands
+// still, the call ends with `timed_out` (api/blocking_calls.hpp). The completion is then called
 // later or never, so the operation must not refer to the caller's stack.
 MEMBERLIST_API Result<void> block_with_timeout(const Memberlist& node,
                                                FunctionRef<Duration(Completion<>)> start);
+
+// Whether the node runs on virtual time, where no other thread may take part.
+MEMBERLIST_API bool is_in_test_network(const Memberlist& node);
 
 // Whether a fork has left the node's thread in the parent.
 MEMBERLIST_API bool is_left_behind(const Memberlist& node);

@@ -28,6 +28,8 @@ ReadyVerdict decide_ready(const ReadyFacts& facts, Duration probe_timeout) {
     if (facts.reception != Reception::founder) return ReadyVerdict::not_joined;
     // A node with another label hangs up, and so does a proxy whose node is down. If that forbade
     // all seeds to found, a cluster behind proxies could never start.
+    // A reset by the network looks the same, so the first seed may found a cluster beside a running
+    // one. The two merge at its next attempt.
     const bool may_found = !facts.rejections.has_hang_up || facts.rejections.are_we_first_seed;
     return may_found ? ReadyVerdict::ready : ReadyVerdict::may_not_found;
 }

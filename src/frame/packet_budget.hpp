@@ -18,7 +18,8 @@ public:
     explicit PacketBudget(const FrameConfig& config);
 
     // --- now, with encryption on or off ---
-    // Bytes that label and encryption add to a datagram, at most.
+    // Bytes that label and encryption add to a datagram, at most. Go deducts the 29 bytes of
+    // encryption even while outgoing encryption is off; we leave them to gossip.
     std::size_t outer_layers() const;
     // Room for the messages of a gossip packet, including wire::compound_part_overhead for each. Go
     // does not deduct the CRC header and the length of a compound's first message; its packets

@@ -7,7 +7,8 @@
 
 namespace memberlist::messaging {
 
-Relay::Outcome Relay::add(TimePoint now, BytesView message) {
+Relay::Outcome Relay::add(TimePoint now, std::uint64_t packet, BytesView message) {
+    if (!arrivals_.empty() && arrivals_.back().packet != packet) queue_arrivals();
     const bool is_large = message.size() > message_bytes_max_;
     if (is_large && !has_large_packets_) {
         ++dropped_;
@@ -30,13 +31,23 @@ Relay::Outcome Relay::add(TimePoint now, BytesView message) {
     by_digest_.emplace(digest, last.begin());
     first_seen_.splice(first_seen_.end(), first);
     last_seen_.splice(last_seen_.end(), last);
-    if (!is_large) queue_.add(now, std::to_string(digest), message);
+    if (!is_large) arrivals_.push_back({packet, {digest, now}, to_bytes(message)});
     ++relayed_;
     return is_large ? Outcome::travels_alone : Outcome::queued;
 }
 
+// The queue sends its newest message first. Go handles a packet from last to first (net.go
+// getNextMessage), and so passes its messages on in their order. Ours would be reversed.
+void Relay::queue_arrivals() {
+    for (; !arrivals_.empty(); arrivals_.pop_back()) {
+        const Arrival& last = arrivals_.back();
+        queue_.add(last.sighting.time, std::to_string(last.sighting.digest), last.message);
+    }
+}
+
 void Relay::take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit,
                  std::vector<Bytes>& out) {
+    queue_arrivals();
     if (queue_.size() == 0) return;
     core::PacketRoom room{.bytes = limit, .part_overhead = overhead, .parts = wire::compound_parts_max};
     queue_.take(room, transmit_limit, [&](BytesView message) { out.push_back(to_bytes(message)); });
@@ -45,6 +56,7 @@ void Relay::take(std::size_t overhead, std::size_t limit, std::uint32_t transmit
 
 void Relay::expire(TimePoint now) {
     MEMBERLIST_ASSERT(by_digest_.size() == last_seen_.size() && by_digest_.size() <= messages_max_);
+    queue_arrivals();
     while (!first_seen_.empty() && now - first_seen_.front().time >= queue_time) {
         const std::size_t before = queue_.size();
         queue_.remove(std::to_string(first_seen_.front().digest));

@@ -36,13 +36,14 @@ public:
           hash_key_(hash_key),
           has_large_packets_(has_large_packets) {}
 
-    Outcome add(TimePoint now, BytesView message);
+    // Messages with the same number `packet` have arrived together, and keep their order.
+    Outcome add(TimePoint now, std::uint64_t packet, BytesView message);
     // Same as Delegate::broadcasts(), but appends to `out`.
     void take(std::size_t overhead, std::size_t limit, std::uint32_t transmit_limit, std::vector<Bytes>& out);
     // Drops messages that have waited for `queue_time`, and forgets old ones.
     void expire(TimePoint now);
 
-    std::size_t size() const { return queue_.size(); }
+    std::size_t size() const { return queue_.size() + arrivals_.size(); }
     std::uint64_t relayed() const { return relayed_; }
     // See Stats::relayed_messages_dropped.
     std::uint64_t dropped() const { return dropped_ + queue_.dropped(); }
@@ -53,8 +54,16 @@ private:
         TimePoint time;
     };
     using Sightings = std::list<Sighting>;
+    struct Arrival {
+        std::uint64_t packet = 0;
+        Sighting sighting;
+        Bytes message;
+    };
 
-    core::BroadcastQueue queue_;  // by digest
+    void queue_arrivals();
+
+    std::vector<Arrival> arrivals_;  // of the latest packet, until they are queued
+    core::BroadcastQueue queue_;     // by digest
     const std::size_t messages_max_;
     const std::size_t message_bytes_max_;
     const HashKey hash_key_;

@@ -23,6 +23,7 @@ public:
     // - Those of the system.
     static Result<SnapshotFile> open(const std::string& path);
     bool is_open() const { return file_.is_open(); }
+    const std::string& path() const { return path_; }
     std::size_t bytes() const { return bytes_; }
     Result<std::string> read() const;
 

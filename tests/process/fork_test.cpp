@@ -16,6 +16,7 @@
 #include "serf/consul_watch.hpp"
 #include "serf/serf.hpp"
 #include "unit/net/loopback_node.hpp"
+#include "unit/serf/snapshot_folder.hpp"
 
 namespace memberlist::test::fork_test {
 namespace {
@@ -358,6 +359,29 @@ TEST_CASE("a node on the program's executor goes on in the child, as after daemo
             CHILD_CHECK(node.is_ready() && node.join(seed));
             CHILD_CHECK(node.request("b", "greet", "", patience, SendMode::packet));
             CHILD_CHECK(node.leave());
+            node.shutdown();
+        });
+        CHILD_CHECK(daemon.succeeds());
+    });
+    CHECK(starter.succeeds());
+}
+
+TEST_CASE("a Serf node on the program's executor goes on writing its snapshot in the child") {
+    const serf::SnapshotFolder folder;
+    const Child starter([&] {
+        asio::io_context context;
+        serf::Config config = serf::Config::lan();
+        config.node = quick_config("a");
+        config.snapshot = folder.path();
+        serf::Serf node = serf::Serf::create(config, [&](Config inner) {
+                              return Memberlist::create_on(context.get_executor(), std::move(inner));
+                          }).value();
+        context.poll();
+        const Child daemon([&] {
+            const auto runner = std::async(std::launch::async, [&] { context.run(); });
+            CHILD_CHECK(node.user_event("deploy", Bytes()));
+            CHILD_CHECK(
+                eventually([&] { return folder.read().find("event-clock: 1") != std::string::npos; }));
             node.shutdown();
         });
         CHILD_CHECK(daemon.succeeds());

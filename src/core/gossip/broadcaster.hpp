@@ -52,7 +52,7 @@ public:
     void mark_refutation(std::string_view name) {
         constexpr double notable_loss = 0.05;
         if (context_.config.repeats_refutations && context_.answers.loss() > notable_loss &&
-            context_.broadcasts.bytes() <= context_.budget.packet_bytes())
+            context_.broadcasts.news_bytes() <= context_.budget.packet_bytes())
             context_.broadcasts.send_twice_as_often(name);
     }
 

@@ -15,6 +15,8 @@ namespace {
 // Tier 0 is news about ourselves. After it come two tiers for each number of transmissions.
 std::uint32_t tier_of(Urgency urgency, std::uint32_t transmits) {
     if (urgency == Urgency::own) return 0;
+    constexpr std::uint32_t first_old_tier = 1U << 31;
+    if (urgency == Urgency::old) return first_old_tier + transmits;
     return 1 + 2 * transmits + (urgency == Urgency::prompt ? 0 : 1);
 }
 
@@ -120,6 +122,7 @@ void BroadcastQueue::enqueue(std::uint32_t item, TimePoint now, Urgency urgency)
     queued.newer = none;
     (newest_ == none ? oldest_ : items_[newest_].newer) = item;
     newest_ = item;
+    if (urgency == Urgency::old) old_bytes_ += name_of(queued).size() + queued.message_bytes;
     try {
         order_.insert(place_of(item));
     } catch (const std::bad_alloc&) {
@@ -138,6 +141,15 @@ bool BroadcastQueue::make_room_for(std::size_t bytes, Urgency urgency) {
         remove_last();
     }
     return true;
+}
+
+void BroadcastQueue::mark_as_old(const HashedName& name) {
+    end_packet();
+    const auto item = find(name);
+    if (item == none) return;
+    order_.erase(place_of(item));
+    unlink(items_[item]);
+    enqueue(item, items_[item].added, Urgency::old);
 }
 
 void BroadcastQueue::remove_last() {
@@ -213,6 +225,7 @@ void BroadcastQueue::take_finished(std::vector<OpId>& out) {
 // --- a single item -------------------------------------------------------------------------------
 
 void BroadcastQueue::unlink(const Item& item) {
+    if (item.urgency == Urgency::old) old_bytes_ -= name_of(item).size() + item.message_bytes;
     (item.older == none ? oldest_ : items_[item.older].newer) = item.newer;
     (item.newer == none ? newest_ : items_[item.newer].older) = item.older;
 }

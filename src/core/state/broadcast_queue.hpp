@@ -2,11 +2,11 @@
 // TransmitLimitedQueue).
 //
 // A message about a member is keyed by the member's name and replaces an older one. News about
-// ourselves comes first. The order of the others is: least often sent, then most urgent, then
-// longest, then newest. Taking a batch is O(k log n) and hardly ever allocates. When the queue is
-// full, by number or by bytes, it drops the messages that it would send last, which may include the
-// new one. After a failed allocation the queue is intact, but may lack messages that were to be
-// replaced, had to make room, or would have been sent again. Not thread-safe.
+// ourselves comes first, and old news last. Otherwise the order is: least often sent, then most
+// urgent, then longest, then newest. Taking a batch is O(k log n) and hardly ever allocates. When
+// the queue is full, by number or by bytes, it drops the messages that it would send last, which
+// may include the new one. After a failed allocation the queue is intact, but may lack messages
+// that were to be replaced, had to make room, or would have been sent again. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -55,6 +55,7 @@ enum class Urgency : std::uint8_t {
     own,      ///< News about ourselves: sent first, however often it has been sent.
     prompt,   ///< Alive messages and leaves.
     patient,  ///< Accusations. Their timeouts are long anyway.
+    old,      ///< What the cluster knows already: sent only in the room that all others leave.
 };
 
 // The room that is left in a packet.
@@ -69,6 +70,8 @@ public:
     struct Limits {
         std::size_t messages;                 ///< At least 1.
         std::size_t bytes = 2 * 1024 * 1024;  ///< Of all messages and their names.
+        // At LAN settings, 2 MiB take over half an hour to gossip among 10,000 members, so a
+        // push/pull brings anything beyond them sooner.
     };
 
     explicit BroadcastQueue(Limits limits, const HashKey& hash_key = {})
@@ -92,6 +95,8 @@ public:
     void send_twice_as_often(std::string_view name) {
         if (const auto item = find(hashed(name)); item != none) items_[item].rounds = 2;
     }
+    // Gives the message queued under `name`, if any, Urgency::old.
+    void mark_as_old(const HashedName& name);
     // Removes the message queued under `name`, if any, and reports its waiter.
     void remove(std::string_view name);
     // Removes the message that would be sent last and reports its waiter. The queue must not be
@@ -118,6 +123,8 @@ public:
     std::size_t size() const { return items_.size(); }
     // Bytes of the queued messages and their names.
     std::size_t bytes() const { return bytes_; }
+    // The same without those of Urgency::old.
+    std::size_t news_bytes() const { return bytes_ - old_bytes_; }
     // When the oldest message was added.
     std::optional<TimePoint> oldest() const {
         return oldest_ == none ? std::nullopt : std::optional(items_[oldest_].added);
@@ -184,7 +191,8 @@ private:
     std::vector<OpId> finished_;  // has room for the waiters of all queued messages
     std::size_t waiters_ = 0;     // of queued messages
     std::size_t bytes_ = 0;
-    std::size_t shortest_ = 0;  // no queued message is shorter; one as long may be gone
+    std::size_t old_bytes_ = 0;  // part of `bytes_`
+    std::size_t shortest_ = 0;   // no queued message is shorter; one as long may be gone
     std::uint64_t next_id_ = 0;
     std::uint64_t dropped_ = 0;
 };

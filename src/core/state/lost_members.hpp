@@ -76,10 +76,10 @@ public:
 
     // Members that have answered us and that we may try now.
     std::size_t due(TimePoint now) const;
-    // Picks a random one of these, in three of four cases one lost after `recently`, if there is
-    // any. Members lost long ago may be many and hardly ever come back; they must not keep the
-    // others waiting. Null if nobody is due. Valid until the next change.
-    LostMember* pick(TimePoint now, TimePoint recently, Rng& rng);
+    // Picks a random one of these, and prefers those that were lost last. Earlier losses may be
+    // many and hardly ever come back; they must not keep the others waiting. Null if nobody is due.
+    // Valid until the next change.
+    LostMember* pick(TimePoint now, Rng& rng);
 
     // Positions by name, for tests of the buckets.
     const NameTable<std::size_t>& by_name() const { return by_name_; }

@@ -44,7 +44,7 @@ struct SwimConfig : Config {
     /// If timers fire late, waits once more for an ack, and probes more slowly during a backlog.
     bool adapts_to_overload = true;
 
-    // For experiments with the papers on SWIM and Lifeguard (docs/internals/benchmarks.md). The
+    // For experiments with the papers on SWIM and Lifeguard (tools/sim/README.md). The
     // defaults do what Go does.
     /// Confirmations that shorten a suspicion to its minimum. Absent: confirmations_wanted(), as in
     /// Go. Lifeguard's paper: 3.

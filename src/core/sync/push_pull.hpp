@@ -55,7 +55,7 @@ public:
     // A node that misses a tick lacks CPU time. Its extra push/pulls would pile up, so they wait.
     void on_gossip_tick(TimePoint due, TimePoint now);
     // As long as the queue roughly fits a packet, all news travels in every one.
-    bool is_gossip_slow() const { return context_.broadcasts.bytes() > context_.budget.packet_bytes(); }
+    bool is_gossip_slow() const { return context_.broadcasts.news_bytes() > context_.budget.packet_bytes(); }
     // Whether catch_up() has work even if nothing is queued.
     bool is_catching_up() const { return last_round_ && last_round_->is_needed; }
     // Call after merging a peer's state.
@@ -73,9 +73,9 @@ public:
         return user_state_bytes_ == 0 && (peer_state_bytes_ > 0 || context_.counters.relayed_messages > 0);
     }
 
-    // Appends a PUSH_PULL message with our own record and the application's state. To a Go peer it
-    // is an exchange like any other.
-    void encode_leave(Bytes& out);
+    // Appends a PUSH_PULL message with our own record and, if wanted, the application's state. To a
+    // Go peer it is an exchange like any other.
+    void encode_ourselves(bool with_state, Bytes& out);
     // Appends a PUSH_PULL message with nothing but our record of `name`, if we still suspect it.
     void encode_record(std::string_view name, Bytes& out) const;
 

@@ -44,11 +44,14 @@ public:
     // only member that it lists, or the first at its IP address that has not answered us. Complete
     // when the merge is.
     std::optional<MemberId> join_partner() const { return join_ ? partner_ : std::nullopt; }
+    // Of an incomplete merge: whether only the application's state is left, which must wait until
+    // the events so far have been reported.
+    bool awaits_events() const { return stage_ == Stage::user_state; }
 
 private:
     friend class TableMerger;
 
-    enum class Stage : std::uint8_t { check, apply, apply_repeated };
+    enum class Stage : std::uint8_t { check, apply, apply_repeated, user_state };
 
     bool is_join_reply() const { return join_ && role_ == StreamRole::dialed; }
     bool seeks_partner() const { return !partner_ && (join_ || role_ == StreamRole::dialed); }
@@ -58,10 +61,11 @@ private:
     SocketAddress peer_;
     std::optional<MemberId> partner_;
     Stage stage_ = Stage::check;
-    std::size_t next_ = 0;  // the entry, or in the last stage the member, to look at next
+    std::size_t next_ = 0;  // the entry, or in `apply_repeated` the member, to look at next
     std::optional<OwnRecord> own_record_;
     bool lists_others_ = false;
     bool had_news_ = false;
+    bool is_first_list_ = false;  // that this node gets
     // Of a reply to our join, by MemberId: the members that it has as alive, and whom no earlier
     // reply has lacked.
     std::vector<bool> agreed_;
@@ -114,6 +118,7 @@ private:
     bool is_known(const wire::PushNodeState& node, MemberId known) const;
     void apply_entry(TimePoint now, const wire::PushNodeState& node, const HashedName& name,
                      const std::optional<MemberId>& known, Effects& out);
+    bool must_state_wait(const wire::PushPull& remote, Effects& out) const;
     void note_agreement(MemberId id, bool was_live, TableMerge& merge) const;
     void note_disputes(TimePoint now, std::size_t listed, const TableMerge& merge);
     void note_answer(const wire::PushNodeState& node, TableMerge& merge) const;

@@ -4,6 +4,7 @@
 
 #include "base/overloaded.hpp"
 #include "endpoint/drop_lines.hpp"
+#include "endpoint/streams/push_pull_exchange.hpp"
 #include "endpoint/streams/stream_handle.hpp"
 #include "wire/stream_header.hpp"
 
@@ -50,7 +51,7 @@ Result<Next> Answering::resume(StreamHandle& stream, const wire::StreamMessage& 
         relay_.add_joiner(stream.now(), stream.id(), remote);
         return Next::rest;
     }
-    if (merged) return *merged ? Next::finish : Next::more;
+    if (merged) return *merged ? Next::finish : next_slice_of(*merge_);
     if (is_answer_relayed_) stream.send_local_state(remote.join);
     swim_.peer_log().drop_error(merged.error(), LogLevel::error, "Failed push/pull merge: {error}",
                                 stream.peer());

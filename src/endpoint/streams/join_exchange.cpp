@@ -33,7 +33,7 @@ Result<Next> JoinExchange::resume(StreamHandle& stream, const wire::StreamMessag
     if (is_doubted_) return check_cluster(stream.now(), remote);
     const auto merged = swim_.merge(stream.now(), stream.peer(), remote, merge_, effects_);
     if (!merged) return merged.error();
-    if (!*merged) return Next::more;
+    if (!*merged) return next_slice_of(merge_);
     const core::NodeContext& us = swim_.state();
     const bool may_be_balanced = us.members.live_count() > 2 && is_check_through_proxy();
     // Another member's address needs no ping for our own name, about which Go would warn.

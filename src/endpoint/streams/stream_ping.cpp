@@ -7,6 +7,7 @@
 namespace memberlist::endpoint {
 
 Result<Next> StreamPing::open(StreamHandle& stream) {
+    is_connected_ = true;
     const wire::Ping ping{.seq_no = seq_no_, .node = stream.name(), .source = core::source_of(swim_.state())};
     stream.send([&](Bytes& out) { wire::encode(ping, out); });
     return Next::listen;
@@ -25,8 +26,14 @@ Result<Next> StreamPing::on_message(StreamHandle& stream, const wire::StreamMess
 
 void StreamPing::on_failure(StreamHandle& stream, const Error& error) {
     if (error.code == std::errc::connection_refused) swim_.on_stream_refused(seq_no_);
+    swim_.on_stream_ping_failed(seq_no_, effects_);
     if (is_optional_ || leave_explains_failure(swim_.state(), stream.name())) return;
-    swim_.state().log.error("Failed fallback TCP ping: {error}", {{"error", error}, {"node", stream.name()}});
+    const Logger& log = swim_.state().log;
+    // As in Go, a failed dial is no error: it is what a crash looks like.
+    if (!is_connected_)
+        return log.debug("Failed to dial for a TCP ping: {error}",
+                         {{"error", error}, {"node", stream.name()}});
+    log.error("Failed fallback TCP ping: {error}", {{"error", error}, {"node", stream.name()}});
 }
 
 }  // namespace memberlist::endpoint

@@ -28,6 +28,7 @@ private:
     const std::uint32_t seq_no_;
     const TimePoint deadline_;
     const bool is_optional_;
+    bool is_connected_ = false;
 };
 
 }  // namespace memberlist::endpoint

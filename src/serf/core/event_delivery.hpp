@@ -1,10 +1,11 @@
 // EventDelivery: hands events to the application, one by one or, for applications that run a
 // command for each, coalesced (Go: coalesce.go, coalesce_member.go, coalesce_user.go).
 //
-// When events are coalesced, each member is reported with its last change only, and of the user
-// events with the same name, only those with the latest time are reported. Large batches are
-// reported in pieces, so that the node can answer pings in between. User events and queries that
-// are reported together are in the order of their Lamport times. Not thread-safe.
+// When events are coalesced, each member is reported with its last change only, but an update keeps
+// the join before it. Of the user events with the same name, only those with the latest time are
+// reported. Large batches are reported in pieces, so that the node can answer pings in between.
+// User events and queries that are reported together are in the order of their Lamport times. Not
+// thread-safe.
 #pragma once
 
 #include <functional>

@@ -50,6 +50,10 @@ std::optional<PastEvent> read_event(const FieldScan& fields) {
 }
 
 bool state_has_member(BytesView state, std::string_view name) {
+    return state_has_any(state, [&](std::string_view member) { return member == name; });
+}
+
+bool state_has_any(BytesView state, FunctionRef<bool(std::string_view name)> is_wanted) {
     if (state.empty() || static_cast<MessageType>(state.front()) != MessageType::push_pull) return false;
     FieldScan scan = scan_state(state.subspan(1));
     std::size_t values = 100'000;
@@ -59,7 +63,7 @@ bool state_has_member(BytesView state, std::string_view name) {
     for (std::size_t left = reader.read_map_head(); left > 0 && !reader.has_failed(); --left) {
         std::string_view member;
         reader.read(member);
-        if (member == name) return true;
+        if (is_wanted(member)) return true;
         reader.skip();
     }
     return false;

@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "base/function_ref.hpp"
 #include "serf/core/field_scan.hpp"
 #include "serf/core/messages.hpp"
 
@@ -21,5 +22,7 @@ std::optional<PastEvent> read_event(const FieldScan& fields);
 // Whether a whole state, with its type byte, has a member of that name in any status. To stay
 // within a millisecond, it is false for a state of more than about 40,000 members.
 bool state_has_member(BytesView state, std::string_view name);
+// The same for any name that is wanted.
+bool state_has_any(BytesView state, FunctionRef<bool(std::string_view name)> is_wanted);
 
 }  // namespace memberlist::serf

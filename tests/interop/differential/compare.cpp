@@ -20,7 +20,7 @@ std::string describe_result(const std::optional<bool>& succeeded) {
 
 // Makes refusals comparable. A stream that ends early is dropped silently or with one of several
 // errors, depending on the reader's position. The outcome is the same. Go's initiator reports LZW
-// data that end early with the same error (docs/differences-from-go.md).
+// data that end early with the same error.
 std::vector<std::string> comparable_refusals(const StepOutcome& outcome, StepKind kind) {
     std::vector<std::string> refusals = outcome.refusals;
     const bool is_join = kind == StepKind::join;

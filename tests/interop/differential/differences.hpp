@@ -1,4 +1,4 @@
-// The intended differences, one row each, as listed in docs/differences-from-go.md.
+// The intended differences, one row each. interop/README.md says where they are explained.
 #pragma once
 
 #include "evidence.hpp"

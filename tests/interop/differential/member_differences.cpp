@@ -209,6 +209,18 @@ bool shows_policy_impossible_members(const Evidence& e) {
            });
 }
 
+// We merge the state first if the only member of its push/pull has left.
+bool merges_state_after_senders_leave(const Evidence& e) {
+    const Disagreement& seen = e.disagreement();
+    return seen.aspect == Aspect::events && seen.go.find("leave ") < seen.go.find("state ") &&
+           std::ranges::is_permutation(seen.go, seen.ours) && e.any_message_now([](const ArrivedMessage& m) {
+               const auto decoded = wire::decode_stream_message(m.raw, {});
+               const auto* table = decoded ? std::get_if<wire::PushPull>(&*decoded) : nullptr;
+               return m.on_stream && table != nullptr && table->nodes.size() == 1 &&
+                      table->nodes[0].state == 3;
+           });
+}
+
 constexpr std::array member_row_list{
     Row{{"names, metadata and version vectors of any length", apart}, takes_any_length},
     Row{{"a node without a version vector is stored", apart}, stores_members_without_versions},
@@ -223,6 +235,7 @@ constexpr std::array member_row_list{
     Row{{"an accusation that cannot be refuted is believed", apart}, believes_any_accusation},
     Row{{"4-byte and 16-byte IPv4 are different addresses", apart}, compares_address_bytes},
     Row{{"every name conflict is reported", together}, reports_every_conflict},
+    Row{{"a state that comes with its sender's leave", together}, merges_state_after_senders_leave},
     Row{{"a policy is asked about entries that are not members", apart}, shows_policy_impossible_members},
 };
 

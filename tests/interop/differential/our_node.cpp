@@ -50,12 +50,12 @@ void add_uncounted(std::vector<std::string>& refusals, const std::vector<std::st
 // Records the questions to the application and the events.
 class Application final : public Delegate, public AdmissionPolicy, public PingDelegate {
 public:
-    explicit Application(const NodeSetup& setup) : setup_(setup) {}
+    Application(const NodeSetup& setup, StepOutcome& outcome) : setup_(setup), outcome_(outcome) {}
 
     Bytes node_meta(std::size_t) override { return setup_.meta; }
     Bytes local_state(bool) override { return setup_.user_state; }
     void merge_remote_state(BytesView state, bool join) override {
-        questions_.push_back("state " + describe_bytes(state) + (join ? " by join" : ""));
+        outcome_.events.push_back("state " + describe_bytes(state) + (join ? " by join" : ""));
     }
     Bytes ack_payload() override { return setup_.ack_payload; }
 
@@ -82,6 +82,7 @@ private:
     }
 
     const NodeSetup& setup_;
+    StepOutcome& outcome_;
     std::vector<std::string> questions_;
 };
 
@@ -131,7 +132,7 @@ private:
 class OurNode {
 public:
     explicit OurNode(const Case& c)
-        : application_(c.setup),
+        : application_(c.setup, outcome_),
           entropy_(c.number),
           pieces_(c.number, 1),
           node_(config_of(c.setup), Rng(c.number), entropy_, questions(c.setup), Logger{}) {
@@ -208,6 +209,11 @@ private:
             node_.on_stream_data(now_, id, data.first(size), actions_);
             data = data.subspan(size);
             perform();
+            // A merge takes a step for the members, and another for the state.
+            while (node_.next_deadline() == now_) {
+                node_.on_deadline(now_, actions_);
+                perform();
+            }
         }
         if (open_stream_) node_.on_stream_end(now_, id, actions_);
         perform();
@@ -276,13 +282,13 @@ private:
         dialing_ = false;
     }
 
+    StepOutcome outcome_;
     Application application_;
     test::SeededEntropy entropy_;
     Generator pieces_;
     endpoint::Endpoint node_;
     endpoint::Actions actions_;
     TimePoint now_{1000s};
-    StepOutcome outcome_;
     RefusalCounter refusals_;
     std::optional<StreamId> open_stream_;
     bool dialing_ = false;

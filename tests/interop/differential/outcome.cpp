@@ -95,7 +95,7 @@ void read_observation(FieldReader& in, StepOutcome& out) {
         case Observation::user_message: out.events.push_back("user " + describe_bytes(in.bytes())); return;
         case Observation::remote_state: {
             const std::string_view join = in.flag() ? " by join" : "";
-            out.questions.push_back("state " + describe_bytes(in.bytes()) + std::string(join));
+            out.events.push_back("state " + describe_bytes(in.bytes()) + std::string(join));
             return;
         }
         case Observation::ask_alive: out.questions.push_back("asks about " + read_node(in).text()); return;

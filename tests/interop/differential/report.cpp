@@ -131,7 +131,7 @@ void Report::print_summary(double seconds) const {
     for (const auto& [kind, count] : cases_) total += count;
     std::cout << "\ncases by kind\n";
     for (const auto& [kind, count] : cases_) std::cout << std::setw(9) << count << "  " << kind << '\n';
-    std::cout << "\ncases with an intended difference, by row of docs/differences-from-go.md\n";
+    std::cout << "\ncases with an intended difference (see interop/README.md)\n";
     for (const auto& [row, count] : rows_) std::cout << std::setw(9) << count << "  " << row << '\n';
     std::cout << "\nseed " << seed_ << ": " << total << " cases in " << std::fixed << std::setprecision(1)
               << seconds << " s: " << agreed_ << " agree, " << explained_ << " differ as intended, "

@@ -27,6 +27,28 @@ void merge_reply(SwimScript& s, const wire::PushPull& reply) {
     s.collect();
 }
 
+// Joins a cluster whose members are called `prefix` and a number.
+void join_cluster(SwimScript& s, const std::string& prefix, std::size_t members) {
+    const Bytes address{10, 9, 9, 9};
+    const Bytes versions{1, 5, 2, 0, 0, 0};
+    const Bytes meta(150);
+    std::vector<std::string> names(members);
+    wire::PushPull reply;
+    for (std::size_t i = 0; i < members; ++i) {
+        names[i] = prefix + std::to_string(i);
+        reply.nodes.push_back({.name = names[i],
+                               .address = BytesView(address),
+                               .port = static_cast<std::uint16_t>(1 + i),
+                               .meta = BytesView(meta),
+                               .incarnation = 1,
+                               .state = 0,
+                               .versions = BytesView(versions)});
+    }
+    core::TableMerge merge(true, StreamRole::dialed);
+    while (!s.swim.merge(s.now, at("10.9.9.9:1"), reply, merge, s.effects).value()) s.collect();
+    s.collect();
+}
+
 }  // namespace
 
 TEST_CASE("the budget for extra push/pulls counts the application state in the peers' replies") {
@@ -132,4 +154,37 @@ TEST_CASE("under Serf, a refutation is followed by a push/pull, at most once per
         merge_reply(s, {.join = false, .nodes = {}, .user_state = state});
         s.run_for(1h);
     }
+}
+
+TEST_CASE("a node gossips about its first list, but does not take it for a flood of news") {
+    const std::size_t members = GENERATE(60U, 5'000U);
+    SwimScript s(only_catching_up());
+    join_cluster(s, "old", members);
+    CHECK(s.swim.state().broadcasts.size() > members / 2);
+    for (int second = 0; second < 600; ++second) {
+        s.alive("n" + std::to_string(second % 50), static_cast<std::uint32_t>(1 + second), {},
+                std::string(150, 'm'));
+        s.run_for(1s);
+    }
+    CHECK(s.syncs.empty());
+
+    join_cluster(s, "flood", members);
+    s.run_for(1min);
+    CHECK_FALSE(s.syncs.empty());
+}
+
+TEST_CASE("the list of a second cluster is news") {
+    SwimScript s(only_catching_up());
+    join_cluster(s, "first", 60);
+    join_cluster(s, "second", 60);
+    s.run_for(3s);
+    CHECK_FALSE(s.syncs.empty());
+}
+
+TEST_CASE("a node that has left does not catch up") {
+    SwimScript s(only_catching_up());
+    hear_of(s, 20, 1);
+    s.swim.leave(s.now, OpId{1}, s.effects);
+    s.run_for(5s);
+    CHECK(s.syncs.empty());
 }

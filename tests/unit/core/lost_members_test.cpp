@@ -37,7 +37,7 @@ TEST_CASE("a lost member is remembered until it is found again") {
     REQUIRE(members.find("c") != nullptr);
     CHECK(members.find("c")->name == "c");
     members.remove("c");
-    CHECK(members.pick(now, now, rng)->name == "b");
+    CHECK(members.pick(now, rng)->name == "b");
 }
 
 TEST_CASE("a member lost twice is remembered once, with the time of the last loss") {
@@ -74,14 +74,16 @@ TEST_CASE("the list of lost members is bounded, and its limit may be zero") {
 TEST_CASE("recently lost members are picked most often, however many were lost earlier") {
     Rng rng(1);
     LostMembers members(2'000);
-    for (int i = 0; i < 1'000; ++i) members.add(lost("old" + std::to_string(i), 1s), rng);
-    for (int i = 0; i < 5; ++i) members.add(lost("new" + std::to_string(i), 100s), rng);
+    const Duration away = GENERATE(Duration(5s), Duration(2h));
+    const Duration end = away + 1min;
+    for (int i = 0; i < 1'000; ++i) members.add(lost("old" + std::to_string(i)), rng);
+    for (int i = 0; i < 5; ++i) members.add(lost("new" + std::to_string(i), end - away), rng);
     int recent = 0;
     for (int i = 0; i < 400; ++i) {
-        if (members.pick(now, TimePoint(50s), rng)->name.starts_with("new")) ++recent;
+        if (members.pick(TimePoint(end), rng)->name.starts_with("new")) ++recent;
     }
-    CHECK(recent > 250);
-    CHECK(recent < 350);  // older losses get a share
+    CHECK(recent > 200);
+    CHECK(recent < 280);  // older losses get a share
 }
 
 TEST_CASE("a lost member is forgotten when it leaves, but not because of an older leave") {
@@ -100,11 +102,11 @@ TEST_CASE("a member that was never heard is remembered, but never picked") {
     members.add(unheard("a"), rng);
     CHECK(members.size() == 1);
     CHECK(members.answered() == 0);
-    CHECK(members.pick(now, now, rng) == nullptr);
+    CHECK(members.pick(now, rng) == nullptr);
     members.add(lost("b"), rng);
     members.add(unheard("c"), rng);
     CHECK(members.due(now) == 1);
-    for (int i = 0; i < 20; ++i) CHECK(members.pick(now, now, rng)->name == "b");
+    for (int i = 0; i < 20; ++i) CHECK(members.pick(now, rng)->name == "b");
 }
 
 TEST_CASE("members that were never heard do not displace those that were") {
@@ -127,10 +129,10 @@ TEST_CASE("a member that was just tried is not picked before its time") {
     LostMembers members(4);
     members.add(lost("a"), rng);
     members.add(lost("b"), rng);
-    members.pick(now, now, rng)->next_try = now + 10s;
+    members.pick(now, rng)->next_try = now + 10s;
     CHECK(members.due(now) == 1);
-    members.pick(now, now, rng)->next_try = now + 20s;
-    CHECK(members.pick(now + 9s, now, rng) == nullptr);
+    members.pick(now, rng)->next_try = now + 20s;
+    CHECK(members.pick(now + 9s, rng) == nullptr);
     CHECK(members.due(now + 10s) == 1);
     CHECK(members.due(now + 20s) == 2);
 }

@@ -212,3 +212,18 @@ TEST_CASE("only a large backlog of gossip is forgotten with its members", "[core
     REQUIRE(s.swim.state().members.size() == 1);
     CHECK(s.queued() == std::min<std::size_t>(queued, 4'096));
 }
+
+TEST_CASE("a state waits for the events of its members, except Serf's, which explains their leaves") {
+    UpperLayer layer;
+    SwimScript s;
+    const bool is_under_serf = GENERATE(true, false);
+    if (is_under_serf)
+        s.swim.attach_layer(
+            s.now, {.layer = &layer, .policy = serf_policy, .reconnect_interval = 1h, .previous = {}});
+    Table table;
+    table.add("n1", NodeState::alive, 1);
+    wire::PushPull remote = table.message();
+    remote.user_state = as_bytes("state");
+    core::TableMerge merge(false, StreamRole::accepted);
+    CHECK(s.swim.merge(s.now, at("10.0.0.50:7946"), remote, merge, s.effects).value() == is_under_serf);
+}

@@ -139,13 +139,15 @@ TEST_CASE("a node that refuses the merge of a joining peer logs the reason", "[e
                             "Permission denied from=10.0.0.2:7946"));
 }
 
-TEST_CASE("a fallback ping that fails says so", "[endpoint][log]") {
+TEST_CASE("a fallback ping that fails is an error only if its dial has succeeded", "[endpoint][log]") {
     LoggedPair pair([](auto& config, auto&) { config.swim.probe_interval = 1s; });
     pair.cluster.join("n0", {"n1"});
     pair.cluster.run_for(100ms);
-    pair.cluster.kill("n1");
+    const bool accepts_dials = GENERATE(false, true);
+    accepts_dials ? pair.cluster.pause("n1") : pair.cluster.kill("n1");
     pair.cluster.run_for(5s);
-    CHECK(pair.recorder.has(err + "Failed fallback TCP ping: Connection refused node=n1"));
+    const std::string why = accepts_dials ? make_error_code(Errc::timed_out).message() : "Connection refused";
+    CHECK(pair.recorder.has(err + "Failed fallback TCP ping: " + why + " node=n1") == accepts_dials);
     CHECK(pair.recorder.has("[INFO] memberlist: Suspect n1 has failed, no acks received"));
 }
 

@@ -6,7 +6,7 @@
 namespace memberlist::endpoint::shared_packet_test {
 
 TEST_CASE("a message that is passed on alone is encoded once for all receivers") {
-    const std::function<bool(TimePoint, BytesView)> passes_on = [](TimePoint, BytesView) { return true; };
+    const std::function<bool(TimePoint, std::uint64_t, BytesView)> passes_on = [](auto...) { return true; };
     test::EndpointBench node({}, {}, {.on_user_packet = &passes_on});
     const Bytes versions{1, 5, 2, 0, 0, 0};
     for (std::uint8_t host = 2; host <= 4; ++host) {

@@ -17,7 +17,7 @@ std::vector<Bytes> take_once(Relay& relay) {
 
 Outcome add_at(Relay& relay, Duration time, std::string_view text) {
     relay.expire(TimePoint{} + time);
-    return relay.add(TimePoint{} + time, as_bytes(text));
+    return relay.add(TimePoint{} + time, 0, as_bytes(text));
 }
 
 TEST_CASE("a message is relayed again only after a minute without it", "[api][relay]") {
@@ -59,6 +59,16 @@ TEST_CASE("a relay queues at most 2 MiB", "[api][relay]") {
     CHECK(queued > 1900);
     CHECK(queued <= 2048);
     CHECK(relay.dropped() == 5000 - queued);
+}
+
+TEST_CASE("relayed messages keep the order of their packet, and later packets come first", "[api][relay]") {
+    Relay relay(16, 1000);
+    relay.add({}, 1, as_bytes("b"));
+    relay.add({}, 1, as_bytes("a"));
+    relay.add({}, 2, as_bytes("d"));
+    relay.add({}, 2, as_bytes("c"));
+    CHECK(relay.size() == 4);
+    CHECK(take_once(relay) == std::vector{to_bytes("d"), to_bytes("c"), to_bytes("b"), to_bytes("a")});
 }
 
 }  // namespace

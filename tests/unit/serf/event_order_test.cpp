@@ -64,6 +64,46 @@ TEST_CASE("the events and the queries of a packet are each reported by their tim
           Names{"query first", "query second", "user e a", "member-join a", "user e b", "user e c"});
 }
 
+TEST_CASE("queries and events are passed on newest first, because Go reads a packet backwards") {
+    Fixture f;
+    const Bytes address{10, 0, 0, 1};
+    const auto query_at = [&](LamportTime time) {
+        QueryMessage query;
+        query.time = time;
+        query.address = BytesView(address);
+        query.name = "q";
+        return encode_message(MessageType::query, query);
+    };
+    const auto event_at = [](LamportTime time, std::string_view name) {
+        return encode_message(MessageType::user_event,
+                              UserEventMessage{.time = time, .name = name, .payload = {}});
+    };
+    const std::vector packet{query_at(9), query_at(8), event_at(3, "e"), event_at(2, "e"),
+                             event_at(1, "longer")};
+    for (const Bytes& message : packet) f.core->on_message(f.now, message);
+    CHECK(f.core->broadcasts(2, 1'400) == packet);
+}
+
+TEST_CASE("coalescing keeps a join that an update follows, and invents none") {
+    Fixture f(coalescing_core());
+    settle(f);
+    const auto told_after_update = [&] {
+        f.core->on_updated(f.now, Fixture::node("a"));
+        f.pass(5s);
+        return f.told();
+    };
+    for (int life = 0; life < 2; ++life) {
+        f.join("a");
+        CHECK(told_after_update() == Names{"member-join a", "member-update a"});
+        CHECK(told_after_update() == Names{"member-update a"});
+        f.lose("a");
+        settle(f);
+    }
+    f.join("a");
+    settle(f);
+    CHECK(told_after_update() == Names{"member-update a"});
+}
+
 TEST_CASE("the events of a state are reported by their times, wherever its ring begins") {
     const std::size_t payload_bytes = GENERATE(as<std::size_t>(), 1, 9'000);  // one step, and many
     Fixture theirs;

@@ -193,3 +193,22 @@ TEST_CASE("without a sink, Serf measures nothing") {
         CHECK_FALSE(std::holds_alternative<SampleMetric>(output));
     }
 }
+
+TEST_CASE("the library sets the gauge of failed members") {
+    Network network;
+    const auto metrics = std::make_shared<CollectedMetrics>();
+    auto config = named("a");
+    config.node.metrics = metrics;
+    config.reconnect_timeout = 2min;
+    TestNode a = create(network, config);
+    TestNode b = create(network, named("b"));
+    REQUIRE(b.serf.join({"a"}));
+    const auto text_after = [&](memberlist::Duration time) {
+        network.run_for(time);
+        return memberlist::prometheus_text(a.serf.memberlist(), metrics.get());
+    };
+    CHECK_THAT(text_after(1s), Contains("\nserf_failed_members 0\n"));
+    b.serf.shutdown();
+    CHECK_THAT(text_after(1min), Contains("\nserf_failed_members 1\n"));
+    CHECK_THAT(text_after(2min), Contains("\nserf_failed_members 0\n"));
+}

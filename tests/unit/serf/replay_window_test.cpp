@@ -2,6 +2,7 @@
 
 #include "support/catch.hpp"
 #include "unit/serf/core_fixture.hpp"
+#include "unit/serf/serf_cluster.hpp"
 
 namespace memberlist::serf::replay_window_test {
 
@@ -78,6 +79,73 @@ TEST_CASE("joins beside that of the seeds cut off gossip at their lowest clock, 
     cutoff.skip_during_seed_join(start + 1s, 1);
     CHECK(cutoff.for_gossip() == 7);
     CHECK(cutoff.for_history() == 9);
+}
+
+TEST_CASE("a join is a reunion if the peer knows us, and has a member that we miss or no stranger") {
+    Fixture ours;
+    Fixture theirs;
+    const auto is_ours = [&](std::string_view name) {
+        return is_reunion(theirs.core->state(), name, ours.core->context().members);
+    };
+    ours.join("a");
+    theirs.join("a");
+    CHECK(is_ours("us"));
+    CHECK_FALSE(is_ours("unknown"));
+    theirs.join("stranger");
+    CHECK_FALSE(is_ours("us"));
+    ours.lose("a");
+    CHECK(is_ours("us"));
+}
+
+TEST_CASE("while a seed is missing, only a reunion that the application has not asked for reports events") {
+    const Fixture f;
+    ReplayWindow window(true, false);
+    window.on_joined(start, address_of("a"));
+    window.on_seeds_tried(failed_at("seed"), f.core->context().members);
+    CHECK(window.old_events(start + 1min, [] { return true; }) == OldEvents::report);
+    CHECK(window.old_events(start + 1min, [] { return false; }) != OldEvents::report);
+    CHECK(window.old_events(start + 1s, [] { return true; }) != OldEvents::report);
+    window.begin_join(false);
+    CHECK(window.old_events(start + 1min, [] { return true; }) != OldEvents::report);
+}
+
+TEST_CASE("a node that never reached its seed handles the events of a partition") {
+    Network network;
+    TestNode a = create(network, named("a"));
+    Config config = named("b");
+    config.node.seeds = {"10.9.9.9:7946"};
+    TestNode b = create(network, config);
+    REQUIRE(a.serf.user_event("job", as_bytes("old"), false));
+    REQUIRE(b.serf.join({"a"}));
+    network.run_for(1min);
+    network.partition({"b"});
+    REQUIRE(a.serf.user_event("job", as_bytes("missed"), false));
+    network.run_for(2min);
+    network.heal();
+    network.run_for(3min);
+    CHECK(b.notes->events == Names{"job missed"});
+}
+
+TEST_CASE("a late seed replays no events, although it remembers this node and one that it misses") {
+    Network network;
+    Config config = named("seed");
+    config.reconnect_interval = 1h;
+    TestNode seed = create(network, config);
+    for (const char* name : {"a", "b"}) REQUIRE(create(network, named(name)).serf.join({"seed"}));
+    REQUIRE(seed.serf.user_event("job", as_bytes("old"), false));
+    network.run_for(2min);
+    network.partition({"seed"});
+
+    config = named("a");
+    config.node.seeds = {"seed"};
+    const TestNode a = create(network, config);
+    REQUIRE(create(network, named("b")).serf.join({"a"}));
+    network.run_for(1min);
+    REQUIRE(status_of(a, "b") == MemberStatus::failed);
+    network.heal();
+    network.run_for(5min);
+    CHECK(status_of(a, "seed") == MemberStatus::alive);
+    CHECK(a.notes->events.empty());
 }
 
 }  // namespace memberlist::serf::replay_window_test

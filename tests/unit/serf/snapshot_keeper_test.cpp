@@ -12,7 +12,7 @@ struct Keeping {
         : f(config_of(rejoins_after_leave)),
           opened(open()),
           keeper(
-              opened, Logger(), [this] { return f.now; },
+              opened, worker, Logger(), [this] { return f.now; },
               [this](Duration) {
                   if (std::exchange(lacks_memory, false)) throw std::bad_alloc();
                   ++timers;
@@ -40,6 +40,7 @@ struct Keeping {
     int timers = 0;
     bool lacks_memory = false;
     OpenSnapshot opened;
+    FileWorker worker;
     SnapshotKeeper keeper;
 };
 

@@ -38,7 +38,7 @@ private:
 struct Writing {
     explicit Writing(const std::string& path)
         : opened(open_snapshot(path, false).value()),
-          writer(opened,
+          writer(opened, worker,
                  Logger([this](const LogRecord& line) { log.emplace_back(line.message); }, LogLevel::info),
                  Metrics(), [this] { return now; }) {}
 
@@ -54,6 +54,7 @@ struct Writing {
     TimePoint now{};
     Lines log;
     OpenSnapshot opened;
+    FileWorker worker;
     SnapshotWriter writer;
 };
 
@@ -199,6 +200,18 @@ TEST_CASE("lines that did not fit onto the disk get a last chance when the node 
         writing.writer.append("leave\n");
     }
     CHECK(folder.read() == "event-clock: 0\nleave\n");
+}
+
+TEST_CASE("a write that has failed late is repeated after a pause, not at once") {
+    const SnapshotFolder folder;
+    Writing writing(folder.path());
+    {
+        const FullDisk full(0);
+        writing.writer.append("clock: 1\n");
+    }
+    writing.writer.resume([](std::string&) { return std::string(); });
+    CHECK(folder.read().empty());
+    CHECK(writing.writer.next_step() > Duration::zero());
 }
 
 TEST_CASE("after a long time on a full disk, the snapshot is rewritten") {

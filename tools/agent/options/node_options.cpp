@@ -106,7 +106,8 @@ OptionRows node_options() {
          "Read the metadata from this file. SIGHUP rereads it",
          {.excludes = {"--meta", "--serf"}, .field = "metadata"}},
         {"Messages", "--relay", takes("BOOL", parse_bool, &Options::relays),
-         "Gossip on the user messages that arrive in packets. Programs such as Alertmanager expect this of "
+         "Forward, by gossip, the user messages that arrive in packets. "
+         "Programs such as Alertmanager expect this of "
          "every member. Nodes of dskit and Alertmanager that join through us get another member's state. "
          "With true, a packet meant for this node alone reaches all members. By default, only "
          "Alertmanager's messages are relayed. Unless it is false, the agent sends nothing on topics in an "
