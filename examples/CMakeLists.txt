@@ -31,7 +31,7 @@ function(examples)
 endfunction()
 
 examples(hello.cpp encrypted.cpp join_go_cluster.cpp key_rotation.cpp membership.cpp messaging.cpp
-    own_transport.cpp raw_messages.cpp registry.cpp
+    own_transport.cpp ported_registry.cpp raw_messages.cpp registry.cpp
     LINK memberlist::memberlist)
 examples(cancellation.cpp detection_time.cpp lossy_member.cpp shared_state.cpp virtual_network.cpp
     sharded_cache/cache_test.cpp

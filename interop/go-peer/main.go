@@ -62,6 +62,10 @@ func run(arguments []string) error {
 	if err != nil {
 		return usageError{err}
 	}
+	if o.registry != "" {
+		signal.Reset()
+		return runRegistry(o, config(o, transport, logger))
+	}
 	events := &eventPrinter{out: os.Stdout, json: o.eventFormat == "json"}
 	address := net.JoinHostPort(o.bind.Addr().String(), strconv.Itoa(transport.GetAutoBindPort()))
 	events.print(event{Event: "listening", Node: &o.name, Address: &address})

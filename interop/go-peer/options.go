@@ -44,6 +44,7 @@ type options struct {
 	ackPayload       ackPayload    // nil: none
 	table            string        // empty: none
 	tableFile        string        // empty: no entries of its own
+	registry         string        // empty: the peer is no registry
 	showsVersion     bool
 }
 
@@ -176,6 +177,8 @@ func flagSet(o *options) *flag.FlagSet {
 	flags.Func("table", "`NAME` of a table to open; its changes become events (default: none)", into(&o.table, notEmpty))
 	flags.Func("table-file", "`FILE` with this node's entries in that table, as a JSON object of strings; SIGHUP rereads it",
 		into(&o.tableFile, notEmpty))
+	flags.Func("registry", "be the original of examples/ported_registry.cpp, with its commands and output; `WHOSE` records "+
+		"it takes from a state: members or all", into(&o.registry, oneOf("members", "all")))
 	flags.BoolVar(&o.showsVersion, "version", false, "print the versions of memberlist and Go, and exit")
 	return flags
 }

@@ -70,6 +70,9 @@ example_test("sharded cache, its test" example_sharded_cache_test)
 example(join_go_cluster memberlist::shared)
 memberlist_test(mixed "example: join_go_cluster" ${CMAKE_CURRENT_SOURCE_DIR}/join_go_cluster.sh ${CMAKE_BINARY_DIR}/bin)
 
+# `scripts/interop swap` runs it.
+example(ported_registry memberlist::shared)
+
 # The library does not depend on spdlog.
 find_package(spdlog QUIET)
 if(spdlog_FOUND)

@@ -2,6 +2,7 @@
 # size that has Go nodes only, and counts false deaths in both.
 
 beside=""   # the process of the script that runs the second cluster; it cleans up after itself
+other_scenario=""   # likewise, of a scenario that runs as a part of this one
 
 # start_all_go_beside OPTIONS...: starts the second cluster with the flags of this one and these
 # options. Does nothing if this cluster has no C++ nodes.
@@ -14,9 +15,11 @@ start_all_go_beside() {
 }
 
 stop_beside() {
-    [[ -n "$beside" ]] || return 0
-    kill -TERM "$beside" 2>/dev/null || true
-    wait "$beside" 2>/dev/null || true
+    local script
+    for script in $beside $other_scenario; do
+        kill -TERM "$script" 2>/dev/null || true
+        wait "$script" 2>/dev/null || true
+    done
 }
 
 # compare_with_all_go: waits for the second cluster and prints what it counted. Its failure does not

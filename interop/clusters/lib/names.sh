@@ -9,13 +9,13 @@ quick=(
 matrix=(
     "${quick[@]}" protocol-versions ghost plaintext-to-encrypted udp-only tcp-only pause tables partition-heal
     partition-heal-go packet-loss-10 packet-loss-25 packet-loss-40 delay-200 delay-262 delay-525
-    serf-tcp-only serf-partition-heal serf-delay-262 upgrade old-peers serf guest transports twenty soak
+    serf-tcp-only serf-partition-heal serf-delay-262 swap upgrade old-peers serf guest transports twenty soak
 )
 # For --jobs: the scenarios that take longest, in that order, and those that need the machine for
 # themselves, because no node may be suspected even for a moment.
 longest=(
     soak twenty old-peers delay-525 delay-262 packet-loss-40 packet-loss-10 packet-loss-25 serf
-    serf-tcp-only serf-delay-262 serf-partition-heal
+    serf-tcp-only serf-delay-262 serf-partition-heal swap
     partition-heal-go udp-only partition-heal tables pause large-meta tcp-only upgrade delay-200
 )
 solitary=(key-rotation guest transports)
@@ -32,6 +32,8 @@ add_targets_of() {
         old-peers) targets+=(memberlist-debug-codec memberlist-debug-ping) packages=old-peers ;;
         guest) packages=old-peers ;;
         transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;
+        swap) targets+=(example_ported_registry) go_targets+=(go_serf) ;;
+        swap-short) targets+=(example_ported_registry) ;;
         serf | serf-*) go_targets=(go_peer go_serf datacenter) ;;
     esac
 }

@@ -136,18 +136,23 @@ kill_node() {
 # stop_gracefully NAME...: one after the other, because a Go node that leaves when all others do
 # waits 5 s for a peer to tell.
 stop_gracefully() {
-    local name deadline
+    local name
     for name in "$@"; do
-        # Not the scenario's, which may have passed while it waited for a cluster beside it.
-        deadline=$((EPOCHSECONDS + 60))
         kill -TERM "${pid[$name]}" || give_up "$name exited before it was stopped"
-        until has_exited "$name"; do
-            ((EPOCHSECONDS < deadline)) || give_up "$name did not stop after SIGTERM"
-            sleep 0.05
-        done
-        exit_code "$name"
-        ((code == 0)) || give_up "$name exited with code $code after SIGTERM, not with 0"
+        await_exit "$name" SIGTERM
     done
+}
+
+# await_exit NAME CAUSE: the node must exit with code 0.
+await_exit() {
+    # Not the scenario's, which may have passed while it waited for a cluster beside it.
+    local deadline=$((EPOCHSECONDS + 60))
+    until has_exited "$1"; do
+        ((EPOCHSECONDS < deadline)) || give_up "$1 did not stop after $2"
+        sleep 0.05
+    done
+    exit_code "$1"
+    ((code == 0)) || give_up "$1 exited with code $code after $2, not with 0"
 }
 
 # leave NAME: makes the node leave gracefully.

@@ -5,6 +5,8 @@ foreach(script interop-basic.sh interop-encrypted.sh interop-go-joins.sh)
 endforeach()
 interop_test(mixed "scripts/interop-udp-only.sh" ${PROJECT_SOURCE_DIR}/scripts/interop-udp-only.sh --bin ${bin} --seconds 5)
 
+interop_test(mixed "a Go registry cannot tell that one member is ours" ${PROJECT_SOURCE_DIR}/scripts/interop swap-short --bin ${bin})
+
 # What scripts/demo runs. Only this test and the next notice if demo-member and the scenario drift
 # apart; the second needs no Go, and passes each option that reaches the member.
 set(demo ${PROJECT_SOURCE_DIR}/scripts/interop demo --bin ${bin})
