@@ -1,6 +1,6 @@
 """What must hold in every run of the experiments, however small: the main effects that the papers report.
 
-Not checked, because it does not hold here (docs/internals/benchmarks.md): that Lifeguard has fewer false positives than
+Not checked, because it does not hold here (tools/sim/README.md): that Lifeguard has fewer false positives than
 LHA-Suspicion alone, and that LHA-Probe and Buddy System prevent some by themselves.
 """
 from published import FIRST_DETECTION, SENDS_PER_PERIOD, convergence

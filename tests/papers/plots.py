@@ -1,4 +1,4 @@
-"""The plots of docs/internals/benchmarks.md. The same numbers give the same files."""
+"""The plots of the report in build/papers. The same numbers give the same files."""
 import matplotlib
 import published
 

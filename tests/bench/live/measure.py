@@ -110,7 +110,6 @@ def main():
         return 77
     results = {}
     if not options.quick:
-        files.pyplot()  # fails now if matplotlib is missing, not after a quarter of an hour
         results = files.load("benchmarks-live")
     circumstances = files.circumstances(options.bin / PROGRAMS["Go"])
 

@@ -33,7 +33,8 @@ def write(name, results):
     files.save(name, results)
     for page, text in pages().items():
         page.write_text(text)
-    PARTS[name].plot(results)
+    if PARTS[name] is single_operations:
+        single_operations.plot(results)
 
 
 def main():

@@ -1,5 +1,4 @@
 """The section on running nodes, which `scripts/bench --live` measures."""
-import files
 
 PROGRAMS = ("C++", "Go")
 COLUMNS = (*PROGRAMS, "mixed", "foca", "al8n", "echo", "chitchat")
@@ -29,7 +28,6 @@ OTHER_LINES = (
     ("flood with 1,000 members: share received", "1,000 members/received"),
     ("flood with 1,000 members: CPU time per message", "1,000 members/cpu"),
     ("from the program's start until it has joined, median of 31 starts", "start"),
-    ("2,000 nodes that start together: length of the run", "many/seconds"),
     ("2,000 nodes: memory (PSS) of all at the end", "many/memory"),
     ("2,000 nodes: members that each lists, as a rounded average", "many/listed"),
     ("2,000 nodes: nodes that list all others at the end", "many/informed"),
@@ -77,7 +75,8 @@ PAYLOAD_LINES = {
 }
 MEMORY = """\
 
-The run with 2,000 nodes lasts three minutes, or less if memory runs short.
+The 2,000 agents start at once, each joins one of eight seeds, and the run ends after {seconds}. They overload the machine, so they run at a
+lower priority than the seeds (`nice 19`).
 
 [Performance](../performance.md#memory) gives the resident memory of one process. These two measures are lower: the proportional set size
 (PSS) divides shared program code among the processes, and private memory leaves it out. The last row is a single run, with 64 bytes of
@@ -87,24 +86,27 @@ metadata and no compression. Go is the same plain node as there.
 """
 SIZES = """\
 
-[Performance](../performance.md) has the CPU time of an idle node. `scripts/bench --live --only sizes` shows how it changes with the size of
-the cluster, in a separate run; the table gives it relative to each program's smallest cluster. Bytes count whole IP packets. The
-measurement lasts a minute with 30 nodes. With the other sizes, it lasts 15 or 20 s, and can miss most push/pulls;
-[the computed figures](../performance.md#scale) include them.
+## Idle nodes by the size of the cluster
+
+CPU time is relative to each program's smallest cluster. Bytes count whole IP packets. The measurement lasts a minute with 30 nodes. With the
+other sizes, it lasts 15 or 20 s, and can miss most push/pulls.
 
 {table}
-
-{stops}![CPU time and traffic by number of nodes](../benchmarks-sizes.svg)
-"""
+{stops}"""
 REQUESTS = """\
 
 ## Requests
 
 `scripts/bench --live --only requests` runs a caller and a responder on loopback, each on one core, with `tcp_tw_reuse={reuse}`. The caller
 starts a request whenever one ends, and the replies are random bytes. The C++ nodes use `Config::production()`, an AES-256 key and a timeout
-of 5 s. Go uses `net/rpc` on one TLS connection, without timeouts. Each row is a single run on: {machine}.
+of 5 s. Go uses `net/rpc` on one TLS connection, without timeouts. Each row is a single run. The script also prints the memory of both
+ends; a busy C++ responder needs more than Go's, because it [remembers requests](topics.md#connections).
 
 {rates}
+"""
+MEMORY_DURING_REQUESTS = """\
+
+## Memory during requests
 
 The resident memory (RSS) is read early, after a fifth of the run, and at its end. The C++ responder remembers the requests that came in
 packets, so that it handles none twice. Its memory grows until they are 30 s old or count as 32 MiB.
@@ -123,7 +125,7 @@ DETECTION = """\
 failure. All nodes have LAN settings, and the C++ agents have `--detect-closed-ports true`; without it, they wait for the same timeouts as Go.
 A mixed cluster is half Go. Each figure comes from
 11 kills: one in each of 11 clusters of 5 nodes, or about one per second in a cluster that begins with 100. The large clusters with agents
-are about a minute old by then, and the others at least 6 s. Measured on: {machine}.
+are about a minute old by then, and the others at least 6 s.
 
 {table}
 """
@@ -139,7 +141,7 @@ LOST = """\
 
 `scripts/bench --live --only lost` stops processes with SIGSTOP, so that they neither answer nor refuse, and measures the time until the last
 member reports the failure. "Go" has LAN settings, and "fast" is the timing of `Config::fast()`. Each figure is the median of seven losses.
-[Performance](../performance.md#packet-loss) has the false deaths at that timing. Measured on: {machine}.
+[A table below](#with-fast-timing) has the false deaths at that timing.
 
 {table}
 """
@@ -150,7 +152,7 @@ STREAMS = """\
 
 `scripts/bench --live --only streams` sends 200 joins at once, each from its own address, to a new seed on one core. The seed lists 5,000
 members with 64 bytes of metadata. A refused join is repeated after a second. While members change, one leaves or changes its metadata about
-every 2 ms, 200 times. Joins and messages use LZW and AES-256. These are medians of three rounds, on: {machine}.
+every 2 ms, 200 times. Joins and messages use LZW and AES-256. These are medians of three rounds.
 
 {table}
 """
@@ -170,7 +172,6 @@ Both have a gossip interval of 200 ms and no encryption. Chitchat spreads change
 Each node writes 500 entries, with keys of 13 bytes and values of 32 random hexadecimal digits. The times are medians of 21 changes and of
 five newcomers, which stay in the cluster. Bytes count all IP packets, including probes and push/pulls. For steady writes, each of
 50 nodes overwrites one entry for 15 seconds; the time is the median until all nodes have one node's write, or a later one.
-Measured on: {machine}.
 
 {table}
 """
@@ -193,11 +194,13 @@ def origins(results: dict) -> list[dict]:
     return list(results.values())
 
 
-def summary(results: dict) -> dict[str, str]:
+def summary(results: dict, shows_releases: bool = False) -> dict[str, str]:
     columns = by_column(results)
     parts = {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES))}
     if "payloads" in results:
-        parts["payloads"] = payloads_section(results["payloads"]["figures"])
+        # `--release` adds a column such as "C++ 0.5.0". The manual describes only the present code.
+        figures = results["payloads"]["figures"]
+        parts["payloads"] = payloads_section({name: figures[name] for name in figures if shows_releases or not name.startswith("C++ ")})
     return parts
 
 
@@ -215,18 +218,12 @@ def payloads_section(figures: dict) -> str:
 def reference(results: dict) -> str:
     columns = by_column(results)
     text = f"## Running nodes\n\n{table(columns, OTHER_LINES)}\n"
-    text += MEMORY.format(table=table(columns, MEMORY_LINES))
-    if measured_sizes(columns):
-        # The harness's error, in parentheses, stays in the file of figures.
-        stops = "".join(f"{name} was not measured with {columns[name]['stop'].partition(' (')[0]}.\n\n"
-                        for name in PROGRAMS if "stop" in columns[name])
-        text += SIZES.format(table=sizes_table(columns), stops=stops)
+    text += MEMORY.format(seconds=shown(columns["C++"], "many/seconds"), table=table(columns, MEMORY_LINES))
     if "requests" in results:
-        text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], machine=results["requests"]["machine"],
-                                rates=requests_table(columns, REQUEST_RATES), memory=requests_table(columns, REQUEST_MEMORY))
+        text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], rates=requests_table(columns, REQUEST_RATES))
     for row, (template, lines, baseline) in COMPARISONS.items():
         if row in results:
-            text += template.format(machine=results[row]["machine"], table=table(columns | ratios(columns, row, baseline), lines))
+            text += template.format(table=table(columns | ratios(columns, row, baseline), lines))
     return text
 
 
@@ -237,9 +234,21 @@ def ratios(columns: dict, row: str, baseline: str) -> dict[str, dict]:
             for name, column in columns.items() if name != baseline and row in column}
 
 
+def details(results: dict) -> str:
+    """The figures that the manual leaves out."""
+    columns = by_column(results)
+    text = ""
+    if measured_sizes(columns):
+        stops = "".join(f"\n{name} was not measured with {columns[name]['stop']}.\n" for name in PROGRAMS if "stop" in columns[name])
+        text += SIZES.format(table=sizes_table(columns), stops=stops)
+    if "requests" in results:
+        text += MEMORY_DURING_REQUESTS.format(memory=requests_table(columns, REQUEST_MEMORY))
+    return text
+
+
 def section(results):
     """All figures, for the terminal."""
-    return "\n".join([*summary(results).values(), reference(results)])
+    return "\n".join([*summary(results, shows_releases=True).values(), reference(results) + details(results)])
 
 
 def by_column(results):
@@ -299,23 +308,3 @@ def requests_table(columns: dict, wanted: dict[str, str]) -> str:
             cells = [shown(run | {"share": share}, path) for path in wanted.values()]
             lines.append(f"| {name} | {run['open']} | {run['bytes']:,} B | {' | '.join(cells)} |")
     return "\n".join(lines)
-
-
-def plot(results):
-    columns = by_column(results)
-    ticks = measured_sizes(columns)
-    if not ticks:
-        return  # a logarithmic axis needs values
-    pyplot = files.pyplot()
-    figure, both = pyplot.subplots(1, 2, figsize=(9, 3.5))
-    for axes, quantity, label in zip(both, ("cpu", "bytes"), ("CPU time per node and second, µs", "bytes sent per node and second")):
-        for name, color in zip(PROGRAMS, ("#4477aa", "#cc6677")):
-            sizes = columns[name]["sizes"]
-            axes.plot([int(size) for size in sizes], [figures[quantity]["median"] for figures in sizes.values()], "o-", label=name,
-                      color=color)
-        axes.set(xscale="log", xlabel="nodes", ylabel=label, ylim=(0, None))
-        axes.set_xticks(ticks, [f"{size:,}" for size in ticks])
-        axes.minorticks_off()
-        axes.legend()
-    figure.tight_layout()
-    files.save_plot(figure, "benchmarks-sizes")

@@ -275,7 +275,7 @@ def commands(cluster):
 
 
 def transcript(cluster):
-    """every command of docs/serf-transcript.txt prints the same from our agent as from Go's, in both versions"""
+    """every command of transcript.py prints the same from our agent as from Go's, in both versions"""
     newest = f"{cluster.options.bin}/serf"
     for program in dict.fromkeys((newest, cluster.options.old_serf)):
         rpc = f"127.0.0.1:{free_port()}"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """transcript.py --bin BIN [--old-serf PROGRAM]
 
-Runs Serf's commands against our agent and writes the output into docs/serf-transcript.txt. The scenario `transcript` checks that a Go agent gives
+Runs Serf's commands against our agent and prints their output. The scenario `transcript` checks that a Go agent gives
 the same answers. --old-serf: an older `serf` to compare with."""
 import argparse
 import pathlib
@@ -105,7 +105,7 @@ def main():
             node.kill()
         shutil.rmtree(folder)
     text = re.sub(r"\d{4}/\d\d/\d\d [\d:]{8}", "DATE TIME", "\n".join(line.rstrip() for line in lines).rstrip())
-    (pathlib.Path(__file__).parents[3] / "docs/serf-transcript.txt").write_text(text + "\n")
+    print(text)
 
 
 if __name__ == "__main__":
