@@ -66,6 +66,7 @@ private:
     Direction& oldest();
     Direction& largest();
 
+    void add_to(Direction& direction, WallTime time, const Segment& segment);
     void take(Direction& direction, WallTime time, std::int64_t offset, const Segment& segment);
     void take_ahead(Direction& direction);
     void skip_gap(Direction& direction);

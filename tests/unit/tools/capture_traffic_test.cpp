@@ -280,5 +280,35 @@ TEST_CASE_METHOD(Capture, "only unfinished messages count toward the bound on me
     CHECK(arrivals.back().bytes == large);
 }
 
+TEST_CASE_METHOD(Capture, "an unfinished stream is broken only if its sender has ended it",
+                 "[tools][capture]") {
+    const Bytes message = in_stream(hello);
+    const bool is_ended = GENERATE(false, true);
+    connect();
+    add(segment(dialer, BytesView(message).first(20), is_ended ? tcp_fin : tcp_ack));
+    CHECK_THAT(printed(), Contains(is_ended ? "1 of them broken" : "0 of them broken, 1 cut"));
+}
+
+TEST_CASE_METHOD(Capture, "a stream arrives as soon as its receiver resets it", "[tools][capture]") {
+    if (GENERATE(false, true)) connect();
+    send(dialer, in_stream(hello));
+    CHECK(arrivals.empty());
+    add(segment(acceptor, {}, tcp_rst));
+    CHECK(messages() == Messages{in_stream(hello)});
+}
+
+TEST_CASE_METHOD(Capture, "the key is not blamed alone if the capture may have missed the label",
+                 "[tools][capture]") {
+    test::Layers layers{.is_stream = true, .label = "blue"};
+    layers.keys = {test::golden_key()};
+    const Bytes labeled = test::enclosed(in_stream(hello), layers);
+    const bool has_opening = GENERATE(false, true);
+    if (has_opening) connect();
+    add(segment(GENERATE(dialer, acceptor), BytesView(labeled).subspan(6), tcp_fin));
+    const std::string text = printed(test::with_keys(layers.keys));
+    CHECK_THAT(text, Contains("could decrypt"));
+    CHECK((text.find("pass --label") == text.npos) == has_opening);
+}
+
 }  // namespace
 }  // namespace memberlist::tools::capture_traffic_test
