@@ -1,5 +1,6 @@
 #include "agent/commands/reachability.hpp"
 
+#include "agent/commands/command_table.hpp"
 #include "agent/node/reachability_answers.hpp"
 #include "serf/testing.hpp"
 #include "support/catch.hpp"
@@ -135,6 +136,31 @@ TEST_CASE("a question with deeply nested data is harmless", "[tools]") {
     ReachabilityAnswers answers;
     CHECK(answers.handle(
         node, serf::Query{.name = std::string(reachability_question), .payload = nested, .source = {}}));
+}
+
+TEST_CASE("members whose reachability was not checked are named, and not cleared", "[tools]") {
+    testing::Network network;
+    std::vector<serf::Serf> nodes;
+    for (const char* const name : {"a", "b", "lost", "gone"}) {
+        nodes.push_back(create(network, name, true));
+        if (nodes.size() > 1) REQUIRE(nodes.back().join({"a"}));
+    }
+    network.run_for(10s);
+    REQUIRE(nodes[3].leave());
+    nodes[2].shutdown();
+    network.run_for(2min);
+    Controlled node{nodes[0].memberlist(), nullptr, nodes[0]};
+    const auto warning_for = [&](const std::vector<std::string>& names) {
+        const Json answer = find_reachability(node, {{"node", names}}).value();
+        const std::string verdict = find_command("reachability")->print(answer).back();
+        CHECK(verdict.starts_with("All members") != answer.contains("warning"));
+        return answer.value("warning", "");
+    };
+    CHECK(warning_for({}) == "not checked: lost (failed)");
+    CHECK(warning_for({"a", "b"}).empty());
+    CHECK(warning_for({"a", "b", "gone", "lost", "typo"}) ==
+          "not checked: gone (leaving or left), lost (failed), typo (no such member)");
+    CHECK_THAT(find_reachability(node, {{"node", {"typo"}}}).error().message(), Catch::Contains("typo"));
 }
 
 }  // namespace memberlist::agent

@@ -42,6 +42,32 @@ bool is_our_answer(std::string_view answer, const std::string& from,
     return own == targets.end() || answer[static_cast<std::size_t>(own - targets.begin())] == '?';
 }
 
+// Names the members that the user expects in the table, but that are not alive: those in `wanted`,
+// or else the failed ones. Empty if there are none.
+std::string warning_of_unchecked(serf::Serf& serf, const std::vector<std::string>& wanted) {
+    std::map<std::string, std::string> reasons;
+    for (const std::string& name : wanted) reasons[name] = "no such member";
+    visit_members(serf, [&](const serf::Member& member) {
+        const bool has_failed = member.status == serf::MemberStatus::failed;
+        if (member.status == serf::MemberStatus::alive) {
+            reasons.erase(member.name);
+        } else if (wanted.empty() ? has_failed : reasons.contains(member.name)) {
+            reasons[member.name] = has_failed ? "failed" : "leaving or left";
+        }
+        return true;
+    });
+    std::string text;
+    std::size_t untold = reasons.size();
+    for (const auto& [name, reason] : reasons) {
+        if (text.size() > message_bytes_shown / 2) break;
+        text.append(text.empty() ? "not checked: " : ", ");
+        text.append(tools::readable_text(status::name_text(name), name_bytes_shown));
+        text.append(" (").append(reason).append(")");
+        --untold;
+    }
+    return untold == 0 ? text : text + ", and " + std::to_string(untold) + " more";
+}
+
 class Inquiry {
 public:
     explicit Inquiry(Controlled& node) : serf_(*node.serf), list_(node.list) {}
@@ -56,7 +82,10 @@ public:
             if (++count <= reachability_members_max) members_[member.name] = member;
             return true;
         });
-        if (members_.size() < 2) return Error{Errc::invalid_argument, "this needs at least two live members"};
+        warning_ = warning_of_unchecked(serf_, wanted);
+        if (members_.size() < 2)
+            return Error{Errc::invalid_argument,
+                         "this needs at least two live members" + (warning_.empty() ? "" : "; " + warning_)};
         if (count > reachability_members_max)
             return Error{Errc::invalid_argument, std::to_string(count) +
                                                      " members are alive, and the limit is " +
@@ -84,7 +113,9 @@ public:
         for (const std::string& name : names) {
             if (!answered_.contains(name)) ping_through(members_[name]);
         }
-        return Json{{"reachability", std::move(records_)}};
+        Json answer{{"reachability", std::move(records_)}};
+        if (!warning_.empty()) answer["warning"] = warning_;
+        return answer;
     }
 
 private:
@@ -152,6 +183,7 @@ private:
     std::vector<std::string> askers_;  // empty: all
     std::size_t filter_bytes_ = 0;     // of their names in a query
     std::set<std::string> answered_;
+    std::string warning_;
     Json records_ = Json::array();
 };
 
@@ -182,7 +214,7 @@ std::string cell_of(const Json& record, bool arrives) {
 }
 
 // Adds the verdict, and the notes that explain the marks.
-void add_legend(const std::map<std::string, std::map<std::string, std::string>>& cells,
+void add_legend(const std::map<std::string, std::map<std::string, std::string>>& cells, bool lacks_members,
                 ReachabilityText& text) {
     bool is_sound = true;
     bool is_one_way = false;
@@ -202,7 +234,10 @@ void add_legend(const std::map<std::string, std::map<std::string, std::string>>&
             is_unclear = is_unclear || (cell.starts_with('!') && !is_explained);
         }
     }
-    if (is_sound) text.lines.emplace_back("All members can reach each other.");
+    if (is_sound)
+        text.lines.emplace_back(lacks_members
+                                    ? "The members above can reach each other, but others were not checked."
+                                    : "All members can reach each other.");
     if (has_gaps)
         text.notes.emplace_back(
             "?: not checked. The member does not answer or does not know the other, or the limit of 30 "
@@ -216,7 +251,7 @@ void add_legend(const std::map<std::string, std::map<std::string, std::string>>&
 
 }  // namespace
 
-ReachabilityText reachability_text(const Json& records) {
+ReachabilityText reachability_text(const Json& records, bool lacks_members) {
     std::set<std::pair<std::string, std::string>> arriving;  // from, to
     for (const Json& record : records) {
         if (record.at("heard") == true)
@@ -242,7 +277,7 @@ ReachabilityText reachability_text(const Json& records) {
     ReachabilityText text{.lines = tools::text_table(table), .notes = {}};
     if (!unasked.empty())
         text.notes.emplace_back("* did not answer (Go agents never do); pinged through it, over UDP only");
-    add_legend(cells, text);
+    add_legend(cells, lacks_members, text);
     return text;
 }
 

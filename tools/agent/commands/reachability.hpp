@@ -17,6 +17,7 @@ namespace memberlist::agent {
 // - `heard`: `to` gives no answer over UDP, but its packets reach `from`. So only the way from
 //   `from` to `to` is blocked.
 // - `asked`: false if `from` did not answer the query and we pinged through it.
+// The answer has a `warning` that names the failed members, or those in `node` that are not alive.
 Result<Json> find_reachability(Controlled& node, const Json& arguments);
 
 struct ReachabilityText {
@@ -26,6 +27,7 @@ struct ReachabilityText {
 
 // The records as a table: a row for each member that pings, and a column for each that is pinged.
 // Exceptions are marked; if there are none, a last line says so.
-ReachabilityText reachability_text(const Json& records);
+// `lacks_members`: the answer has a warning.
+ReachabilityText reachability_text(const Json& records, bool lacks_members = false);
 
 }  // namespace memberlist::agent
