@@ -5,9 +5,26 @@
 #include <utility>
 
 #include "agent/options/consul_options.hpp"
+#include "agent/options/options.hpp"
 #include "text/text_fields.hpp"
 
 namespace memberlist::agent {
+
+void warn_of_shared_name(const Options& options, const Logger& log) {
+    const bool has_other_port = options.config.bind_port != gossip_port(true);
+    if (!options.serf.consul.is_on || !has_other_port || options.is_given("name")) return;
+    log.warn(
+        "this agent has the host's name, {node}, which can lock a Consul agent on this host out of gossip; "
+        "choose another with --name",
+        {{"node", options.config.name}});
+}
+
+std::string explain_bind_failure(const Error& error, const Options& options) {
+    std::string text = error.message();
+    if (options.serf.consul.is_on && text.ends_with(" in use"))
+        text += "; beside a Consul agent, choose both another port with --bind and another name with --name";
+    return text;
+}
 
 void ConsulHints::on_event(const Event& event) {
     if (const auto* const joined = std::get_if<NodeJoined>(&event)) on_member(joined->node);

@@ -7,6 +7,13 @@
 
 namespace memberlist::agent {
 
+struct Options;
+
+// Warns if Consul's own agent may run on this host, and have the same default name as we.
+void warn_of_shared_name(const Options& options, const Logger& log);
+// The message of a `bind_failed`, with what to do if Consul's own agent may have the port.
+std::string explain_bind_failure(const Error& error, const Options& options);
+
 class ConsulHints {
 public:
     ConsulHints(bool is_in_consul, const Config& config)

@@ -1,5 +1,6 @@
 #include "agent/run/run.hpp"
 
+#include "agent/node/consul_hints.hpp"
 #include "agent/node/test_traffic.hpp"
 #include "agent/options/keys_file.hpp"
 #include "agent/options/option_sources.hpp"
@@ -26,7 +27,8 @@ std::string explain_refusal(const Error& error, const Options& options) {
     std::string text = error.message();
     if (error.code == Errc::bind_failed) {
         if (text.ends_with("set the address to advertise")) return text + " with --advertise";
-        return options.sources.origin_of("--bind", options.config.bind_host) + ": " + text;
+        return options.sources.origin_of("--bind", options.config.bind_host) + ": " +
+               explain_bind_failure(error, options);
     }
     constexpr std::string_view prefix = "config: ";
     if (!text.starts_with(prefix)) return text;
@@ -194,6 +196,7 @@ ExitCode run_agent(Options options) {
         controlled->list.shutdown();
         return refuse(http.error(), options);
     }
+    warn_of_shared_name(options, Logger(options.config.log, options.config.log_level, options.config.name));
     const ExitCode code = serve_until_stopped(*node, *controlled, options, process);
     if (const auto unwritten = process.events.finish(output_timeout); unwritten > 0)
         complain("standard output has stalled or failed; the last " + std::to_string(unwritten) +
