@@ -75,8 +75,9 @@ Result<void> check_seeds(const Config& config) {
     if (config.seeds.size() > seeds_max)
         return wrong_setting("seeds", text(config.seeds.size()) + " long",
                              "at most " + text(seeds_max) + " long");
+    const std::vector<std::string> shown = hide_cloud_queries(config.seeds);
     for (std::size_t i = 0; i < config.seeds.size(); ++i) {
-        if (is_cloud_query(config.seeds[i]))
+        if (is_cloud_query(shown[i]))
             return wrong_setting("seeds[" + text(i) + "]", "a query for a cloud provider",
                                  cloud_query_advice);
         const auto seed = endpoint::Seed::parse(config.seeds[i], config.bind_port);

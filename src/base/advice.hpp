@@ -1,7 +1,10 @@
 // Advice on ordinary mistakes that both a node and the tools give, and how they recognize them.
 #pragma once
 
+#include <algorithm>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "memberlist/node.hpp"
 
@@ -22,12 +25,40 @@ inline constexpr const char* serf_advice =
 // Whether a seed is in the syntax of Consul's cloud auto-join, such as "provider=aws tag_key=role".
 // Such a seed may contain credentials, so an error should not repeat it.
 inline bool is_cloud_query(std::string_view seed) {
-    constexpr auto absent = std::string_view::npos;
-    const bool may_be_node_name = seed.find('/') != absent && seed.find(' ') == absent;
-    return !may_be_node_name && (seed.starts_with("provider=") || seed.find(" provider=") != absent);
+    constexpr std::string_view key = "provider=";
+    constexpr std::string_view separators = " \t\r\n,\"'";
+    for (std::size_t at = seed.find(key); at != seed.npos; at = seed.find(key, at + 1)) {
+        const bool begins_word = at == 0 || separators.find(seed[at - 1]) != seed.npos;
+        const bool is_node_name = seed.find('/', at) < seed.find_first_of(separators, at);
+        if (begins_word && !is_node_name) return true;
+    }
+    return false;
 }
 inline constexpr const char* cloud_query_advice =
     "a DNS name of the servers, or their addresses, which `consul members` lists; Consul's cloud auto-join "
-    "is not supported";
+    "is not supported, but docs/consul.md#cloud-seeds has a recipe";
+
+// Stands for a cloud query or a part of one. It is a cloud query itself, and so is refused.
+inline constexpr const char* hidden_cloud_query = "provider=...";
+
+// Replaces each cloud query, and the parts into which a shell or a program may have split it.
+inline std::vector<std::string> hide_cloud_queries(std::vector<std::string> seeds) {
+    if (std::ranges::none_of(seeds, is_cloud_query)) return seeds;
+    for (std::string& seed : seeds) {
+        if (seed.find_first_of("=\"'") != seed.npos) seed = hidden_cloud_query;
+    }
+    return seeds;
+}
+
+// For a seed that has failed: what its port usually is, if users mistake it for the gossip port.
+// Otherwise empty.
+inline std::string port_advice(std::uint16_t port) {
+    switch (port) {
+        case 7373: return "port 7373 is usually Serf's RPC port, and Serf gossips on 7946";
+        case 8300: return "port 8300 is usually the RPC port of Consul's servers, and clients join 8301";
+        case 8302: return "port 8302 is usually the WAN port of Consul's servers, and clients join 8301";
+        default: return {};
+    }
+}
 
 }  // namespace memberlist

@@ -67,7 +67,7 @@ std::string without_value(const std::string& option) {
 bool is_about_secrets(std::span<const char* const> arguments) {
     return std::any_of(arguments.begin(), arguments.end(), [](std::string_view argument) {
         const auto has = [&](const char* word) { return argument.find(word) != argument.npos; };
-        return has("auth") || has("key") || has("encrypt") || has("token");
+        return has("auth") || has("key") || has("encrypt") || has("token") || has("provider=");
     });
 }
 

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <ctime>
 
+#include "base/advice.hpp"
 #include "cli/command_line.hpp"
 #include "cli/route_options.hpp"
 #include "cli/security_options.hpp"
@@ -124,6 +125,8 @@ ExitCode list_members(const MembersOptions& options, asio::io_context& io,
     // The key and the label matter only once we are connected.
     if (advice.empty() && is_connected && !is_answered && !transports::is_tls_failure(why.code))
         advice = "check --keys-file or --encrypt, and --label and --transport";
+    if (const std::string port = port_advice(addresses.front().port); !port.empty() && !is_answered)
+        advice += (advice.empty() ? "" : "; ") + port;
     complain(program, options.target + ": " + why.message() + (advice.empty() ? "" : "; " + advice));
     return ExitCode::failure;
 }

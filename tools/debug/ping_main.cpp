@@ -4,6 +4,7 @@
 #include <future>
 #include <limits>
 
+#include "base/advice.hpp"
 #include "cli/command_line.hpp"
 #include "cli/route_options.hpp"
 #include "cli/security_options.hpp"
@@ -163,6 +164,9 @@ void report_cause(const PingOptions& options, const PingTarget& target) {
                           .route = target.route,
                           .timeout = std::min<Duration>(options.timeout, 2s)};
     const auto [evidence, error] = examine(contact, target.via ? "" : target.node);
+    const std::string port = port_advice(contact.address.port);
+    if (!port.empty() && evidence.stream != StreamAnswer::understood)
+        complain(program, "Note that " + port + ".");
     if (is_listening(evidence.stream) && evidence.stream != StreamAnswer::understood) {
         const std::string advice =
             other_transport({contact.address}, contact.frame, contact.route, contact.timeout);
@@ -229,7 +233,7 @@ Result<SocketAddress> resolve_peer(const std::string& text, const Route& route) 
     const auto parts = HostPort::parse(text);
     const bool is_port_at_fault =
         parts ? parts->port == 0 : HostPort::parse(text.substr(0, text.rfind(':'))).has_value();
-    if (is_port_at_fault)
+    if (is_port_at_fault && !is_cloud_query(text))
         return Error(Errc::invalid_argument, "'" + text + "': the port must be a number from 1 to 65535");
     const auto addresses = resolve_nodes(text, default_port(route.framing));
     if (!addresses) return addresses.error();

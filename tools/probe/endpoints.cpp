@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/advice.hpp"
 #include "files/saved_text.hpp"
 #include "net/resolver.hpp"
 #include "transports/link.hpp"
@@ -64,6 +65,13 @@ std::vector<std::string> split_seeds(std::string_view text, bool requires_names)
         rest.remove_prefix(comma == rest.npos ? rest.size() : comma + 1);
     }
     if (seeds.empty()) seeds.emplace_back(text);
+    seeds = hide_cloud_queries(std::move(seeds));
+    // A value in a cloud query may have commas, so what follows it must look like an address.
+    const auto may_be_value = [](const std::string& seed) {
+        return seed.find_first_of(".:") == seed.npos || !endpoint::Seed::parse(seed, 0);
+    };
+    if (const auto query = std::ranges::find_if(seeds, is_cloud_query); query != seeds.end())
+        seeds.erase(std::remove_if(query + 1, seeds.end(), may_be_value), seeds.end());
     return seeds;
 }
 

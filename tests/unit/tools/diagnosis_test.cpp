@@ -96,5 +96,15 @@ TEST_CASE("names from the network are escaped and cut in findings", "[tools][doc
     CHECK(finding.problem.size() < 300);
 }
 
+TEST_CASE("the doctor says what the port of a failed target usually is", "[tools][doctor]") {
+    Observations seen;
+    ObservedTarget& target = seen.targets.emplace_back();
+    target.text = "10.0.0.1:8302";
+    target.is_resolved = true;
+    target.address = SocketAddress::parse(target.text).value();
+    target.answer = StreamAnswer::closed;
+    CHECK_THAT(diagnose(seen).at(0).advice, Catch::Contains("usually the WAN port"));
+}
+
 }  // namespace
 }  // namespace memberlist::tools

@@ -67,5 +67,9 @@ TEST_CASE("a suggestion does not give away a secret", "[tools]") {
     CHECK(error_for({"keys", "hunter2"}) == "argument 2 was not expected");
 }
 
+TEST_CASE("the rest of a cloud seed without quotes is not repeated", "[tools]") {
+    CHECK(error_for({"--join", "provider=os", "password=hush"}) == "argument 3 was not expected");
+}
+
 }  // namespace
 }  // namespace memberlist::tools::misspelling_test

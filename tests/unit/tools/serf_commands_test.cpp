@@ -318,4 +318,16 @@ TEST_CASE("in a Consul datacenter, the command `join` uses the LAN port if none 
     CHECK(client.call("join", {{"seed", {host}}})->at("joined") == 1);
 }
 
+TEST_CASE("the command join repeats no part of a cloud seed, and joins the other seeds", "[tools]") {
+    testing::Network network;
+    TestAgent a(network, "a");
+    const TestAgent b(network, "b");
+    const std::string query = GENERATE("provider=aws secret=hush,hush", "secret=hush,provider=aws");
+    CHECK_THAT(a.call("join", {{"seed", {query}}}).error().message(),
+               Catch::Contains("#cloud-seeds") && !Catch::Contains("hush"));
+    const Json answer = a.call("join", {{"seed", {query + ",b:7946"}}}).value();
+    CHECK(answer.at("joined") == 1);
+    CHECK_THAT(answer.dump(), !Catch::Contains("hush"));
+}
+
 }  // namespace memberlist::agent

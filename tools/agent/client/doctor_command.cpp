@@ -71,7 +71,9 @@ tools::Manual doctor_manual() {
 std::string check_target(const std::string& text) {
     if (parse_seeds(text)) return {};
     if (is_cloud_query(text)) return std::string("must be ") + cloud_query_advice;
-    return "must be HOST[:PORT] with a port from 1 to 65535" + tools::but_not(text);
+    const bool may_be_part_of_query = text.find('=') != text.npos;
+    return "must be HOST[:PORT] with a port from 1 to 65535" +
+           (may_be_part_of_query ? "" : tools::but_not(text));
 }
 
 void add_options(CLI::App& app, DoctorOptions& options) {

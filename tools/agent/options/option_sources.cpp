@@ -11,6 +11,7 @@
 #include "agent/options/ignored_settings.hpp"
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
+#include "base/advice.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 
@@ -190,6 +191,7 @@ Result<Options> read_options(const OptionTable& table, const ConfigEntries& type
 
     GivenOptions given = merged(*from_files, typed, sources.has_serf_defaults);
     add_variables(table, given);
+    if (ConfigEntry* const join = given.find("--join")) join->values = hide_cloud_queries(join->values);
     if (sources.has_serf_defaults) {
         if (auto used = use_serf_defaults(given); !used) return used.error();
     }
