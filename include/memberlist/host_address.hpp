@@ -16,11 +16,17 @@ namespace memberlist {
 // - "interface:eth0": an address of this network interface;
 // - "cidr:10.0.0.0/8": an address in this network.
 //
-// Ignores link-local addresses, and interfaces that are down. Thread-safe. Errors:
-// - `invalid_argument`: the rule has neither form, or no address matches. In the latter case, the
-//   detail lists the host's addresses.
+// It also takes these templates of Consul's `bind_addr` and `advertise_addr`, and no others:
+// - `{{ GetPrivateIP }}`: a private address, if possible on the interface of the default route;
+// - `{{ GetInterfaceIP "eth0" }}`, with the whole name of an interface, and not a pattern;
+// - `{{ GetPrivateInterfaces | include "network" "10.0.0.0/8" | attr "address" }}`, and the same
+//   with `GetAllInterfaces`.
 //
-// Go: go-sockaddr, whose templates can express more.
+// Ignores link-local addresses, and interfaces that are down. Thread-safe. Errors:
+// - `invalid_argument`: the rule has none of these forms, or no address matches. In the latter
+//   case, the detail lists the host's addresses.
+//
+// Go: go-sockaddr.
 MEMBERLIST_API Result<IpAddress> host_address(std::string_view rule);
 
 }  // namespace memberlist

@@ -93,4 +93,11 @@ Result<SocketAddress> choose_address(const SocketAddress& bound, std::vector<Hos
 
 bool is_special_purpose(const IpAddress& ip) { return any_contains(special_purpose(), ip); }
 
+bool is_forwardable(const IpAddress& ip) {
+    static const Lasting<std::vector<IpNetwork>> local(networks(std::to_array<std::string_view>(
+        {"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "192.0.0.0/24", "192.0.2.0/24", "198.51.100.0/24",
+         "203.0.113.0/24", "240.0.0.0/4", "::/127", "2001::/23", "2001:db8::/32", "fe80::/10"})));
+    return !any_contains(local.value(), ip);
+}
+
 }  // namespace memberlist::net

@@ -36,4 +36,7 @@ Result<SocketAddress> choose_address(const SocketAddress& bound, std::vector<Hos
 // the same list, from go-sockaddr.
 bool is_special_purpose(const IpAddress& ip);
 
+// Whether a router may pass on packets to this address. Go: go-sockaddr ForwardingBlacklist.
+bool is_forwardable(const IpAddress& ip);
+
 }  // namespace memberlist::net

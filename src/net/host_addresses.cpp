@@ -32,7 +32,7 @@ std::vector<HostAddress> host_addresses(bool needs_carrier) {
     for (os::InterfaceAddress& entry : os::interface_addresses()) {
         const SocketAddress address = from_raw(entry.address);
         if (address.scope_id == 0 && (entry.has_carrier || !needs_carrier))
-            addresses.push_back({std::move(entry.name), address.ip});
+            addresses.push_back({std::move(entry.name), address.ip, entry.prefix_bits});
     }
     return addresses;
 }

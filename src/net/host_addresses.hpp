@@ -11,6 +11,7 @@ namespace memberlist::net {
 struct HostAddress {
     std::string interface;  ///< Such as "eth0".
     IpAddress ip;
+    unsigned prefix_bits = 0;  ///< Of its network.
 };
 
 // The addresses of all interfaces that are up, without link-local ones. Empty if the system lists

@@ -159,6 +159,7 @@ struct InterfaceAddress {
     std::string name;
     sockaddr_storage address;
     bool has_carrier = true;
+    unsigned prefix_bits = 0;
 };
 // The IPv4 and IPv6 addresses of all interfaces that are up.
 std::vector<InterfaceAddress> interface_addresses();

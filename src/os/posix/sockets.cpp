@@ -6,9 +6,12 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <bit>
 #include <cerrno>
+#include <cstddef>
 #include <cstring>
 #include <memory>
+#include <span>
 
 #include "os/service_records.hpp"
 
@@ -138,6 +141,20 @@ int await_sockets(std::span<pollfd> sockets, std::chrono::milliseconds time) {
     return ::poll(sockets.data(), static_cast<nfds_t>(sockets.size()), static_cast<int>(time.count()));
 }
 
+namespace {
+
+unsigned prefix_bits(const sockaddr* mask, int family) {
+    if (mask == nullptr) return 0;
+    const bool is_v4 = family == AF_INET;
+    const std::size_t offset = is_v4 ? offsetof(sockaddr_in, sin_addr) : offsetof(sockaddr_in6, sin6_addr);
+    const std::span bytes(reinterpret_cast<const std::uint8_t*>(mask) + offset, is_v4 ? 4U : 16U);
+    unsigned bits = 0;
+    for (const std::uint8_t byte : bytes) bits += static_cast<unsigned>(std::popcount(byte));
+    return bits;
+}
+
+}  // namespace
+
 std::vector<InterfaceAddress> interface_addresses() {
     ifaddrs* list = nullptr;
     if (::getifaddrs(&list) != 0) return {};
@@ -147,7 +164,10 @@ std::vector<InterfaceAddress> interface_addresses() {
         if (entry->ifa_addr == nullptr || (entry->ifa_flags & IFF_UP) == 0) continue;
         const int family = entry->ifa_addr->sa_family;
         if (family != AF_INET && family != AF_INET6) continue;
-        addresses.push_back({entry->ifa_name, {}, (entry->ifa_flags & IFF_RUNNING) != 0});
+        addresses.push_back({entry->ifa_name,
+                             {},
+                             (entry->ifa_flags & IFF_RUNNING) != 0,
+                             prefix_bits(entry->ifa_netmask, family)});
         std::memcpy(&addresses.back().address, entry->ifa_addr,
                     family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
     }

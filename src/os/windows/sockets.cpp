@@ -177,7 +177,7 @@ std::vector<InterfaceAddress> interface_addresses() {
         if (adapter.OperStatus != IfOperStatusUp) return;
         for (const auto* entry = adapter.FirstUnicastAddress; entry != nullptr; entry = entry->Next) {
             const auto size = static_cast<std::size_t>(entry->Address.iSockaddrLength);
-            addresses.push_back({name, {}});
+            addresses.push_back({name, {}, true, entry->OnLinkPrefixLength});
             std::memcpy(&addresses.back().address, entry->Address.lpSockaddr,
                         std::min(size, sizeof(sockaddr_storage)));
         }

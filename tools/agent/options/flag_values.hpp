@@ -43,6 +43,8 @@ Error must_be(std::string_view allowed, std::string_view text);
 
 Result<std::uint64_t> parse_number_in(SettingRange range, const std::string& text);
 Result<std::string> parse_name(const std::string& text);
+// Whether the text is meant for host_address(). In an option, ":PORT" may follow the rule.
+bool is_address_rule(std::string_view text);
 Result<BindAddress> parse_bind_address(const std::string& text,
                                        std::uint16_t default_port = Config().bind_port);
 // Accepts "HOST:PORT", "HOST" and the rules of host_address(). Without a port, it is 0, which

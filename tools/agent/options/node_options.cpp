@@ -60,11 +60,12 @@ OptionRows address_options() {
         {"Addresses", "--bind", bind,
          "IP address and port to listen on, for UDP and TCP. Port 0 picks a free port. 0.0.0.0 means all "
          "IPv4 addresses of this host, and its IPv6 addresses if the node advertises IPv6. "
-         ":: always means both",
+         ":: always means both. It also takes the rules of --advertise",
          {.is_common = true, .field = "bind_host"}},
         {"Addresses", "--advertise", takes("HOST[:PORT]|RULE", parse_advertised_address, &Config::advertise),
          "Address at which other nodes reach this one. A rule chooses one of this host's addresses: "
-         "interface:eth0 or cidr:10.0.0.0/8. The default is the bound address and port; for 0.0.0.0 and ::, "
+         "interface:eth0, cidr:10.0.0.0/8, or a usual template of Consul, such as {{ GetPrivateIP }}; "
+         ":PORT may follow. The default is the bound address and port; for 0.0.0.0 and ::, "
          "a private address, preferably on the interface of the default route", {.is_common = true}},
         {"Addresses", "--join,--seeds", {.name = "[NAME/]HOST[:PORT]", .read = read_seeds, .is_list = true},
          "Seed to join, with retries until it succeeds. The default port is 7946, 8301 with --consul, or the "
