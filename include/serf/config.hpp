@@ -65,7 +65,7 @@ struct MEMBERLIST_API Config {
     bool rejoins_after_leave = false;
     /// Called on the node's thread after another member has changed our keys. Receives all keys,
     /// the primary one first. An error is reported to that member, but does not undo the change.
-    /// Null: the new keys are lost when the node stops.
+    /// Without it and without `keyring_file`, the new keys are lost when the node stops.
     std::function<Result<void>(const std::vector<Bytes>& keys)> save_keys;
 
     /// How long this node remembers a failed member. During that time, it keeps trying to
@@ -107,6 +107,14 @@ struct MEMBERLIST_API Config {
     /// without a key or a label (docs/guarantees.md). Otherwise, it joins whoever answers
     /// there, as Go does. It contradicts `node.has_own_key`.
     bool shares_key_or_label = false;
+    /// A file that keeps the keys, so that the node can restart after the cluster has changed them.
+    /// It holds a JSON list of keys in base64, the primary one first. Empty: none. Go: KeyringFile.
+    ///
+    /// As in Consul, `node.secret_key` or `node.keyring` only starts a missing file, which only its
+    /// owner can read. From then on, the file's keys replace the given ones, and the log warns if
+    /// the file lacks the given key. Serf::create() fails if the file is empty or broken, or if it
+    /// is missing and no key is given. If `save_keys` is set, too, both get each change.
+    std::string keyring_file{};
 
     // Checks every field. Serf::create() calls it first.
     // Errors:

@@ -1,1 +1,1 @@
-memberlist_module(files NOT_SHIPPED USES base LINKS OpenSSL::Crypto)
+memberlist_module(files NOT_SHIPPED USES base)

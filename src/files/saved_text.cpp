@@ -1,11 +1,11 @@
 #include "files/saved_text.hpp"
 
-#include <openssl/crypto.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <optional>
+
+#include "os/wipe.hpp"
 
 namespace memberlist {
 
@@ -101,7 +101,7 @@ void unify_lines(std::string& text) {
         text[size++] = rest.front() == '\r' ? '\n' : rest.front();
         rest.remove_prefix(length);
     }
-    OPENSSL_cleanse(text.data() + size, text.size() - size);
+    os::wipe(std::span(text).subspan(size));
     text.resize(size);
 }
 
@@ -134,14 +134,14 @@ bool has_stray_return(std::string_view bytes) {
 Result<std::string> decode_text(std::string bytes) {
     const auto refuse = [&bytes](std::size_t offset, const std::string& why) {
         Error error{Errc::invalid_argument, line_at(bytes, offset) + why + "; save the file as UTF-8 text"};
-        OPENSSL_cleanse(bytes.data(), bytes.size());
+        os::wipe(bytes);
         return error;
     };
     if (const auto form = wide_form_of(bytes)) {
         std::string text;
         text.reserve(2 * bytes.size());  // never grows
         const bool is_valid = append_wide(*form, bytes, text);
-        OPENSSL_cleanse(bytes.data(), bytes.size());
+        os::wipe(bytes);
         bytes.swap(text);
         if (!is_valid) return refuse(bytes.size(), " is invalid UTF-" + std::to_string(8 * form->width()));
     }
@@ -163,7 +163,7 @@ bool is_text(std::string_view bytes) {
     std::string text;
     text.reserve(2 * bytes.size());
     const bool is_plain = append_wide(*form, bytes, text) && !has_controls(text);
-    OPENSSL_cleanse(text.data(), text.size());
+    os::wipe(text);
     return is_plain;
 }
 

@@ -1,15 +1,14 @@
 #include "files/small_file.hpp"
 
-#include <openssl/crypto.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 
-#include "files/descriptor.hpp"
 #include "files/saved_text.hpp"
 #include "memberlist/keyring.hpp"
+#include "os/descriptor.hpp"
+#include "os/wipe.hpp"
 
 namespace memberlist {
 
@@ -38,7 +37,7 @@ Error cannot_read(const std::string& path, const Error& why) {
 void resize_secret(std::string& secret, std::size_t size) {
     std::string resized(size, '\0');
     secret.copy(resized.data(), size);
-    OPENSSL_cleanse(secret.data(), secret.size());
+    os::wipe(secret);
     secret.swap(resized);
 }
 
@@ -94,6 +93,11 @@ Result<std::string> read_file(const std::string& path, std::size_t limit, Pipes 
     if (content) return content;
     const Error& error = content.error();
     return error.code == Errc::limit_exceeded ? unusable(error.message()) : cannot_read(path, error);
+}
+
+bool is_missing_file(const std::string& path) {
+    std::error_code error;
+    return !std::filesystem::exists(path, error) && !error;
 }
 
 Result<std::string> read_text_file(const std::string& path, Pipes pipes) {

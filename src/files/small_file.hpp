@@ -22,6 +22,9 @@ Result<std::string> read_file(const std::string& path, std::size_t limit = small
 // Returns the text of a small file, as decode_text() makes it.
 Result<std::string> read_text_file(const std::string& path, Pipes pipes = Pipes::read);
 
+// Whether there certainly is no such file. In doubt, reading it says what is wrong.
+bool is_missing_file(const std::string& path);
+
 // Reads until the end of the input. Errors: `limit_exceeded`, and those of the system.
 Result<std::string> read_to_end(int descriptor, std::size_t limit);
 

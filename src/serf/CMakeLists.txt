@@ -7,7 +7,8 @@ memberlist_module(serf_module NOT_SHIPPED USES base msgpack LINKS memberlist_lib
 function(memberlist_serf_library target name memberlist installed)
     # The shared library of memberlist exports neither its msgpack nor its os.
     add_library(${target} ${ARGN}
-        $<TARGET_OBJECTS:memberlist_serf_module> $<TARGET_OBJECTS:memberlist_msgpack> $<TARGET_OBJECTS:memberlist_os>)
+        $<TARGET_OBJECTS:memberlist_serf_module> $<TARGET_OBJECTS:memberlist_msgpack> $<TARGET_OBJECTS:memberlist_os>
+        $<TARGET_OBJECTS:memberlist_files>)
     add_library(memberlist::${name} ALIAS ${target})
     set_target_properties(${target} PROPERTIES
         OUTPUT_NAME memberlist_serf EXPORT_NAME ${name} LINKER_LANGUAGE CXX

@@ -31,9 +31,11 @@ std::size_t gossip_bytes_max(const ::memberlist::Config& node) {
 }
 
 // Memberlist announces the tags as metadata, and knows how long that may be.
-Result<void> check_tags(const Config& config) {
-    if (auto valid = config.node.validate(); !valid) return valid;
+Result<void> check_node_and_tags(const Config& config) {
     ::memberlist::Config node = config.node;
+    // The file will give the node a key, and any key is as valid as another.
+    if (!config.keyring_file.empty() && node.secret_key.empty()) node.secret_key.resize(16);
+    if (auto valid = node.validate(); !valid) return valid;
     node.metadata = encode_tags(config.tags);
     if (auto valid = node.validate(); !valid) return wrong("tags", "are too long: " + valid.error().detail);
     return {};
@@ -53,7 +55,7 @@ Config Config::local() { return with(::memberlist::Config::local()); }
 
 Result<void> Config::validate() const {
     if (auto untouched = check_untouched(node); !untouched) return untouched;
-    if (auto checked = check_tags(*this); !checked) return checked;
+    if (auto checked = check_node_and_tags(*this); !checked) return checked;
     if (shares_key_or_label && node.has_own_key)
         return wrong_setting("shares_key_or_label", "true", "false in a cluster that has its own key");
     return check_settings(settings::of_serf, *this);
@@ -67,7 +69,7 @@ CoreConfig core_config(const Config& config, Rng secret) {
     core.keyring = config.node.keyring;
     core.clock = config.node.clock;
     core.hash_key = {secret.next(), secret.next()};
-    core.saves_keys = config.save_keys != nullptr;
+    core.saves_keys = config.save_keys != nullptr || !config.keyring_file.empty();
     core.log_level = config.node.log_level;
     core.retransmit_mult = config.node.retransmit_mult;
     core.gossip_interval = config.node.gossip_interval;

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/keyring_file.hpp"
 #include "memberlist/keyring.hpp"
 #include "serf/core/outputs.hpp"
 #include "serf/file_worker.hpp"
+#include "serf/keyring_file.hpp"
 
 namespace memberlist::serf {
 
@@ -23,17 +23,18 @@ public:
     static constexpr std::size_t waiting_max = 256;
 
     // `worker` outlives this object.
-    KeyringWriter(KeyringFile file, std::shared_ptr<Keyring> keyring, FileWorker& worker, OnSaved on_saved)
-        : file_(std::move(file)),
+    KeyringWriter(std::string path, std::shared_ptr<Keyring> keyring, FileWorker& worker, OnSaved on_saved)
+        : path_(std::move(path)),
           keyring_(std::move(keyring)),
           worker_(worker),
           on_saved_(std::move(on_saved)) {}
 
-    void save(const SaveKeys& change) {
+    // `elsewhere`: the result of the application's own `save_keys`. Both must succeed.
+    void save(const SaveKeys& change, const Result<void>& elsewhere = {}) {
         if (waiting_.size() == waiting_max)
             return on_saved_(change,
-                             Error{Errc::limit_exceeded, "too many changes of keys wait for " + file_.path});
-        waiting_.push_back(change);
+                             Error{Errc::limit_exceeded, "too many changes of keys wait for " + path_});
+        waiting_.emplace_back(change, elsewhere);
         resume();
     }
 
@@ -42,22 +43,27 @@ public:
         if (!writing_.empty() || waiting_.empty()) return;
         writing_.swap(waiting_);
         const auto on_end = [this](const Result<void>& saved) {
-            for (const SaveKeys& change : std::exchange(writing_, {})) on_saved_(change, saved);
+            for (const auto& [change, elsewhere] : std::exchange(writing_, {}))
+                on_saved_(change, saved ? elsewhere : saved);
         };
-        worker_.start(
-            {file_.path, [file = file_, keyring = keyring_] { return file(keyring->keys()); }, on_end});
+        const auto write = [path = path_, keyring = keyring_] {
+            return write_keyring_file(path, keyring->keys());
+        };
+        worker_.start({path_, write, on_end});
     } catch (const std::bad_alloc&) {
         writing_.swap(waiting_);
         throw;
     }
 
 private:
-    const KeyringFile file_;
+    using Changes = std::vector<std::pair<SaveKeys, Result<void>>>;
+
+    const std::string path_;
     const std::shared_ptr<Keyring> keyring_;
     FileWorker& worker_;
     const OnSaved on_saved_;
-    std::vector<SaveKeys> writing_;
-    std::vector<SaveKeys> waiting_;
+    Changes writing_;
+    Changes waiting_;
 };
 
 }  // namespace memberlist::serf

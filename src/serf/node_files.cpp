@@ -17,8 +17,8 @@ NodeFiles::NodeFiles(const Config& config, OpenSnapshot& snapshot, const Telemet
               node_->start_timer(pause,
                                  while_owned([this](auto error) { snapshot_.on_timer(error, next_part_); }));
           }) {
-    if (const auto* const file = config.save_keys.target<KeyringFile>())
-        keyring_.emplace(*file, config.node.keyring, worker_, std::move(on_keys_saved));
+    if (!config.keyring_file.empty())
+        keyring_.emplace(config.keyring_file, config.node.keyring, worker_, std::move(on_keys_saved));
 }
 
 void NodeFiles::attach(Memberlist& node, std::weak_ptr<void> owner) {

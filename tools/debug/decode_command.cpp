@@ -11,11 +11,11 @@
 #include "dissect/stream_splitter.hpp"
 #include "dissect/tree_json.hpp"
 #include "dissect/tree_text.hpp"
-#include "files/descriptor.hpp"
 #include "files/os/os.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
 #include "memberlist/encoding.hpp"
+#include "os/descriptor.hpp"
 
 namespace memberlist::tools {
 

@@ -4,9 +4,9 @@
 
 #include <cstring>
 
+#include "files/keyring_text.hpp"
 #include "files/saved_text.hpp"
 #include "memberlist/keyring.hpp"
-#include "text/json_input.hpp"
 
 namespace memberlist::tools {
 
@@ -38,21 +38,10 @@ Result<std::vector<Bytes>> read_key_lines(const std::string& path, Pipes pipes) 
 Result<std::vector<Bytes>> read_keyring_file(const std::string& path) {
     const auto text = read_text_file(path);
     if (!text) return text.error();
-    const std::string expected = "must contain a JSON list of keys in base64";
     if (parse_keys(*text))
-        return Error{Errc::invalid_argument, expected + "; one key per line is for --keys-file"};
-    const auto list = parse_json_text(*text);
-    if (!list) return list.error();
-    if (!list->is_array() || list->empty()) return Error{Errc::invalid_argument, expected};
-    std::vector<Bytes> keys;
-    for (const nlohmann::json& entry : *list) {
-        auto key = parse_key(entry.is_string() ? entry.get_ref<const std::string&>() : std::string_view());
-        if (!key)
-            return Error{Errc::invalid_argument,
-                         "key " + std::to_string(keys.size() + 1) + " " + key.error().message()};
-        keys.push_back(std::move(*key));
-    }
-    return keys;
+        return Error{Errc::invalid_argument,
+                     std::string(keyring_form) + "; one key per line is for --keys-file"};
+    return parse_keyring_text(*text);
 }
 
 }  // namespace memberlist::tools

@@ -134,7 +134,7 @@ std::string run_file(const std::string& file, bool rewrites) {
     }
     const bool differs = !trace_difference(scenario, result.trace).empty();
     if (!rewrites || result.is_broken || !differs) return result.failure;
-    if (const auto written = tools::write_back(file, with_trace(scenario, result.trace)); !written)
+    if (const auto written = write_back(file, with_trace(scenario, result.trace)); !written)
         throw ScenarioError(written.error().message());
     std::cout << "rewritten  " << file << "\n";
     return {};

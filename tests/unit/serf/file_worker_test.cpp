@@ -138,17 +138,11 @@ TEST_CASE("nothing is lost that comes while a snapshot's compaction stalls") {
     CHECK(disk.folder.read().ends_with("clock: 10\n"));
 }
 
-Result<void> note_keys(const std::string& path, const std::vector<Bytes>& keys) {
-    std::ofstream(path, std::ios::app) << keys.size();
-    return {};
-}
-
 TEST_CASE("changes of keys are confirmed once they are saved, and only so many wait") {
     Disk disk;
     std::size_t confirmed = 0;
     std::size_t refused = 0;
-    disk.keys.emplace(KeyringFile{disk.folder.path("keys"), note_keys}, std::make_shared<Keyring>(),
-                      disk.worker,
+    disk.keys.emplace(disk.folder.path("keys"), Keyring::create(Bytes(16, 0)).value(), disk.worker,
                       [&](const SaveKeys&, const Result<void>& saved) { ++(saved ? confirmed : refused); });
     disk.stall();
     for (std::size_t i = 0; i < KeyringWriter::waiting_max + 3; ++i) disk.keys->save({});
@@ -156,19 +150,23 @@ TEST_CASE("changes of keys are confirmed once they are saved, and only so many w
     CHECK(refused == 2);
     disk.gate.set_value();
     CHECK(disk.run_until([&] { return confirmed == KeyringWriter::waiting_max + 1; }));
-    CHECK(disk.folder.read("keys") == "00");
+    CHECK_THAT(disk.folder.read("keys"), Catch::Contains("AAAAAAAA"));
 }
 
-// Stalls while a file exists that has the same name and a question mark.
-Result<void> note_keys_slowly(const std::string& path, const std::vector<Bytes>& keys) {
-    test::eventually([&] { return !std::filesystem::exists(path + '?'); });
-    return note_keys(path, keys);
+#ifdef __linux__
+std::atomic<bool> is_disk_stalled = false;
+thread_local int syncs_of_thread = 0;
+
+// Replaces the system's function in this program.
+extern "C" int fsync(int descriptor) {  // NOLINT(readability-inconsistent-declaration-parameter-name)
+    ++syncs_of_thread;
+    test::eventually([] { return !is_disk_stalled; });
+    return ::fdatasync(descriptor);
 }
 
 TEST_CASE("a node answers while its keyring file stalls, and stops only when its files are whole",
           "[loopback]") {
     const SnapshotFolder folder;
-    folder.write("", "keys?");
     std::atomic<bool> has_warned = false;
     Config config = Config::lan();
     config.node = test::quick_config("a");
@@ -177,9 +175,10 @@ TEST_CASE("a node answers while its keyring file stalls, and stops only when its
         if (line.message.find("has stalled") != std::string_view::npos) has_warned = true;
     };
     config.snapshot = folder.path();
-    config.save_keys = KeyringFile{folder.path("keys"), note_keys_slowly};
+    config.keyring_file = folder.path("keys");
     Serf node = Serf::create(config).value();
     Memberlist list = node.memberlist();
+    is_disk_stalled = true;
 
     for (const Bytes& key : {Bytes(16, 2), Bytes(16, 3)}) CHECK(node.install_key(key).value().answers == 0);
     CHECK(test::eventually([&] { return has_warned.load(); }));
@@ -187,9 +186,9 @@ TEST_CASE("a node answers while its keyring file stalls, and stops only when its
         REQUIRE(node.user_event("deploy", {}));
         CHECK(list.ping(list.local_node()));
     }
-    const auto end_stall = [&](std::error_code) { std::filesystem::remove(folder.path("keys?")); };
+    const auto end_stall = [](std::error_code) { is_disk_stalled = false; };
     const auto are_whole = [&] {
-        return folder.read("keys").ends_with('3') &&
+        return folder.read("keys").find("AwMDAwMD") != std::string::npos &&
                parse_snapshot(folder.read(), false).clocks.event_clock == 3;
     };
     SECTION("the stall ends while the node runs") {
@@ -203,20 +202,17 @@ TEST_CASE("a node answers while its keyring file stalls, and stops only when its
     }
 }
 
-Result<void> note_thread(const std::string& path, const std::vector<Bytes>& /*keys*/) {
-    std::ofstream(path) << std::this_thread::get_id();
-    return {};
-}
-
 TEST_CASE("in the test network, no other thread writes a node's files") {
     const SnapshotFolder folder;
     Network network;
     Config config = named("a");
     config.node.secret_key = Bytes(16, 1);
-    config.save_keys = KeyringFile{folder.path("keys"), note_thread};
-    CHECK(create(network, config).serf.install_key(Bytes(16, 2)).value().answers == 1);
-    REQUIRE(note_thread(folder.path("test"), {}));
-    CHECK(folder.read("keys") == folder.read("test"));
+    config.keyring_file = folder.path("keys");
+    Serf node = create(network, config).serf;
+    syncs_of_thread = 0;
+    CHECK(node.install_key(Bytes(16, 2)).value().answers == 1);
+    CHECK(syncs_of_thread == 2);  // the file and its folder
 }
+#endif
 
 }  // namespace memberlist::serf::file_worker_test

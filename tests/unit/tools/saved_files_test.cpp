@@ -13,8 +13,8 @@
 #include "agent/options/options.hpp"
 #include "agent/system/error_output.hpp"
 #include "captured_output.hpp"
-#include "files/descriptor.hpp"
 #include "files/saved_text.hpp"
+#include "os/descriptor.hpp"
 #include "scratch_folder.hpp"
 #include "support/eventually.hpp"
 #include "text/text_codec.hpp"
@@ -136,6 +136,38 @@ TEST_CASE("blanks and comments that become part of a value cause a warning", "[t
         start_with({"--serf", "--rpc", "a:1", "--rpc-auth-file", folder.write(secret + " # new"s)}).errors,
         Contains("comments in line 1 are part of the key") && !Contains(secret));
     CHECK(start_with({"--serf", "--tag", "a=b c"}).errors.empty());
+}
+
+TEST_CASE("--encrypt only starts a missing --keyring-file", "[tools]") {
+    const ScratchFolder folder;
+    const std::string other = "AQEBAQEBAQEBAQEBAQEBAQ==";
+    const auto start = [&](const std::string& key) {
+        const Start started = start_with({"--serf", "--keyring-file", folder.path(), "--encrypt", key});
+        REQUIRE_FALSE(started.is_refused);
+        CHECK(started.options.serf.keyring_file == folder.path());
+        CHECK(started.options.config.keyring->keys() == parse_keys(secret).value());
+        return started.options.sources.warnings;
+    };
+    CHECK_THAT(start_with({"--serf", "--keyring-file", folder.path()}).errors, Contains("add --encrypt"));
+    CHECK(start(secret).empty());
+    folder.write("[\""s + secret + "\"]");
+    CHECK(start(secret).empty());
+    CHECK_THAT(start(other).at(0), Contains("key is ignored"));
+}
+
+TEST_CASE("--bind and --advertise take rules and Consul's templates, with or without a port", "[tools]") {
+    for (const std::string rule : {"interface:lo", "cidr:127.0.0.0/8", R"({{ GetInterfaceIP "lo" }})"}) {
+        for (const char* mode : {"--serf", "--serf-defaults"}) {
+            CAPTURE(rule, mode);
+            const Config config =
+                start_with({mode, "--bind", rule + ":8311", "--advertise", rule}).options.config;
+            CHECK(config.bind_host == "127.0.0.1");
+            CHECK(config.bind_port == 8311);
+            CHECK(config.advertise.value().to_string() == "127.0.0.1:0");
+        }
+        CHECK(parse_bind_address(rule, 8301).value().port == 8301);
+        CHECK_FALSE(parse_bind_address(rule + ":65536"));
+    }
 }
 
 TEST_CASE("a faulty file is refused with the cause, and without its secret", "[tools]") {

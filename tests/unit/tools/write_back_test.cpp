@@ -13,14 +13,12 @@
 #include <csignal>
 #include <functional>
 
-#include "files/descriptor.hpp"
+#include "os/descriptor.hpp"
 #include "scratch_folder.hpp"
 #include "support/hex.hpp"
 
 namespace memberlist::test {
 namespace {
-
-using tools::write_back;
 
 constexpr uid_t other_user = 65'534;
 

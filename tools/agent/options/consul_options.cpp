@@ -247,7 +247,7 @@ OptionRows consul_options() {
 
 Result<void> save_node_id(const ConsulOptions& consul) {
     if (consul.new_id_file.empty()) return {};
-    const auto written = tools::write_back(consul.new_id_file, consul.client.node_id + "\n", 0666);
+    const auto written = write_back(consul.new_id_file, consul.client.node_id + "\n", 0666);
     if (written) return {};
     return Error{Errc::invalid_argument, "--node-id-file: " + written.error().message()};
 }

@@ -12,8 +12,6 @@
 namespace memberlist::agent {
 
 using tools::read_keyring_file;
-// Errors: those of tools::write_back().
-Result<void> write_keyring_file(const std::string& path, const std::vector<Bytes>& keys);
 
 // No file, or `null`: no tags. Errors: `invalid_argument`.
 Result<serf::Tags> read_tags_file(const std::string& path);

@@ -6,11 +6,12 @@
 #include "agent/options/flag_values.hpp"
 #include "agent/options/serf_config.hpp"
 #include "agent/system/error_output.hpp"
+#include "base/advice.hpp"
 #include "base/go_duration.hpp"
 #include "cli/arguments.hpp"
+#include "files/json_text.hpp"
 #include "files/saved_text.hpp"
 #include "serf/settings.hpp"
-#include "text/json_input.hpp"
 #include "text/text_codec.hpp"
 
 namespace memberlist::agent {
@@ -60,13 +61,16 @@ Result<SettingValues> items_in(const SerfSetting& setting, const nlohmann::json&
         if (item.is_null()) continue;
         if (!item.is_string()) return wrong;
         const auto& text = item.get_ref<const std::string&>();
-        if (text.empty()) continue;
-        if (setting.option == "--join") {
+        if (!text.empty()) items.push_back(text);
+    }
+    const bool are_seeds = setting.option == "--join";
+    if (are_seeds) items = hide_cloud_queries(std::move(items));
+    for (const std::string& text : items) {
+        if (are_seeds) {
             if (const auto seed = parse_seeds(text); !seed) return seed.error();
         } else if (const auto handler = parse_event_handler(text); !handler) {
             return handler.error();
         }
-        items.push_back(text);
     }
     return items;
 }
@@ -134,7 +138,7 @@ Error unknown_serf_key(const std::string& key, const std::string& path) {
 
 Result<ConfigEntries> read_serf_json(const std::string& text, const std::string& path) {
     const auto is_flat = check_json_depth(text);
-    const auto object = is_flat ? tools::parse_json_text(text) : is_flat.error();
+    const auto object = is_flat ? parse_json_text(text) : is_flat.error();
     if (!object) return bad_json(path + ": " + object.error().message());
     if (!object->is_object() && !object->is_null()) return bad_json(path + ": must contain a JSON object");
     const auto settings = serf_settings();

@@ -33,8 +33,4 @@ std::FILE* stream_of(StreamSource& source);
 // Windows this fails for a pipe.
 bool hand_to_library(std::FILE* stream);
 
-// Gives `to` the access control list of the file `from`, and removes one that it has inherited from
-// its folder. Does nothing except on Linux.
-bool copy_access_list(const char* from, int to);
-
 }  // namespace memberlist::tools

@@ -1,7 +1,4 @@
 #include <fcntl.h>
-#ifdef __linux__
-#include <sys/xattr.h>
-#endif
 
 #include <cerrno>
 #include <csignal>
@@ -39,17 +36,5 @@ std::FILE* stream_of(StreamSource& source) {
 }
 
 bool hand_to_library(std::FILE*) { return true; }
-
-bool copy_access_list([[maybe_unused]] const char* from, [[maybe_unused]] int to) {
-#ifdef __linux__
-    constexpr const char* name = "system.posix_acl_access";
-    std::string list(65'536, '\0');  // the largest attribute
-    const ssize_t size = ::getxattr(from, name, list.data(), list.size());
-    if (size > 0) return ::fsetxattr(to, name, list.data(), static_cast<std::size_t>(size), 0) == 0;
-    return ::fremovexattr(to, name) == 0 || errno == ENODATA || errno == ENOTSUP;
-#else
-    return true;
-#endif
-}
 
 }  // namespace memberlist::tools

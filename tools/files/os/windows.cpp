@@ -29,6 +29,4 @@ bool hand_to_library(std::FILE* stream) {
            place >= 0 && ::_lseeki64(::_fileno(stream), place, SEEK_SET) == place;
 }
 
-bool copy_access_list(const char*, int) { return true; }
-
 }  // namespace memberlist::tools

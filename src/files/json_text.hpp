@@ -1,13 +1,17 @@
-#include "text/json_input.hpp"
+// Parses JSON that people have written. It is inline, because the transports contain this module,
+// and need no JSON.
+#pragma once
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <string>
 
 #include "files/saved_text.hpp"
 
-namespace memberlist::tools {
-
-namespace {
+namespace memberlist {
 
 // The library's message ends with what it has read last, which may be a key.
-std::string syntax_error(std::string_view text, const nlohmann::json::parse_error& error) {
+inline std::string json_syntax_error(std::string_view text, const nlohmann::json::parse_error& error) {
     const std::size_t at = std::min(error.byte, text.size()) - 1;
     std::string_view why = error.what();
     why = why.substr(0, why.find("; last read"));
@@ -21,18 +25,17 @@ std::string syntax_error(std::string_view text, const nlohmann::json::parse_erro
     return message;
 }
 
-}  // namespace
-
-Result<nlohmann::json> parse_json_text(const std::string& text) {
+// The error names the line and repeats nothing of the text, which may hold secrets.
+inline Result<nlohmann::json> parse_json_text(const std::string& text) {
     if (trimmed(text).empty())
         return Error{Errc::invalid_argument, "the file is empty, but must contain JSON"};
     try {
         return nlohmann::json::parse(text);
     } catch (const nlohmann::json::parse_error& error) {
-        return Error{Errc::invalid_argument, syntax_error(text, error)};
+        return Error{Errc::invalid_argument, json_syntax_error(text, error)};
     } catch (const nlohmann::json::out_of_range&) {
         return Error{Errc::invalid_argument, "contains a number; put the value in quotes"};
     }
 }
 
-}  // namespace memberlist::tools
+}  // namespace memberlist

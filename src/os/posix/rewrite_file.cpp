@@ -1,8 +1,11 @@
-#include "files/write_back.hpp"
+#include "os/rewrite_file.hpp"
 
 #include <fcntl.h>
-#include <openssl/crypto.h>
 #include <sys/stat.h>
+#include <unistd.h>
+#ifdef __linux__
+#include <sys/xattr.h>
+#endif
 
 #include <cerrno>
 #include <cstring>
@@ -11,11 +14,10 @@
 #include <random>
 #include <tuple>
 
-#include "files/descriptor.hpp"
-#include "files/os/os.hpp"
-#include "files/small_file.hpp"
+#include "os/descriptor.hpp"
+#include "os/wipe.hpp"
 
-namespace memberlist::tools {
+namespace memberlist::os {
 
 namespace {
 
@@ -47,11 +49,36 @@ bool write_from_start(const Descriptor& file, std::string_view text) {
     return true;
 }
 
+// Fills `content` as far as the file goes, and shortens it to that.
+bool read_from_start(const Descriptor& file, std::string& content) {
+    for (std::size_t done = 0; done < content.size();) {
+        const ssize_t taken =
+            ::pread(file.number(), content.data() + done, content.size() - done, static_cast<off_t>(done));
+        if (taken < 0 && errno != EINTR) return false;
+        if (taken == 0) content.resize(done);
+        if (taken > 0) done += static_cast<std::size_t>(taken);
+    }
+    return true;
+}
+
 // EINVAL: the file system cannot sync.
 bool sync_to_disk(const Descriptor& file) { return ::fsync(file.number()) == 0 || errno == EINVAL; }
 
 bool cut_and_sync(const Descriptor& file, std::size_t size) {
     return ::ftruncate(file.number(), static_cast<off_t>(size)) == 0 && sync_to_disk(file);
+}
+
+// Also removes a list that `to` has inherited from its folder.
+bool copy_access_list([[maybe_unused]] const char* from, [[maybe_unused]] int to) {
+#ifdef __linux__
+    constexpr const char* name = "system.posix_acl_access";
+    std::string list(65'536, '\0');  // the largest attribute
+    const ssize_t size = ::getxattr(from, name, list.data(), list.size());
+    if (size > 0) return ::fsetxattr(to, name, list.data(), static_cast<std::size_t>(size), 0) == 0;
+    return ::fremovexattr(to, name) == 0 || errno == ENODATA || errno == ENOTSUP;
+#else
+    return true;
+#endif
 }
 
 bool copy_access(const fs::path& from, const FileStatus& status, const Descriptor& to) {
@@ -82,18 +109,20 @@ std::error_code replace_file(const fs::path& path, std::string_view text, mode_t
 std::error_code overwrite_file(const std::string& path, std::string_view text) {
     const Descriptor file(::open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
     if (!file.is_open()) return last_error();
-    auto old = read_to_end(file.number(), small_file_bytes_max);
-    if (!old) return old.error().code;
-    std::string padded(std::max(text.size(), old->size()), '\n');
+    constexpr std::size_t old_bytes_max = 1024 * 1024;
+    std::string old(old_bytes_max + 1, '\0');  // some file systems report a wrong size
+    if (!read_from_start(file, old)) return last_error();
+    if (old.size() > old_bytes_max) return std::make_error_code(std::errc::file_too_large);
+    std::string padded(std::max(text.size(), old.size()), '\n');
     text.copy(padded.data(), text.size());
     std::error_code error;
     if (!write_from_start(file, padded) || !cut_and_sync(file, text.size())) {
         error = last_error();
-        std::ignore = write_from_start(file, *old);
-        std::ignore = cut_and_sync(file, old->size());
+        std::ignore = write_from_start(file, old);
+        std::ignore = cut_and_sync(file, old.size());
     }
-    OPENSSL_cleanse(padded.data(), padded.size());
-    OPENSSL_cleanse(old->data(), old->size());
+    wipe(padded);
+    wipe(old);
     return error;
 }
 
@@ -111,20 +140,11 @@ std::error_code change_file(const std::string& path, std::string_view text, cons
 
 }  // namespace
 
-Result<void> write_back(const std::string& path, std::string_view text, mode_t new_mode) {
+std::error_code rewrite_file(const std::string& path, std::string_view text, unsigned new_mode) {
     FileStatus old{};
-    std::error_code error;
-    if (::stat(path.c_str(), &old) != 0) {
-        error = last_error();
-        if (error == std::errc::no_such_file_or_directory)
-            error = replace_file(behind_links(path), text, new_mode, {});
-    } else if (S_ISREG(old.st_mode)) {
-        error = change_file(path, text, old);
-    } else {
-        return Error{Errc::invalid_argument, "cannot write " + path + ": it is not a regular file"};
-    }
-    if (error) return Error{error, "cannot write " + path + ": " + error.message()};
-    return {};
+    if (::stat(path.c_str(), &old) == 0) return change_file(path, text, old);
+    if (errno != ENOENT) return last_error();
+    return replace_file(behind_links(path), text, static_cast<mode_t>(new_mode), {});
 }
 
-}  // namespace memberlist::tools
+}  // namespace memberlist::os

@@ -1,0 +1,14 @@
+// The system's part of write_back(), whose header has the contract.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <system_error>
+
+namespace memberlist::os {
+
+// `path` leads to a regular file, or to none. On Windows, it is always replaced by a file that only
+// its owner can use.
+std::error_code rewrite_file(const std::string& path, std::string_view text, unsigned new_mode);
+
+}  // namespace memberlist::os

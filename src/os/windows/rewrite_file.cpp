@@ -1,0 +1,49 @@
+#include "os/rewrite_file.hpp"
+
+// clang-format off
+#include <winsock2.h>
+#include <windows.h>
+#include <sddl.h>
+// clang-format on
+
+#include <memory>
+#include <random>
+
+namespace memberlist::os {
+
+namespace {
+
+std::error_code last_error() { return {static_cast<int>(::GetLastError()), std::system_category()}; }
+
+std::error_code write_private_file(const std::string& path, std::string_view text) {
+    constexpr const char* only_owner = "D:P(A;;FA;;;OW)";
+    SECURITY_ATTRIBUTES access{sizeof access, nullptr, FALSE};
+    if (::ConvertStringSecurityDescriptorToSecurityDescriptorA(only_owner, SDDL_REVISION_1,
+                                                               &access.lpSecurityDescriptor, nullptr) == 0)
+        return last_error();
+    const std::unique_ptr<void, decltype(&::LocalFree)> rights(access.lpSecurityDescriptor, &::LocalFree);
+    const HANDLE file =
+        ::CreateFileA(path.c_str(), GENERIC_WRITE, 0, &access, CREATE_NEW, FILE_ATTRIBUTE_NORMAL, nullptr);
+    if (file == INVALID_HANDLE_VALUE) return last_error();
+    const std::unique_ptr<void, decltype(&::CloseHandle)> open(file, &::CloseHandle);
+    DWORD written = 0;
+    if (::WriteFile(file, text.data(), static_cast<DWORD>(text.size()), &written, nullptr) == 0 ||
+        ::FlushFileBuffers(file) == 0)
+        return last_error();
+    return {};
+}
+
+}  // namespace
+
+// ReplaceFile() would keep the old file's rights, but can fail with neither file in its place.
+std::error_code rewrite_file(const std::string& path, std::string_view text, unsigned /*new_mode*/) {
+    const std::string next = path + '.' + std::to_string(std::random_device()());
+    std::error_code error = write_private_file(next, text);
+    if (!error &&
+        ::MoveFileExA(next.c_str(), path.c_str(), MOVEFILE_REPLACE_EXISTING | MOVEFILE_WRITE_THROUGH) == 0)
+        error = last_error();
+    if (error) ::DeleteFileA(next.c_str());
+    return error;
+}
+
+}  // namespace memberlist::os
