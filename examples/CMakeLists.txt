@@ -1,6 +1,6 @@
 # Builds the examples against an installed library:
 #
-#   cmake -S . -B build -DCMAKE_PREFIX_PATH=$HOME/memberlist
+#   cmake -S . -B build -DCMAKE_PREFIX_PATH=$HOME/memberlist-install
 #   cmake --build build
 cmake_minimum_required(VERSION 3.22)
 project(memberlist_examples LANGUAGES CXX)
@@ -44,7 +44,7 @@ examples(status.cpp
     LINK memberlist::status NEEDS "the component status")
 examples(dskit_guest.cpp
     LINK memberlist::transports NEEDS "the component transports")
-examples(consul.cpp serf_events.cpp serf_queries.cpp serf_tags.cpp
+examples(consul.cpp join_serf_cluster.cpp serf_events.cpp serf_queries.cpp serf_tags.cpp
     LINK memberlist::serf NEEDS "the component serf")
 examples(serf_network.cpp
     LINK memberlist::serf_testing NEEDS "the component serf")

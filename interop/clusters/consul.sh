@@ -4,12 +4,12 @@
 # Runs Consul servers and our nodes on loopback, and checks what the servers say about the nodes and
 # their services (docs/consul.md). With three servers, it also replaces C++ instances under a C++
 # caller, lets the servers lose their quorum, and measures how soon a change of health arrives.
-# Takes seven minutes. Not part of the matrix, because it takes eight minutes of processor time to
+# Takes eight minutes. Not part of the matrix, because it takes eight minutes of processor time to
 # build Consul.
 #
 #   --consul FILE  the program (default: build/consul, or else the one in $PATH)
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
-#   --bin DIR      build nothing; memberlist-agent and consul_program are in DIR
+#   --bin DIR      build nothing; memberlist-agent, consul_program and example_consul_service are in DIR
 #   --keep         keep the output of all programs even after PASS
 #
 # The last line is `PASS`, `FAIL: why` or `SKIPPED: why`. Exit code 0 after PASS, 1 after FAIL or a
@@ -33,8 +33,9 @@ is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan 
 [[ -n "$consul" || ! -x build/consul ]] || consul=$PWD/build/consul
 [[ -n "$consul" ]] || consul=$(command -v consul) ||
     skip "there is no Consul; build it: (cd interop/consul && go build -ldflags=-checklinkname=0 -o ../../build/consul github.com/hashicorp/consul)"
-[[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent consul_program
+[[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent consul_program example_consul_service
 command -v dig >/dev/null || skip "there is no dig; Debian's package is called dnsutils"
+tests/interop/serf/consul_client.py "$bin" "$consul" || exit 1
 tests/interop/serf/consul_services.py "$bin" "$consul" || exit 1
 tests/interop/serf/consul_changes.py "$bin" "$consul" || exit 1
 tests/interop/serf/consul_rollout.py "$bin" "$consul" || exit 1

@@ -43,12 +43,13 @@ follow_installation() {
     rm -rf --one-file-system "$folder"/fresh{,-programs}
     new_system fresh bookworm
     echo 'APT::Get::Assume-Yes "true";' >"$system/etc/apt/apt.conf.d/yes"
+    in_system "apt-get -qq install sudo"
     cp -a "$system" "$folder/fresh-programs"
     git clone --quiet --bare --no-local . "$system/memberlist.git"
     install -D -t "$system/first" examples/hello.cpp tests/install/fetch_content/CMakeLists.txt
     sed -i "s|\(GIT_REPOSITORY\) [^ ]*|\1 file:///memberlist.git|; s/GIT_TAG [^)]*/GIT_TAG $(git rev-parse HEAD)/" \
         "$system/first/CMakeLists.txt"
-    in_system "$(grep -m 1 '^apt install' README.md) git"
+    in_system "$(grep -m 1 '^sudo apt install' README.md) git"
     in_system "cd /first && cmake -S . -B build && cmake --build build"
     run tests/examples/hello.py --root "$system" /first/build/hello
 

@@ -26,7 +26,7 @@ example_test(hello_requests ${CMAKE_CURRENT_SOURCE_DIR}/hello_requests.sh ${CMAK
 example_test("no call of hello_service fails while the key rotates and the members restart"
     ${CMAKE_CURRENT_SOURCE_DIR}/hello_service.py ${CMAKE_BINARY_DIR}/bin)
 
-# Only compiled: they need a Consul server.
+# They need a Consul server, which `scripts/interop consul` has.
 example(consul memberlist::serf_shared)
 example(consul_service memberlist::consul)
 
@@ -69,6 +69,12 @@ example_test("sharded cache, its test" example_sharded_cache_test)
 
 example(join_go_cluster memberlist::shared)
 memberlist_test(mixed "example: join_go_cluster" ${CMAKE_CURRENT_SOURCE_DIR}/join_go_cluster.sh ${CMAKE_BINARY_DIR}/bin)
+
+example(join_serf_cluster memberlist::serf_shared)
+memberlist_test(mixed "example: join_serf_cluster" ${PROJECT_SOURCE_DIR}/tests/interop/serf/joining_example.py ${CMAKE_BINARY_DIR}/bin)
+
+memberlist_test_program(cloud_seeds_test cloud_seeds_test.cpp)
+example_test(cloud_seeds cloud_seeds_test)
 
 # `scripts/interop swap` runs it.
 example(ported_registry memberlist::shared)

@@ -23,7 +23,7 @@ block() {
         /^## / { here = /Join your Go cluster/ }
         here && /^```/ { inside = !inside; wanted = inside && $0 == "```" language && ++found == number; next }
         wanted' "$source/README.md" |
-        sed -e "s#build/package#'$tree'#g" -e "s#\$HOME/memberlist#$work/memberlist#g"
+        sed -e "s#build/package#'$tree'#g" -e "s#\$HOME/memberlist-install#$work/memberlist#g"
 }
 setting() { sed -n "s/^$1:[A-Z]*=//p" "$build/CMakeCache.txt"; }
 
@@ -41,7 +41,7 @@ CXX=$(setting CMAKE_CXX_COMPILER) CMAKE_CXX_COMPILER_LAUNCHER=$(setting CMAKE_CX
 
 mapfile -t install < <(block sh 1)
 ((${#install[@]} == 4)) || fail "step 1 has ${#install[@]} lines, which this does not know"
-[[ "${install[0]}" == "apt install "* && "${install[0]}" == *" pkg-config "* ]] || fail "packages: ${install[0]}"
+[[ "${install[0]}" == "sudo apt install "* && "${install[0]}" == *" pkg-config "* ]] || fail "packages: ${install[0]}"
 cd "$source"
 follow "${install[1]}"
 grep -rqs --include=flags.make --include=build.ninja -e '-O[23]' "$tree" || fail "what is installed is not optimized"
