@@ -22,7 +22,7 @@ type compareHistory struct {
 	gaveUpAt             uint64 // when the latest failed compare ended
 
 	pause       time.Duration // doubles with each failure in a row
-	pausedUntil time.Time     // no occasional compare leaves before this
+	pausedUntil time.Time     // only a sync asks a non-holder before this
 	retryAt     time.Time     // no sync repeats its failed compare before this
 }
 

@@ -109,9 +109,10 @@ func (t *Table) step() {
 func (t *Table) tick() {
 	holders := t.withStanding(holder)
 	t.startCompares(holders, 1, persistently)
-	if !t.search.isActive && rand.N(len(holders)+1) == 0 {
+	if rand.N(len(holders)+1) == 0 {
 		isDue := func(p *peer) bool {
-			return p.standing != holder && p.standing != refusing && !time.Now().Before(p.compares.pausedUntil)
+			isLeftToSearch := t.search.isActive && p.standing == unknown
+			return !isLeftToSearch && p.standing != holder && p.standing != refusing && !time.Now().Before(p.compares.pausedUntil)
 		}
 		t.startCompares(t.peers(isDue), 1, persistently[:1])
 	}

@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // standing says whether a member holds the table. See "Finding the holders" in
 // docs/internals/tables.md.
@@ -62,10 +65,13 @@ type search struct {
 	members  int // when it began, or the fewest since
 }
 
+// advanceSearch goes on after a failed compare, because the member may be a holder that does not
+// list us yet.
 func (t *Table) advanceSearch() {
 	if t.search.isActive {
-		left := t.peers(func(p *peer) bool { return p.standing == unknown && !p.compares.hasEverFailed() })
-		t.askUnknown(left)
+		left := t.withStanding(unknown)
 		t.search.isActive = len(left) > 0
+		// A plain member whose acks do not reach us stays unknown, so the pauses keep growing.
+		t.askUnknown(slices.DeleteFunc(left, func(p *peer) bool { return !t.hasPassed(p.compares.pausedUntil) }))
 	}
 }

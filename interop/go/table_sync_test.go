@@ -178,6 +178,46 @@ func TestTwoNewcomersDoNotVouchForEachOther(t *testing.T) {
 	})
 }
 
+func TestNewcomersThatHaveCaughtUpAloneDoNotSpeakForSilentMembers(t *testing.T) {
+	simulate(t, func(w *network) {
+		w.publisher("v", "seed")
+		b, c := w.open(w.create("b", Options{}, patient)), w.open(w.create("c", Options{}, patient))
+		w.joinOnly(c.node, "b")
+		w.sync(b)
+		w.sync(c)
+		w.drop(func(from, to string, _ []byte) bool {
+			return (from == "a" || to == "a") && from != "seed" && to != "seed"
+		})
+		w.joinOnly(b.node, "seed")
+		w.joinOnly(c.node, "seed")
+		w.waits(b, `the answers of "a"`)
+		w.drop(nil)
+		w.syncsTo(b, Entry{"a", "k", "v"})
+	})
+}
+
+func TestASearchAsksPlainMembersEverMoreRarelyAndEndsIfTheyAck(t *testing.T) {
+	for _, acks := range []bool{true, false} {
+		simulate(t, func(w *network) {
+			a, _ := w.publisher("v", "b")
+			var sent atomic.Int32
+			w.drop(func(from, to string, packet []byte) bool {
+				if to == "p" && isOfTable(packet) {
+					sent.Add(1)
+				}
+				return !acks && from == "p" && packet != nil
+			})
+			w.plain("pq", patient)
+			w.join(a.node)
+			time.Sleep(10 * time.Minute)
+			a.onEvent(func() { expect(w, []bool{a.search.isActive}, !acks) })
+			if sent.Load() > 50 {
+				w.Fatalf("the plain member got %d packets", sent.Load())
+			}
+		})
+	}
+}
+
 func TestSyncStopsWaitingForAMemberThatFails(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("p")

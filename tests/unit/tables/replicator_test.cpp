@@ -331,6 +331,32 @@ TEST_CASE("a holder speaks for the others only while it knows of nothing that it
     }
 }
 
+TEST_CASE("a newcomer does not speak for the silent members of a cluster that it has met") {
+    Bench bench;
+    bench.add("newcomer").answers(message_of(Message::answer));
+    REQUIRE(bench.sync(1s));
+    for (const char* const name : {"a", "b", "c"}) bench.add(name);
+    bench.epoch_for(5s);
+    CHECK_FALSE(bench.is_settled_for("newcomer"));
+
+    bench.members["a"].answers(message_of(Message::settled_answer, "a"));
+    bench.epoch_for(10s);
+    CHECK(bench.is_settled_for("newcomer"));
+    CHECK(bench.node.view()->entries() == 1);
+}
+
+TEST_CASE("a search asks plain Go members ever more rarely, and ends if they ack") {
+    const Presence presence = GENERATE(Presence::acks, Presence::silent);
+    Bench bench;
+    bench.add("holder").answers(message_of(Message::answer));
+    REQUIRE(bench.sync(1s));
+    for (const char* const name : {"p", "q"}) bench.add(name).presence = [presence] { return presence; };
+    bench.epoch_for(3s);
+    CHECK(bench.is_settled_for("holder") == (presence == Presence::acks));
+    bench.epoch_for(10min);
+    CHECK(bench.members["p"].requests < 20);
+}
+
 TEST_CASE("the entries of a failed member are freed after the retention, and not before") {
     Bench bench({.retention = 1min});
     bench.add("a");
