@@ -68,6 +68,7 @@ func (n *Node) endWork() { n.openWork.Add(-1) }
 func (n *Node) drain(timeout time.Duration) {
 	n.mu.Lock()
 	n.isLeaving.Store(true)
+	n.wakeJoinWaiters()
 	n.mu.Unlock()
 	ctx, cancel := context.WithTimeout(n.ctx, timeout)
 	defer cancel()

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -101,4 +102,35 @@ func TestRequestOwnerWaitsUntilTheNodeIsReady(t *testing.T) {
 		w.create("b", saysItsName())
 		w.ok(<-call)
 	})
+}
+
+func TestAllWaitingCallsOfRequestOwnerWakeAtOnce(t *testing.T) {
+	for name, row := range map[string]struct {
+		endWait func(*Node)
+		err     error
+	}{
+		"ready":     {func(n *Node) { n.countJoins(-1) }, ErrNoMember}, // the filter accepts nobody
+		"leaving":   {func(n *Node) { go n.Leave(time.Second) }, ErrShutdown},
+		"shut down": {func(n *Node) { _ = n.Shutdown() }, ErrShutdown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(w *network) {
+				a := w.create("a", saysItsName())
+				a.countJoins(+2)
+				var calls []chan error
+				for range 10 {
+					calls = append(calls, w.askOwner(a, "a", "who", "", func(*memberlist.Node) bool { return false }))
+				}
+				a.countJoins(-1)
+				synctest.Wait()
+				expect(w, []int64{a.openWork.Load()}, 10)
+				began := time.Now() // on virtual time, which passes only if a call sleeps
+				row.endWait(a)
+				for _, call := range calls {
+					w.fails(<-call, row.err)
+				}
+				expect(w, []time.Duration{time.Since(began)}, 0)
+			})
+		})
+	}
 }
