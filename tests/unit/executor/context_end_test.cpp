@@ -168,6 +168,28 @@ TEST_CASE("a destructor that a dying context runs may call the node") {
     CHECK(outcomes == std::vector<std::error_code>(2, Errc::shutting_down));
 }
 
+TEST_CASE("a handler that a destructor binds to a dying context does not outlive its strand") {
+    const SilentListener seed;
+    const Witness witness;
+    Memberlist node = Memberlist::create(never_ready(seed)).value();
+    const auto ask_on = [&](const auto& executor) {
+        async_request_owner(node, "key", "echo", "text", 1h, asio::bind_executor(executor, witness.owning()));
+    };
+    bool is_destroyed_at_once = false;
+    {
+        asio::io_context context;
+        ask_on(context.get_executor());  // so Asio frees strands before the pending handlers
+        std::shared_ptr<void> guard(nullptr, [&, strand = asio::make_strand(context)](void*) {
+            ask_on(strand);
+            is_destroyed_at_once = witness.are_all_destroyed();
+        });
+        asio::post(context, [kept = std::move(guard)] {});
+    }
+    CHECK(is_destroyed_at_once);
+    node.shutdown();
+    CHECK(witness.calls() == 0);
+}
+
 TEST_CASE("a context releases a Serf node") {
     const bool has_run = GENERATE(true, false);
     const Witness witness;
