@@ -315,6 +315,9 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
     const bool meta_changed = fresh && as_text(member.meta()) != as_text(claim.message.meta.bytes);
     report_change(now, member, claim, meta_changed, out);
     failure_rules_.end_suspicion(member);
+    const bool is_new = member.incarnation == 0;
+    const bool was_silent =
+        is_new ? context_.lost.find(member.name()) != nullptr : member.state != NodeState::left;
     member.incarnation = claim.message.incarnation;
     if (!member.is_gone()) context_.renewals.add(id);
     const bool has_answered = has_answered_at(claim, id);
@@ -322,6 +325,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
     member.is_alive_elsewhere = false;
     if (fresh) context_.members.describe(id, *std::move(fresh));
     if (member.state != NodeState::alive) {
+        member.has_returned = was_silent;
         context_.members.set_state(id, NodeState::alive, now);
         context_.successor.on_alive(now, id);
     }

@@ -39,6 +39,29 @@ TEST_CASE("leaves, and verdicts that need no suspicion, are not doubted") {
     CHECK(s.member("n2").is_gone());
 }
 
+TEST_CASE("with closed ports, only the verdict of a member that was just cut off is doubted") {
+    core::SwimConfig config = doubting();
+    config.detect_closed_ports = true;
+    SwimScript s(config);
+    for (const char* name : {"victim", "judge", "witness"}) s.alive(name);
+    bool is_doubted = true;
+    SECTION("the judge is merely new") { is_doubted = false; }
+    SECTION("it has left and returned") {
+        s.dead("judge", 1, "judge");
+        s.alive("judge", 2);
+        is_doubted = false;
+    }
+    SECTION("it is dead here") { s.dead("judge", 1, "witness"); }
+    SECTION("it was dead here") {
+        s.dead("judge", 1, "witness");
+        s.alive("judge", 2);
+        is_doubted = GENERATE(true, false);
+        s.now += is_doubted ? 23s : 24s;  // the longest timeout
+    }
+    s.dead("victim", 1, "judge");
+    CHECK(s.member("victim").state == (is_doubted ? NodeState::suspect : NodeState::dead));
+}
+
 TEST_CASE("a probe that ends late waits once more for its ack") {
     SwimScript s;
     s.alive("n2");
