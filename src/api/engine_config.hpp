@@ -23,6 +23,8 @@ core::Questions questions_of(const Config& config);
 // Translates everything except the questions. Fails only if the entropy source gives no bytes.
 Result<net::EngineConfig> to_engine_config(const Config& config);
 
+wire::Compression to_compression(CompressionMethod method);
+
 // Whether a Config::secret_key is probably the text that parse_key() reads.
 bool is_key_in_base64(BytesView secret_key);
 

@@ -25,6 +25,8 @@ struct FrameConfig {
     wire::Compression compression = wire::Compression::lzw;
     /// Whether to decompress LZ4. Absent: only if `compression` is lz4.
     std::optional<bool> accept_lz4;
+    /// Otherwise, the size up to which a stream's message may use LZ4 if a key authenticates it.
+    std::size_t sealed_lz4_bytes = 0;
     /// For other algorithms; may be null.
     Decompressor decompressor;
     /// Null: never encrypt.

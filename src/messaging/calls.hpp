@@ -54,9 +54,18 @@ private:
         bool is_repeated = false;
         bool has_member_left = false;
         TimerId timer{};
+        std::size_t request_bytes = 0;  // its part of Load::request_bytes
+        std::size_t reply_bytes = 0;    // its part of `awaited_bytes_`
+    };
+    // The open calls to one member.
+    struct Load {
+        std::size_t calls = 0;
+        std::size_t request_bytes = 0;
     };
 
     static Error error_for_caller(const Call& call, const Outcome& failure);
+    Overrun charge_budgets(Call& call, Load& load);
+    void release_reply_room(Call& call);
     std::vector<OpId> calls_to(const std::string& member) const;
     void schedule(OpId operation, Call& call, TimePoint time);
     void assert_invariants() const;
@@ -66,7 +75,8 @@ private:
     Outbox& outbox_;
     std::map<OpId, Call> open_;
     std::unordered_map<std::uint64_t, OpId> by_number_;
-    std::map<std::string, std::size_t> count_by_member_;
+    std::map<std::string, Load> load_by_member_;
+    std::size_t awaited_bytes_ = 0;   // the room in our socket that replies may soon need
     std::size_t of_application_ = 0;  // open calls with Traffic::application
     DeadlineIndex<OpId> timers_;
 };

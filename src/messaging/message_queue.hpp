@@ -41,7 +41,7 @@ struct Outgoing {
     // See MessageFacts.
     bool is_last_copy = false;
     Fit fit = Fit::with_preface;
-    std::size_t open_calls = 0;
+    Overrun overrun = Overrun::none;
     Quota::Share share{};
     TimePoint deadline = TimePoint::max();
     OpId operation{};        // the operation that waits for the outcome, if any
@@ -51,7 +51,7 @@ struct Outgoing {
     bool is_deadline_assumed = false;  // an answer to a caller that sent no timeout
     bool is_redirected = false;        // a request that another member has refused before
 
-    MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, open_calls}; }
+    MessageFacts facts() const { return {kind, mode, traffic, fit, is_last_copy, overrun}; }
     // Whether it is up to us to choose its path.
     bool may_take_either_path() const { return mode == SendMode::automatic && fit != Fit::too_large; }
     bool may_be_packet() const {

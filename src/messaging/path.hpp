@@ -18,14 +18,17 @@ enum class Kind : std::uint8_t {
 // Whether a packet has room for a message.
 enum class Fit : std::uint8_t { with_preface, without_preface, too_large };
 
+// Whose socket the message could overflow as a packet; see socket_budget.hpp.
+enum class Overrun : std::uint8_t { none, our_socket, their_socket };
+
 struct MessageFacts {
     Kind kind = Kind::message;
     SendMode mode = SendMode::automatic;  ///< As its author has chosen.
     Traffic traffic = Traffic::application;
     Fit fit = Fit::with_preface;
-    bool is_last_copy = false;   ///< An answer for which its caller cannot ask again.
-    std::size_t open_calls = 0;  ///< For a request: ours to this member, including this one.
-    bool is_queued = false;      ///< It already waits for the connection.
+    bool is_last_copy = false;  ///< An answer for which its caller cannot ask again.
+    Overrun overrun = Overrun::none;
+    bool is_queued = false;  ///< It already waits for the connection.
 };
 
 // What the link to a member is good for now.
@@ -53,9 +56,6 @@ enum class Path : std::uint8_t {
     both,    ///< A packet and the connection.
     none,
 };
-
-// Above this many open calls to a member, their packets could fill the member's socket buffer.
-inline constexpr std::size_t calls_in_packets_max = 64;
 
 Path choose_path(const MessageFacts& message, const LinkFacts& link);
 

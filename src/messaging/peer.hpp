@@ -56,6 +56,7 @@ private:
     bool has_work() const { return wants_greeting_ || !queue_.empty(); }
     Reach reach(TimePoint now) const;
     void note_congestion(TimePoint now, const Outgoing& message);
+    void charge_send_budget(TimePoint now, Outgoing& message);
     LinkFacts link_facts(TimePoint now) const;
     void send_duplicate(Outgoing& answer);
     void reroute(TimePoint now);

@@ -1,8 +1,10 @@
 // PeerCommons: the queues and the streams that all peers share. Not thread-safe.
 #pragma once
 
+#include "base/rate_limit.hpp"
 #include "messaging/context.hpp"
 #include "messaging/message_queue.hpp"
+#include "messaging/socket_budget.hpp"
 
 namespace memberlist::messaging {
 
@@ -37,6 +39,7 @@ struct PeerCommons {
     std::deque<Outcome> outcomes;
     std::deque<Restart> restarts;
     MessageQueue packets{outcomes};
+    RateLimit send_budget{socket_budget::own_bytes, socket_budget::drain_time};
     MessageQueue local{outcomes};  // messages from this node to itself
     std::map<StreamId, std::string> connections;
     std::set<StreamId> slow_dials;          // connections whose greeting is or was late

@@ -13,6 +13,7 @@
 
 #include "base/counters.hpp"
 #include "base/logger.hpp"
+#include "base/rate_limit.hpp"
 #include "net/datagram_batch.hpp"
 #include "net/strand.hpp"
 
@@ -45,7 +46,8 @@ public:
     void close();
 
 private:
-    void grow_receive_buffer();
+    void grow_buffer(int option, const std::string& name);
+    void report_full(std::size_t dropped);
     void wait_for_datagrams();
     void on_ready(std::error_code error);
     std::error_code take_turn();
@@ -59,6 +61,7 @@ private:
     int family_;
     bool queues_errors_ = false;
     bool has_met_other_family_ = false;  // and has said so
+    RateLimit full_warnings_{1, std::chrono::minutes(1)};
     StandingOperation waiting_;
     ReceiveBatch batch_;
 };

@@ -69,21 +69,6 @@ Error too_large_for(std::size_t output_max) {
             "decompressed message is larger than limit (" + std::to_string(output_max) + ")"};
 }
 
-// The size that `data` claims for its block, after all checks that are possible before anything is
-// allocated.
-Result<std::size_t> lz4_claimed_size(BytesView data, std::size_t output_max) {
-    if (data.size() < lz4_size_bytes) return Error{Errc::malformed_compression, "lz4: missing size"};
-    const std::size_t claimed = read_u32(data);
-    const std::size_t block_bytes = data.size() - lz4_size_bytes;
-    if (claimed > output_max) return too_large_for(output_max);
-    // lz4 counts in int, and a block cannot expand beyond lz4's ratio.
-    if (block_bytes > LZ4_MAX_INPUT_SIZE || claimed > LZ4_MAX_INPUT_SIZE ||
-        claimed / lz4_expansion_max > block_bytes) {
-        return Error{Errc::malformed_compression, "lz4: implausible size"};
-    }
-    return claimed;
-}
-
 // Writes exactly `claimed` bytes to `output`, or returns false.
 bool lz4_expand(BytesView block, std::uint8_t* output, std::size_t claimed) {
     const int written = LZ4_decompress_safe(as_text(block).data(), reinterpret_cast<char*>(output),
@@ -97,6 +82,24 @@ std::uint8_t algorithm_of(Compression method) {
 }
 
 }  // namespace
+
+Result<std::size_t> lz4_claimed_size(BytesView data, std::size_t output_max) {
+    if (data.size() < lz4_size_bytes) return Error{Errc::malformed_compression, "lz4: missing size"};
+    const std::size_t claimed = read_u32(data);
+    const std::size_t block_bytes = data.size() - lz4_size_bytes;
+    if (claimed > output_max) return too_large_for(output_max);
+    // lz4 counts in int, and a block cannot expand beyond lz4's ratio.
+    if (block_bytes > LZ4_MAX_INPUT_SIZE || claimed > LZ4_MAX_INPUT_SIZE ||
+        claimed / lz4_expansion_max > block_bytes) {
+        return Error{Errc::malformed_compression, "lz4: implausible size"};
+    }
+    return claimed;
+}
+
+std::size_t lz4_wrapped_bytes_max(std::size_t message_bytes) {
+    return wrapper_bytes(algorithm_lz4) + raw_head_bytes_max + lz4_size_bytes +
+           LZ4_COMPRESSBOUND(message_bytes);
+}
 
 struct Compressor::State {
     LzwEncoder lzw;

@@ -94,4 +94,10 @@ private:
     std::optional<std::size_t> lz4_start_;  // of the output in `out`, once it has been sized
 };
 
+// The size that `data` claims for its block, after all checks that are possible before anything is
+// allocated.
+Result<std::size_t> lz4_claimed_size(BytesView data, std::size_t output_max);
+// The room that wrapping a message of this size with LZ4 needs.
+std::size_t lz4_wrapped_bytes_max(std::size_t message_bytes);
+
 }  // namespace memberlist::wire

@@ -9,7 +9,7 @@ TEST_CASE("the path of a message follows from facts about it and its link") {
     constexpr Path packet = Path::packet;
     constexpr Path stream = Path::stream;
     constexpr MessageFacts last_answer{.kind = answer, .is_last_copy = true};
-    constexpr MessageFacts crowded_request{.kind = request, .open_calls = 65};
+    constexpr MessageFacts crowded_request{.kind = request, .overrun = Overrun::their_socket};
     struct Row {
         const char* rule;
         MessageFacts message;
@@ -24,9 +24,8 @@ TEST_CASE("the path of a message follows from facts about it and its link") {
              {"the author may choose a stream", {message, SendMode::stream}, {packets_only}, stream},
              {"or a packet", {message, SendMode::packet}, {.is_congested = true}, packet},
              {"a large message needs a stream", {.fit = Fit::too_large}, {packets_only}, stream},
-             {"a lone request takes a packet", {.kind = request, .open_calls = 1}, {}, packet},
-             {"overlapping ones wait for no batch", {.kind = request, .open_calls = 64}, {}, packet},
-             {"nor are they worth a dial", {.kind = request, .open_calls = 64}, {dialable}, packet},
+             {"a lone request takes a packet", {request}, {}, packet},
+             {"and is not worth a dial", {request}, {dialable}, packet},
              {"a crowd of requests is", crowded_request, {dialable}, stream},
              {"a request goes around a stalled link", crowded_request, {stalled}, packet},
              {"a last answer takes the connection", last_answer, {dialable}, stream},
@@ -37,6 +36,11 @@ TEST_CASE("the path of a message follows from facts about it and its link") {
              {"or no stream is free",
               {},
               {.reach = dialable, .can_have_stream = false, .is_congested = true},
+              packet},
+             {"our socket must have room", {.overrun = Overrun::our_socket}, {dialable}, stream},
+             {"but that closes no other connection",
+              {.overrun = Overrun::our_socket},
+              {.reach = dialable, .can_have_stream = false},
               packet},
              {"a message does not overtake", {}, {.has_queued_messages = true}, stream},
              {"a request may", {request}, {.has_queued_messages = true}, packet},

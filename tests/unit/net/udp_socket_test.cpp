@@ -31,6 +31,21 @@ TEST_CASE("a node bound to one IP version is told to bind to ::, and one bound t
     CHECK(explained("10.0.0.1", "10.0.0.2", std::errc::network_unreachable).empty());
 }
 
+TEST_CASE("a node asks for a larger send buffer than a socket gets by itself") {
+    struct Nobody final : UdpSocket::Observer {
+        void on_datagrams(std::span<const InboundDatagram>) override {}
+    } nobody;
+    asio::io_context context;
+    Socket bound = bind_to_loopback(strand_of(context)).udp;
+    const auto handle = bound.handle();
+    REQUIRE_FALSE(os::set_option(handle, SOL_SOCKET, SO_SNDBUF, 8'192));
+    const UdpSocket socket(std::move(bound), nobody, Logger());
+    int bytes = 0;
+    socklen_t size = sizeof bytes;
+    REQUIRE(::getsockopt(handle, SOL_SOCKET, SO_SNDBUF, reinterpret_cast<char*>(&bytes), &size) == 0);
+    CHECK(bytes >= 212'992);
+}
+
 TEST_CASE("a node that cannot reach IPv6 addresses warns once") {
     struct Nobody final : UdpSocket::Observer {
         void on_datagrams(std::span<const InboundDatagram>) override {}

@@ -116,7 +116,8 @@ OptionRows node_options() {
         {"Messages", "--compression", takes("METHOD", parse_compression, &Config::compression),
          "Compression: lzw, none or lz4. Go nodes do not understand lz4"},
         {"Messages", "--accept-lz4", takes("BOOL", parse_bool, &Config::accept_lz4),
-         "Read messages compressed with lz4. The default is true only with --compression lz4"},
+         "Read messages compressed with lz4. The default is true with --compression lz4, and otherwise "
+         "only on a member's connection that the key authenticates"},
         {"Messages", "--delegate-versions", takes("MIN,MAX,CUR", parse_delegate_versions, use_versions),
          "Versions of the application's own protocol, each 0 to 255. By default, all are 0"},
 
