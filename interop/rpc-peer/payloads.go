@@ -1,6 +1,7 @@
 // `rpc-peer payloads` has the arguments, input and output of tests/bench/live/payloads.cpp. Of its
-// tasks, members and push-pull use memberlist alone, and echo uses net/rpc. Our Go package does
-// read and write, and two more echoes: package-echo and uncompressed-echo.
+// tasks, members and push-pull use memberlist alone, guest uses Serf, and the echoes and service
+// use net/rpc. Our Go package does read and write, and two more echoes: package-echo and
+// uncompressed-echo. pool.go has the guest's counterpart.
 
 package main
 
@@ -86,9 +87,13 @@ func packageEcho(s setup, compresses bool) operation {
 		must(node.Join([]string{s.address()}))
 	}
 	return func() int {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		return s.verified(must(node.Request(ctx, serverName, "echo", s.payload)))
+		reply, err := node.Request(ctx, serverName, "echo", s.payload)
+		if err != nil && (ctx.Err() != nil || os.IsTimeout(err)) {
+			return 0
+		}
+		return s.verified(must(reply, err))
 	}
 }
 
@@ -144,6 +149,10 @@ var payloadTasks = map[string]func(setup) operation{
 	"echo":              rpcEcho,
 	"package-echo":      func(s setup) operation { return packageEcho(s, true) },
 	"uncompressed-echo": func(s setup) operation { return packageEcho(s, false) },
+	"plain-echo":        rpcEcho,
+	"service":           serviceMember,
+	"guest":             serfGuest,
+	"pool":              imitatePool,
 	"push-pull":         pushPull,
 	"members":           loopOverMembers,
 	"read":              func(s setup) operation { return useTable(s, false) },

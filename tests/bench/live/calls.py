@@ -11,12 +11,14 @@ from nodes import NETWORKS, PORT, Failed
 from plan import Bench, figure
 from processes import start
 from single import KEY, NODE_CORE, SENDER_CORE
+from stock_buffers import clamp
 
 PROGRAMS = {"C++": "live_requests", "Go": "rpc-peer"}
 OPEN_REQUESTS = (1, 32)
 REPLY_BYTES = (64, 2_048)
 LONG_RUN = ("C++", 32, 2_048)
 WINDOWS = 5
+TIMEOUT_SECONDS = 1  # as in requests.cpp
 
 
 class Sample(NamedTuple):
@@ -46,6 +48,7 @@ def running(bench: Bench, kind: str, core: int, *arguments: object) -> Iterator[
     with start(command, bench.errors, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         try:
             sample(process)
+            clamp(process.pid)
             yield process
         finally:
             process.kill()
@@ -75,7 +78,7 @@ def measure_run(bench: Bench, kind: str, open_requests: int, reply_bytes: int) -
 def measure_requests(bench: Bench) -> dict[str, dict]:
     """Measures each case with new processes, C++ and Go in turn."""
     with kernel.without_port_reuse() as reuse:
-        figures = {kind: {"requests": [], "tcp_tw_reuse": reuse} for kind in PROGRAMS}
+        figures = {kind: {"requests": [], "tcp_tw_reuse": reuse, "timeout": TIMEOUT_SECONDS} for kind in PROGRAMS}
         for open_requests, reply_bytes, kind in itertools.product(OPEN_REQUESTS, REPLY_BYTES, PROGRAMS):
             run = measure_run(bench, kind, open_requests, reply_bytes)
             figures[kind]["requests"].append({"open": open_requests, "bytes": reply_bytes, **run})

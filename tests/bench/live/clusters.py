@@ -73,6 +73,7 @@ def make_changes(cluster, leaving, failing):
         since = now()
         changes["join", cluster.start().name] = since
         time.sleep(pause)
+        cluster.nodes[-1].clamp_if_listening()
     for event, nodes, number in (("leave", leaving, signal.SIGTERM), ("failed", failing, signal.SIGKILL)):
         for node in nodes:
             changes[event, node.name] = now()
@@ -93,6 +94,8 @@ def measure_many(bench):
         nodes = cluster.start_together(bench.plan.many)
         start = time.monotonic()
         while time.monotonic() < start + bench.plan.many_seconds and kernel.available_memory_mb() > reserve:
+            for node in nodes:
+                node.clamp_if_listening()
             time.sleep(0.1)
         for node in nodes:
             node.process.send_signal(signal.SIGSTOP)

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """measure.py: what scripts/bench --live runs once everything is built. Needs Debian's Python, for matplotlib."""
 import argparse
+import dataclasses
 import functools
 import pathlib
 import signal
@@ -12,6 +13,7 @@ import traceback
 import calls
 import clusters
 import detection
+import guest
 import kernel
 import lost_hosts
 import payloads
@@ -21,6 +23,7 @@ import streams
 import tables
 from nodes import PROGRAMS, Failed
 from plan import QUICK, Bench, Plan
+from stock_buffers import BYTES as SOCKET_BYTES
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "report"))
 import files  # noqa: E402
@@ -34,6 +37,7 @@ ROWS = {
     "messages": single.measure_messages,
     "requests": calls.measure_requests,
     "payloads": payloads.measure_payloads,
+    "guest": guest.measure_guest,
     "start": single.measure_start,
     "streams": streams.measure_streams,
     "tables": tables.measure_tables,
@@ -50,6 +54,7 @@ ROWS = {
 # These rows repeat others with another program, and take almost as long with fewer nodes.
 NOT_QUICK = ("changes-cpp", "changes-go", "sizes-go", "lost")
 ROW_SECONDS_MAX = 600
+GUEST_SECONDS_MAX = 500
 
 
 def measure(name, bench, save):
@@ -77,7 +82,11 @@ def parse_options():
     parser.add_argument("--only", action="append", metavar="NAME")
     parser.add_argument("--quick", action="store_true")
     parser.add_argument("--release", nargs=2, metavar=("VERSION", "PROGRAM"))
+    parser.add_argument("--rows", default="", metavar="REGEX")
+    parser.add_argument("--seconds", type=int)
     options = parser.parse_args()
+    if options.seconds is not None and not 0 < options.seconds <= GUEST_SECONDS_MAX:
+        parser.error(f"--seconds takes 1 to {GUEST_SECONDS_MAX}")
     known = {*ROWS, *(name.partition("-")[0] for name in ROWS)}
     if unknown := set(options.only or ()) - known:
         parser.error(f"--only {unknown.pop()}: unknown row; choose from {', '.join(ROWS)}")
@@ -108,18 +117,19 @@ def main():
     if not (options.bin / PROGRAMS["Go"]).exists():
         print("SKIPPED: there is no go-peer")
         return 77
-    results = {}
-    if not options.quick:
-        results = files.load("benchmarks-live")
+    plan = QUICK if options.quick else Plan()
+    plan = dataclasses.replace(plan, payload_rows=options.rows, guest_seconds=options.seconds or plan.guest_seconds)
+    publishes = not (options.quick or options.rows or options.seconds)
+    results = files.load("benchmarks-live") if publishes else {}
     circumstances = files.circumstances(options.bin / PROGRAMS["Go"])
 
     def save(name, figures):
-        results[name] = circumstances | {"figures": figures}
-        if not options.quick:
-            page.write("benchmarks-live", results)
+        results[name] = circumstances | {"socket_bytes": SOCKET_BYTES, "figures": figures}
+        if publishes:
+            page.write("benchmarks-live", running_nodes.without_releases(results))
 
     with tempfile.TemporaryDirectory() as folder:
-        bench = Bench(QUICK if options.quick else Plan(), options.bin.resolve(), pathlib.Path(folder), options.release)
+        bench = Bench(plan, options.bin.resolve(), pathlib.Path(folder), options.release)
         failed = [name for name in ROWS if is_wanted(name, options) and not measure(name, bench, save)]
     if results:
         print(running_nodes.section(results))  # after a quick run, with fewer nodes than it says

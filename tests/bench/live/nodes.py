@@ -11,6 +11,7 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import kernel
 from processes import ENVIRONMENT, Failed, kill, start, wait_until
+from stock_buffers import clamp
 
 PROGRAMS = {"C++": "memberlist-agent", "Go": "go-peer"}
 RUST_PROGRAMS = {"foca": "foca-peer", "al8n": "al8n-peer"}  # built only where there is Rust
@@ -38,7 +39,7 @@ class Node:
         self.bench, self.kind, self.name, self.host = bench, kind, name, host
         self.events = bench.folder / f"{host}.json"
         self.ready_event = b'"event":"joined"' if seed else b'"event":"listening"'
-        self.is_ready = False
+        self.is_ready = self.is_clamped = False
         prefix = ["taskset", "-c", str(core)] if core is not None else []
         if kind == "C++":
             arguments = [*arguments, *agent_arguments]
@@ -56,7 +57,14 @@ class Node:
         """Returns whether it has joined, or listens if it has no seed."""
         self.check_running()
         self.is_ready = self.is_ready or self.ready_event in self.events.read_bytes()
+        self.clamp_if_listening()
         return self.is_ready
+
+    def clamp_if_listening(self):
+        """A node reports its first event after it has set up its sockets."""
+        if not self.is_clamped and self.events.stat().st_size and self.process.poll() is None:
+            clamp(self.process.pid)
+            self.is_clamped = True
 
     def members(self):
         """Returns how many nodes it lists, itself included."""

@@ -1,16 +1,23 @@
 // live_payloads: a node that repeats one operation; see payloads.hpp. It uses only the public API
-// of 0.5.0, so that it also builds against a release. interop/rpc-peer is Go's. The tasks:
+// of a4e53137, so that it also builds against a release. interop/rpc-peer is Go's. The tasks:
 //
 //   echo         a request that returns the payload
+//   plain-echo   the same without compression
+//   service      an echo of the payload's next line by the next of nine other members, whose hosts
+//                differ in the last digit; it counts as one byte
+//   guest        a loop over the members of a Serf pool; each event so far adds a byte
 //   push-pull    a join, with the payload as the state of both sides
 //   members      a loop over all members
 //   read, write  one entry of a full table, whose values are pieces of the payload
 #include "payloads.hpp"
 
 #include <atomic>
+#include <sstream>
+#include <thread>
 #include <tuple>
 
 #include "memberlist/table.hpp"
+#include "serf/serf.hpp"
 
 namespace {
 
@@ -20,28 +27,103 @@ using bench::Setup;
 
 constexpr const char* responder = "responder";
 constexpr Duration timeout = 10s;
+constexpr Duration request_timeout = 1s;
+constexpr Duration retry_pause = 50ms;
+constexpr std::size_t service_members = 10;
 constexpr std::size_t table_entries = 10'000;
 constexpr std::size_t key_stride = 7'919;  // a prime, so all keys are visited, and out of order
 constexpr std::size_t value_bytes = 32;
 
-Memberlist create_node(const Setup& setup, std::shared_ptr<Delegate> delegate = nullptr) {
+Config node_config(const Setup& setup) {
     Config config = Config::own_cluster("bench", setup.key);
     config.name = setup.is_caller ? "caller" : responder;
     config.bind_host = setup.host;
     config.bind_port = setup.is_caller ? std::uint16_t{0} : setup.port;
     config.push_pull_interval = 0s;  // a periodic one would count toward some round
+    if (setup.task == "plain-echo") config.compression = CompressionMethod::none;
+    return config;
+}
+
+Memberlist create_node(const Setup& setup, std::shared_ptr<Delegate> delegate = nullptr) {
+    Config config = node_config(setup);
     config.delegate = std::move(delegate);
     return Memberlist::create(config).value();
 }
 
+// A refused reply fails at the caller.
+void reply_with_payload(const TopicRequest& request) { std::ignore = request.reply(request.payload); }
+
+bool has_timed_out(const Result<Bytes>& reply) { return !reply && reply.error().code == Errc::timed_out; }
+
 void echo(const Setup& setup) {
     Memberlist node = create_node(setup);
-    // A refused reply fails at the caller.
-    node.on_request("echo",
-                    [](const TopicRequest& request) { std::ignore = request.reply(request.payload); });
+    node.on_request("echo", reply_with_payload);
     if (setup.is_caller) node.join(setup.address(), timeout).value();
-    bench::repeat_on_demand(
-        [&] { return setup.verified(node.request(responder, "echo", setup.payload, timeout).value()); });
+    bench::repeat_on_demand([&] {
+        const auto reply = node.request(responder, "echo", setup.payload, request_timeout);
+        return has_timed_out(reply) ? 0 : setup.verified(reply.value());
+    });
+}
+
+// Repeats a request that fails early, because the news of a restart may still be on its way.
+Result<Bytes> ask_member(Memberlist& node, const std::string& member, const std::string& document) {
+    for (Duration waited{};; waited += retry_pause) {
+        auto reply = node.request(member, "echo", document, request_timeout);
+        if (reply || has_timed_out(reply) || waited >= timeout) return reply;
+        std::this_thread::sleep_for(retry_pause);
+    }
+}
+
+void serve(const Setup& setup) {
+    std::vector<std::string> others;  // beginning with our successor
+    const auto own = static_cast<std::size_t>(setup.host.back() - '0');
+    for (std::size_t i = 1; i < service_members; ++i)
+        others.push_back(setup.host.substr(0, setup.host.size() - 1) +
+                         std::to_string((own + i) % service_members));
+    std::vector<std::string> documents;
+    std::istringstream lines(setup.payload);
+    for (std::string line; std::getline(lines, line);) documents.push_back(line);
+
+    Config config = node_config(setup);
+    config.name = setup.host;
+    config.bind_port = setup.port;
+    Memberlist node = Memberlist::create(config).value();
+    node.on_request("echo", reply_with_payload);
+    if (setup.is_caller) node.join(others.back() + ':' + std::to_string(setup.port), timeout).value();
+    std::size_t step = 0;
+    bench::repeat_on_demand([&]() -> std::size_t {
+        const std::string& document = documents[++step % documents.size()];
+        const auto reply = ask_member(node, others[step % others.size()], document);
+        if (has_timed_out(reply)) return 0;
+        if (as_text(reply.value()) != document)
+            throw std::runtime_error("the payload has changed on its way");
+        return 1;
+    });
+    node.leave(timeout).value();
+}
+
+void join_serf_pool(const Setup& setup) {
+    std::atomic<std::size_t> events = 0;
+    serf::Config config = serf::Config::lan();
+    config.node.name = "guest";
+    config.node.bind_host = setup.host;
+    config.node.bind_port = 0;
+    config.node.secret_key = setup.key;
+    config.node.log_level = LogLevel::warn;
+    config.on_event = [&events](const serf::Event& event) {
+        if (std::holds_alternative<serf::UserEvent>(event)) ++events;
+    };
+    serf::Serf node = serf::Serf::create(config).value();
+    node.join({setup.address()}, timeout).value();
+    bench::repeat_on_demand([&] {
+        std::size_t sum = events;
+        for (const serf::Member& member : node.members()) {
+            const auto role = member.tags.find("role");
+            if (member.status == serf::MemberStatus::alive && role != member.tags.end())
+                sum += role->second.size();
+        }
+        return sum;
+    });
 }
 
 struct State : Delegate {
@@ -96,8 +178,12 @@ void use_table(const Setup& setup) {
 
 int main(int argc, char** argv) try {
     const Setup setup = bench::parse_setup(argc, argv);
-    if (setup.task == "echo")
+    if (setup.task == "echo" || setup.task == "plain-echo")
         echo(setup);
+    else if (setup.task == "service")
+        serve(setup);
+    else if (setup.task == "guest")
+        join_serf_pool(setup);
     else if (setup.task == "push-pull")
         push_pull(setup);
     else if (setup.task == "members")

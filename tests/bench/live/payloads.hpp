@@ -17,7 +17,7 @@
 
 namespace memberlist::bench {
 
-// Returns the number of bytes that it has handled, and throws if it fails.
+// Returns the number of bytes that it has handled, or 0 if it has timed out. Other failures throw.
 using Operation = std::function<std::size_t()>;
 
 struct Setup {

@@ -25,6 +25,7 @@ using namespace std::chrono_literals;
 constexpr const char* responder = "responder";
 constexpr const char* topic = "get";
 constexpr Duration timeout = 5s;
+constexpr Duration request_timeout = 1s;
 // Replies differ, so that not even a batch of them can be compressed.
 constexpr std::size_t distinct_replies = 256;
 
@@ -51,7 +52,7 @@ void answer(Memberlist& node, std::size_t reply_bytes) {
 
 // Makes one request after the other, until the node shuts down.
 void ask(Memberlist& node, std::size_t reply_bytes, Counts& counts) {
-    node.start_request(responder, topic, "key", timeout, SendMode::automatic,
+    node.start_request(responder, topic, "key", request_timeout, SendMode::automatic,
                        [&node, reply_bytes, &counts](std::error_code error, const Bytes& reply) {
                            if (error == Errc::shutting_down) return;
                            ++(!error && reply.size() == reply_bytes ? counts.succeeded : counts.failed);

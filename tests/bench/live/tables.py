@@ -31,6 +31,7 @@ def wait_for_entries(nodes: list[Node], entries: int) -> float:
     """Returns the Unix time at which the last of the nodes had that many."""
     def report(node: Node) -> re.Match[bytes] | None:
         node.check_running()
+        node.clamp_if_listening()
         return re.search(rb'"entries":%d,"unix_us":(\d+)}' % entries, node.events.read_bytes())
     wait_until(f"{TABLE_PROGRAMS[nodes[0].kind]} has {entries} entries", lambda: all(map(report, nodes)), 30)
     return max(int(report(node)[1]) for node in nodes) / 1e6

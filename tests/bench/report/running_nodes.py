@@ -65,9 +65,49 @@ runs with and without `EnableCompression`. The members do not change during the 
 After a warm-up, the programs take {rounds} turns. The figures are medians of the times, and of each turn's ratios. Wake-ups make up much of a
 small request's time, so those ratios depend on the machine and its load.
 """
+SERVICE = """\
+
+The service is ten processes on two cores. In each turn, one of them leaves and starts again. Then all ask each other at once: each sends
+ten sizes, evenly spaced on a logarithmic scale, to each of the other nine. The time is per request, and includes the restart.
+"""
+TIMEOUTS = """\
+
+Requests have a timeout of 1 s, except with `net/rpc` and the TCP echo, which have none. The time of a request that times out is charged to
+the successful ones. Requests that timed out: {timeouts}.
+"""
+BUFFERS = """\
+
+Once a node has started, the script clamps the buffers of its UDP sockets (`SO_RCVBUF` and `SO_SNDBUF`) to the {size:,} bytes that a stock
+Linux kernel allows. It treats all programs alike, and changes no setting of the host.{scope}
+"""
+GUEST = """\
+## A guest among 5,000 Serf members
+
+`scripts/bench --live --only guest` joins a Serf pool with our library and with Go's Serf. **Above a ratio of 1, Go is better.**
+
+{table}
+
+The guests run at the same time on one core, with LAN settings, AES-256 and LZW, and log no routine messages. Each has a pool of its own,
+which one process on another core imitates over loopback. Each member has an address and ten tags, and answers pings and push/pulls, but
+starts no push/pull. Each second brings a join, a departure and a user event, which the guest hears repeatedly in 16 packets; one of them is
+a ping. The script checks that the guests have followed these changes.
+
+This is a single run of {seconds} s after the join, so it ends before Go's first periodic push/pull. CPU time includes the kernel's. RSS is
+read each second, and includes the code that both programs have for other benchmarks. Afterwards, the guests take {rounds} turns at the loop,
+which reads one tag of each member. RSS and the loop's time are medians.
+"""
+GUEST_LINES = (
+    ("CPU time to start and join", "guest/join"),
+    ("CPU time per minute after that", "guest/cpu"),
+    ("resident memory (RSS)", "guest/memory"),
+    ("push/pulls, including the join", "guest/push-pulls"),
+    ("CPU time of a loop over `members()`", "guest/loop"),
+)
 # For each work: what it is, and the peer.
 PAYLOAD_LINES = {
     **{size: (f"echo of JSON, {size}", "`net/rpc`") for size in ("100 B", "1 kB", "4 kB", "64 kB", "1 MB")},
+    "64 kB, plain": ("echo of JSON, 64 kB, `compression = none`", "`net/rpc`"),
+    "service": ("a service: ten members, JSON of 4 to 300 kB, rolling restarts", "`net/rpc`"),
     "push-pull": ("push/pull, 1 MB of random bytes", "Go's `Join()`"),
     "members": ("loop over `snapshot()`, 1,000 members", "Go's `Members()`"),
     "read": ("table of 10,000 entries: `entries(key)`", "our Go package"),
@@ -99,7 +139,7 @@ REQUESTS = """\
 
 `scripts/bench --live --only requests` runs a caller and a responder on loopback, each on one core, with `tcp_tw_reuse={reuse}`. The caller
 starts a request whenever one ends, and the replies are random bytes. The C++ nodes use `Config::production()`, an AES-256 key and a timeout
-of 5 s. Go uses `net/rpc` on one TLS connection, without timeouts. Each row is a single run. The script also prints the memory of both
+of {timeout} s. Go uses `net/rpc` on one TLS connection, without timeouts. Each row is a single run. The script also prints the memory of both
 ends; a busy C++ responder needs more than Go's, because it [remembers requests](topics.md#connections).
 
 {rates}
@@ -194,14 +234,37 @@ def origins(results: dict) -> list[dict]:
     return list(results.values())
 
 
+def without_releases(results: dict) -> dict:
+    """`--release` adds a column such as "C++ 0.5.0". The manual describes only the present code."""
+    return {name: row | {"figures": {column: figures for column, figures in row["figures"].items() if not is_release(name, column)}}
+            for name, row in results.items()}
+
+
+def is_release(row: str, column: str) -> bool:
+    return row in ("payloads", "guest") and column.startswith("C++ ")
+
+
 def summary(results: dict, shows_releases: bool = False) -> dict[str, str]:
+    if not shows_releases:
+        results = without_releases(results)
     columns = by_column(results)
-    parts = {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES))}
+    parts = {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES)) + buffers(results)}
     if "payloads" in results:
-        # `--release` adds a column such as "C++ 0.5.0". The manual describes only the present code.
-        figures = results["payloads"]["figures"]
-        parts["payloads"] = payloads_section({name: figures[name] for name in figures if shows_releases or not name.startswith("C++ ")})
+        parts["payloads"] = payloads_section(results["payloads"]["figures"])
+    if "guest" in results:
+        ours = columns["C++"]["guest"]
+        parts["guest"] = GUEST.format(table=table(columns | ratios(columns, "guest", "Go"), GUEST_LINES),
+                                      seconds=ours["memory"]["count"], rounds=ours["loop"]["count"])
     return parts
+
+
+def buffers(results: dict) -> str:
+    """Claims the clamp only for the rows that were measured with it."""
+    clamped = [name for name, row in results.items() if "socket_bytes" in row]
+    if not clamped:
+        return ""
+    scope = f"\nThat holds for these parts (`--only`): {', '.join(clamped)}. The others were measured with the host's limits."
+    return BUFFERS.format(size=results[clamped[0]]["socket_bytes"], scope=scope if len(clamped) < len(results) else "")
 
 
 def payloads_section(figures: dict) -> str:
@@ -209,10 +272,20 @@ def payloads_section(figures: dict) -> str:
     peer = columns.pop("Go")
     lines = [f"| Work | Peer | Peer's time | C++ time | {' | '.join(columns)} |", "|---|---|" + "---:|" * (2 + len(columns))]
     for work, labels in PAYLOAD_LINES.items():
+        if work not in peer:
+            continue
         cells = [*labels, shown(peer, f"{work}/cpu"), shown(columns["C++"], f"{work}/cpu")]
         cells += [f"{column[work]['ratio']['median']:.2f}" if work in column else "" for column in columns.values()]
         lines.append(f"| {' | '.join(cells)} |")
-    return PAYLOADS.format(table="\n".join(lines), rounds=peer["members"]["cpu"]["count"])
+    any_work = next(iter(peer.values()))
+    text = PAYLOADS.format(table="\n".join(lines), rounds=any_work["cpu"]["count"])
+    if "service" in peer:
+        text += SERVICE
+    if "timeouts" in any_work:
+        timeouts = [f"{run['timeouts']:,} of {run['calls']:,} ({name}, {work})"
+                    for name, column in columns.items() for work, run in column.items() if run["timeouts"]]
+        text += TIMEOUTS.format(timeouts="; ".join(timeouts) or "none")
+    return text
 
 
 def reference(results: dict) -> str:
@@ -220,7 +293,8 @@ def reference(results: dict) -> str:
     text = f"## Running nodes\n\n{table(columns, OTHER_LINES)}\n"
     text += MEMORY.format(seconds=shown(columns["C++"], "many/seconds"), table=table(columns, MEMORY_LINES))
     if "requests" in results:
-        text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], rates=requests_table(columns, REQUEST_RATES))
+        timeout = columns["C++"].get("timeout", 5)  # figures that name none were measured with 5 s
+        text += REQUESTS.format(reuse=columns["C++"]["tcp_tw_reuse"], timeout=timeout, rates=requests_table(columns, REQUEST_RATES))
     for row, (template, lines, baseline) in COMPARISONS.items():
         if row in results:
             text += template.format(table=table(columns | ratios(columns, row, baseline), lines))

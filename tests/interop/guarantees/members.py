@@ -10,14 +10,18 @@ for something, its result is `ok` or the name that C++ has for the error.
     request MEMBER TOPIC LABEL BYTES MILLISECONDS   `echo` replies, `fail` fails, and `hold` replies after `release`
     set KEY VALUE, lease KEY VALUE MILLISECONDS, erase KEY, sync, entries   these open a table of at most 8 KiB
 
-They print `message LABEL BYTES` or `request LABEL BYTES` for whatever reaches a handler."""
+They print `message LABEL BYTES` or `request LABEL BYTES` for whatever reaches a handler.
+
+Before a member joins, its socket buffers are clamped to those of a stock Linux kernel."""
 import contextlib
 import itertools
 import os
 import subprocess
 import threading
+import warnings
 
 import processes
+import stock_buffers
 from relay import Relay
 
 LIMIT = 180  # seconds; only ends a scenario that hangs
@@ -40,7 +44,7 @@ def until(what, condition):
 class Member:
     def __init__(self, kind, host, command, log):
         self.kind, self.host, self.command, self.log = kind, host, command, log
-        self.relay = None
+        self.relay = self.process = None
         self.numbers = itertools.count()
         self.changed = threading.Condition()
         self.results, self.handled = {}, []
@@ -50,6 +54,11 @@ class Member:
         self.process = processes.start(self.command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
+        expect(self.ask("members"), "1")
+        try:
+            stock_buffers.clamp(self.process.pid)
+        except OSError as error:  # the guarantees are still worth checking
+            warnings.warn(f"the members keep the socket buffers of this host: {error.strerror}")
 
     def read(self):
         for line in self.process.stdout:
@@ -65,8 +74,9 @@ class Member:
             self.changed.notify_all()
 
     def kill(self):
-        processes.kill(self.process)
-        self.reader.join()
+        if self.process:
+            processes.kill(self.process)
+            self.reader.join()
 
     def begin(self, command):
         number = next(self.numbers)
@@ -124,9 +134,8 @@ class Cluster(contextlib.ExitStack):
             if relayed:
                 member.relay = Relay((host, RELAY_PORT), (host, PORT))
                 self.callback(member.relay.close)
-            member.start()
             self.callback(member.kill)
-            expect(member.ask("members"), "1")
+            member.start()
             for other in members:
                 member.join(other)
             members.append(member)

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"encoding/base64"
+	"io"
+
+	"github.com/hashicorp/serf/serf"
+)
+
+const guestName = "guest"
+
+// serfGuest joins a pool. Its operation adds up the roles of the living members, and the events.
+func serfGuest(s setup) operation {
+	events := make(chan serf.Event, 64)
+	go func() {
+		for event := range events {
+			if event.EventType() == serf.EventUser {
+				succeeded.Add(1)
+			}
+		}
+	}()
+	config := serf.DefaultConfig()
+	config.NodeName, config.ProtocolVersion = guestName, serf.ProtocolVersionMax
+	config.EventCh, config.LogOutput = events, io.Discard
+	base := config.MemberlistConfig
+	base.BindAddr, base.BindPort, base.LogOutput = s.host, 0, io.Discard
+	base.SecretKey = must(base64.StdEncoding.DecodeString(s.key))
+	node := must(serf.Create(config))
+	must(node.Join([]string{s.address()}, true))
+	return func() int {
+		sum := int(succeeded.Load())
+		for _, member := range node.Members() {
+			if member.Status == serf.StatusAlive {
+				sum += len(member.Tags["role"])
+			}
+		}
+		return sum
+	}
+}
