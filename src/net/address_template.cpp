@@ -1,7 +1,9 @@
 #include "net/address_template.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
+#include <sstream>
 #include <tuple>
 
 #include "memberlist/network.hpp"
@@ -92,6 +94,8 @@ Result<Addresses> apply_pipeline(TemplateReader& reader, Addresses addresses) {
 
 Result<Addresses> apply_template(std::string_view text, Addresses addresses, const std::string& routed) {
     TemplateReader reader(text);
+    if (text.find(R"(\")") != std::string_view::npos)  // as copied from JSON
+        return Error{Errc::invalid_argument, "write the template's quotes without backslashes"};
     if (!reader.take_start()) return unsupported();
     if (reader.take("GetAllInterfaces")) return apply_pipeline(reader, std::move(addresses));
     if (reader.take("GetPrivateInterfaces"))
@@ -103,6 +107,16 @@ Result<Addresses> apply_template(std::string_view text, Addresses addresses, con
     }
     if (!reader.take("GetPrivateIP") || !reader.take_end()) return unsupported();
     return private_addresses(std::move(addresses), routed);
+}
+
+std::string default_device_in(std::istream& routes) {
+    constexpr std::size_t mask_column = 7;
+    for (std::string line; std::getline(routes, line);) {
+        std::istringstream row(line);
+        const std::vector<std::string> columns(std::istream_iterator<std::string>(row), {});
+        if (columns.size() > mask_column && columns[mask_column] == "00000000") return columns.front();
+    }
+    return {};
 }
 
 }  // namespace memberlist::net

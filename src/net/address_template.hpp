@@ -2,6 +2,7 @@
 // recognized as a whole, so this is no template engine.
 #pragma once
 
+#include <iosfwd>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,5 +16,9 @@ namespace memberlist::net {
 // interface of the default route. Error: `invalid_argument`, which says what to write.
 Result<std::vector<HostAddress>> apply_template(std::string_view text, std::vector<HostAddress> addresses,
                                                 const std::string& routed);
+
+// The device of the first default route in a table such as Linux's /proc/net/route; empty if there
+// is none. Go reads that table, too, so a VPN that diverts the traffic does not change its choice.
+std::string default_device_in(std::istream& routes);
 
 }  // namespace memberlist::net

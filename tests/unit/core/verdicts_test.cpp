@@ -58,7 +58,14 @@ TEST_CASE("with closed ports, only the verdict of a member that was just cut off
         is_doubted = GENERATE(true, false);
         s.now += is_doubted ? 23s : 24s;  // the longest timeout
     }
-    s.dead("victim", 1, "judge");
+    SECTION("only the list of lost members still has it") {
+        s.dead("judge", 1, "witness");
+        s.run_for(1min);
+        REQUIRE_FALSE(s.knows("judge"));
+        s.alive("victim", 2);
+        if (GENERATE(false, true)) s.alive("judge", 2);
+    }
+    s.dead("victim", 2, "judge");
     CHECK(s.member("victim").state == (is_doubted ? NodeState::suspect : NodeState::dead));
 }
 

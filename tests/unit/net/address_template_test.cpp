@@ -1,6 +1,8 @@
 // Templates of go-sockaddr, on a host with several networks.
 #include "net/address_template.hpp"
 
+#include <sstream>
+
 #include "support/catch.hpp"
 
 namespace memberlist::net::address_template_test {
@@ -52,6 +54,20 @@ TEST_CASE("any other template is refused, with what to write") {
         CAPTURE(text);
         CHECK_THAT(choice(text), Catch::Contains("not supported; write"));
     }
+}
+
+TEST_CASE("a template that was copied from JSON is told about its backslashes") {
+    const std::string copied = R"({{ GetInterfaceIP \"eth0\" }})";
+    CHECK_THAT(choice(copied), Catch::Contains("backslashes"));
+}
+
+TEST_CASE("the routes of a VPN are not the default route") {
+    std::istringstream routes(
+        "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
+        "tun0\t00000000\t0100080A\t0003\t0\t0\t0\t00000080\t0\t0\t0\n"
+        "eth0\t00000000\t0100010A\t0003\t0\t0\t0\t00000000\t0\t0\t0\n");
+    CHECK(default_device_in(routes) == "eth0");
+    CHECK(default_device_in(routes).empty());
 }
 
 TEST_CASE("the system tells the size of each address's network") {

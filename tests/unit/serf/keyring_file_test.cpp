@@ -19,6 +19,7 @@ struct Host {
         config.node.secret_key = key(1);
         config.node.log = [this](const LogRecord& line) {
             if (line.message.find("key is ignored") != std::string_view::npos) ++warnings;
+            if (line.message.find("are not saved") != std::string_view::npos) ++unsaved;
         };
     }
     Serf start() { return create(network, config).serf; }
@@ -31,6 +32,7 @@ struct Host {
 
     SnapshotFolder folder;
     int warnings = 0;
+    int unsaved = 0;
     Config config = named("a");
     Network network;
 };
@@ -114,6 +116,7 @@ TEST_CASE_METHOD(Host, "a change of keys goes to the file and to save_keys, and 
     fs::create_directory(config.keyring_file);
     CHECK(node.install_key(key(4)).value().failures == 1);
     CHECK(saved == Keys{key(1), key(2), key(3), key(4)});
+    CHECK(unsaved == 2);
 }
 
 TEST_CASE_METHOD(Host, "a keyring file stays in its place when the program changes its directory") {

@@ -157,7 +157,7 @@ TEST_CASE("members whose reachability was not checked are named, and not cleared
         return answer.value("warning", "");
     };
     CHECK(warning_for({}) == "not checked: lost (failed)");
-    CHECK(warning_for({"a", "b"}).empty());
+    CHECK(warning_for({"a", "b"}) == "not checked: lost (failed)");
     CHECK(warning_for({"a", "b", "gone", "lost", "typo"}) ==
           "not checked: gone (leaving or left), lost (failed), typo (no such member)");
     CHECK_THAT(find_reachability(node, {{"node", {"typo"}}}).error().message(), Catch::Contains("typo"));

@@ -43,7 +43,7 @@ bool is_our_answer(std::string_view answer, const std::string& from,
 }
 
 // Names the members that the user expects in the table, but that are not alive: those in `wanted`,
-// or else the failed ones. Empty if there are none.
+// and the failed ones. Empty if there are none.
 std::string warning_of_unchecked(serf::Serf& serf, const std::vector<std::string>& wanted) {
     std::map<std::string, std::string> reasons;
     for (const std::string& name : wanted) reasons[name] = "no such member";
@@ -51,7 +51,7 @@ std::string warning_of_unchecked(serf::Serf& serf, const std::vector<std::string
         const bool has_failed = member.status == serf::MemberStatus::failed;
         if (member.status == serf::MemberStatus::alive) {
             reasons.erase(member.name);
-        } else if (wanted.empty() ? has_failed : reasons.contains(member.name)) {
+        } else if (has_failed || reasons.contains(member.name)) {
             reasons[member.name] = has_failed ? "failed" : "leaving or left";
         }
         return true;
