@@ -138,7 +138,7 @@ TEST_CASE("blanks and comments that become part of a value cause a warning", "[t
     CHECK(start_with({"--serf", "--tag", "a=b c"}).errors.empty());
 }
 
-TEST_CASE("--encrypt only starts a missing --keyring-file", "[tools]") {
+TEST_CASE("a given key only starts a missing --keyring-file", "[tools]") {
     const ScratchFolder folder;
     const std::string other = "AQEBAQEBAQEBAQEBAQEBAQ==";
     const auto start = [&](const std::string& key) {
@@ -155,7 +155,7 @@ TEST_CASE("--encrypt only starts a missing --keyring-file", "[tools]") {
     CHECK_THAT(start(other).at(0), Contains("key is ignored"));
 }
 
-TEST_CASE("--bind and --advertise take rules and Consul's templates, with or without a port", "[tools]") {
+TEST_CASE("the options for addresses take rules and templates, with or without a port", "[tools]") {
     for (const std::string rule : {"interface:lo", "cidr:127.0.0.0/8", R"({{ GetInterfaceIP "lo" }})"}) {
         for (const char* mode : {"--serf", "--serf-defaults"}) {
             CAPTURE(rule, mode);
