@@ -9,7 +9,8 @@
 #
 #   --consul FILE  the program (default: build/consul, or else the one in $PATH)
 #   --preset P     the preset to build: dev (default), release, asan, tsan or clang
-#   --bin DIR      build nothing; memberlist-agent, consul_program and example_consul_service are in DIR
+#   --bin DIR      build nothing; memberlist-agent, consul_program and example_consul_service are in
+#                  DIR
 #   --keep         keep the output of all programs even after PASS
 #
 # The last line is `PASS`, `FAIL: why` or `SKIPPED: why`. Exit code 0 after PASS, 1 after FAIL or a

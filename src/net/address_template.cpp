@@ -69,7 +69,8 @@ Addresses private_addresses(Addresses addresses, std::string_view routed) {
 
 // Go: ifaddr.go GetInterfaceIP, which finds nothing where we take an address such as 127.0.0.1.
 Result<Addresses> interface_addresses(Addresses addresses, std::string_view name) {
-    if (name.find_first_of(R"(^$*+?|\()[]{})") != std::string_view::npos)  // a VLAN's name has a dot
+    // A dot is no sign of a pattern, because a VLAN's name has one.
+    if (name.find_first_of(R"(^$*+?|\()[]{})") != std::string_view::npos)
         return Error{Errc::invalid_argument,
                      "GetInterfaceIP takes no pattern here; write the interface's whole name, or "
                      "choose by network, as in cidr:10.0.0.0/8"};
