@@ -41,7 +41,7 @@ def service_runs_beside_a_client(bench):
     early.process.send_signal(signal.SIGINT)
     require("it stops on Ctrl-C before its first wait of 30 s has ended", early.process.wait(25) == 0)
 
-    start_consul(bench, "server", SERVER, server=True, bootstrap=True, performance={"raft_multiplier": 2})
+    server = start_consul(bench, "server", SERVER, server=True, bootstrap=True, performance={"raft_multiplier": 2})
     client = start_consul(bench, "client", HOST, retry_join=[SERVER], service={"name": "db", "port": 5432})
     wait_until("the client has registered its service", lambda: client.call("health/service/db?passing"))
 
@@ -53,7 +53,7 @@ def service_runs_beside_a_client(bench):
 
     await_offer(first := start_service(bench, "first", client.api))
     for change in (f"-install={NEW_KEY}", f"-use={NEW_KEY}", f"-remove={KEY}"):
-        command = [sys.argv[2], "keyring", f"-http-addr={client.api}", change]
+        command = [sys.argv[2], "keyring", f"-http-addr={server.api}", change]
         wait_until("all members confirm the change", lambda command=command: run(command)[0] == 0)
     first.kill()
     wait_until("Consul notices the kill", lambda: client.call("health/service/web?passing") == [])
