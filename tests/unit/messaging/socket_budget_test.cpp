@@ -19,7 +19,7 @@ struct Sender : Bench {
             next.deadline = now + 1min;
             next.operation = OpId{++operations};
             if (kind == Kind::request) {
-                REQUIRE(node.request(now, std::move(next)));
+                node.request(now, std::move(next)).value();
             } else {
                 node.send(now, std::move(next));
             }
