@@ -42,7 +42,7 @@ start_process() {
     address[$process]=$5
     command=("$(program_of "$process")" agent -rpc-addr "$(rpc_of "$process")" -node "${@:3}"
         -event-handler "member-join,member-leave,member-failed=$parts/serf_event.sh ${events@Q}"
-        -event-handler "query:name=echo $process")
+        -event-handler "query:name=cat >/dev/null; echo $process")
     printf '+ %s\n' "${command[*]}"
     [[ "$process" != "$member" ]] || command=(setpriv --regid "$member_group" --keep-groups "${command[@]}")
     [[ ! -f "$events" ]] || cat "$dir/$process".{events,log} >>"$dir/$process.before"
