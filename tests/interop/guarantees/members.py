@@ -54,7 +54,7 @@ class Member:
         self.process = processes.start(self.command, self.log, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
-        expect(self.ask("members"), "1")
+        self.ask("members")  # it answers once it listens
         try:
             stock_buffers.clamp(self.process.pid)
         except OSError as error:  # the guarantees are still worth checking
@@ -136,6 +136,7 @@ class Cluster(contextlib.ExitStack):
                 self.callback(member.relay.close)
             self.callback(member.kill)
             member.start()
+            expect(member.ask("members"), "1")
             for other in members:
                 member.join(other)
             members.append(member)
