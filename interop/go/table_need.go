@@ -25,6 +25,8 @@ type poll struct {
 // last compare left that got a settled answer, from any member.
 func needOf(p *peer, poll poll, settledAt uint64, now time.Time) need {
 	hasSettledAnswer := settledAt > poll.begun
+	// A holder that has not named the member may have met it while we waited.
+	isSpokenFor := hasSettledAnswer && (p.standing == holder || settledAt > p.compares.gaveUpAt)
 	switch {
 	// Rule 1: we have its word, or it has none to give.
 	case p.compares.answeredAt > poll.begun, p.standing == refusing, p.standing == ignoring:
@@ -38,7 +40,7 @@ func needOf(p *peer, poll poll, settledAt uint64, now time.Time) need {
 	case p.standing == unnamed:
 		return needNothing
 	// Rule 5: a holder that is caught up has told us what it has of this silent member.
-	case hasSettledAnswer && p.compares.gaveUpAt > poll.begun && !now.Before(poll.skipsFrom):
+	case isSpokenFor && p.compares.gaveUpAt > poll.begun && !now.Before(poll.skipsFrom):
 		return needNothing
 	// Rules 3 and 6: it may be the only one with the entries, and only it has its latest changes.
 	default:

@@ -15,7 +15,9 @@ Need need_of(const Evidence& member, const Poll& poll, LogicalTime last_settled,
     // Rules 4 and 5: the holder that is caught up has told us what it has of this member.
     if (const auto* const unnamed = std::get_if<Unnamed>(&member.standing))
         return now < unnamed->awaited_until ? Need::waiting : Need::nothing;
-    if (member.failed > poll.begun && now >= poll.skips_from) return Need::nothing;
+    // A holder that has not named the member may have met it while we waited.
+    const bool is_spoken_for = member.is<Holder>() || last_settled > member.failed;
+    if (member.failed > poll.begun && now >= poll.skips_from && is_spoken_for) return Need::nothing;
     // Rule 6: only the member itself has its latest changes.
     return Need::its_answer;
 }
