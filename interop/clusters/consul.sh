@@ -36,8 +36,8 @@ is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan 
     skip "there is no Consul; build it: (cd interop/consul && go build -ldflags=-checklinkname=0 -o ../../build/consul github.com/hashicorp/consul)"
 [[ -n "$bin" ]] || build_programs "$preset" 0 memberlist-agent consul_program example_consul_service
 command -v dig >/dev/null || skip "there is no dig; Debian's package is called dnsutils"
-tests/interop/serf/consul_client.py "$bin" "$consul" || exit 1
-tests/interop/serf/consul_services.py "$bin" "$consul" || exit 1
-tests/interop/serf/consul_changes.py "$bin" "$consul" || exit 1
-tests/interop/serf/consul_rollout.py "$bin" "$consul" || exit 1
-exec tests/interop/serf/consul.py --bin "$bin" --consul "$consul" "${arguments[@]}"
+tests/consul/consul_client.py "$bin" "$consul" || exit 1
+tests/consul/consul_services.py "$bin" "$consul" || exit 1
+tests/consul/consul_changes.py "$bin" "$consul" || exit 1
+tests/consul/consul_rollout.py "$bin" "$consul" || exit 1
+exec tests/consul/consul.py --bin "$bin" --consul "$consul" "${arguments[@]}"

@@ -76,5 +76,5 @@ need_program memberlist-agent
 
 dskit_node=dskit-node
 [[ "${options[*]}" == *--part* && "${options[*]}" != *dskit* ]] || build_dskit_node
-become_isolated python3 -B -u interop/clusters/guest/main.py "$bin/memberlist-agent" \
+become_isolated python3 -B -u tests/interop/guest/main.py "$bin/memberlist-agent" \
     --consul "$consul" --dskit "$dskit_node" "${options[@]}"

@@ -44,4 +44,4 @@ is_preset "$preset" || fail "unknown preset '$preset': dev, release, asan, tsan 
 need_program memberlist-agent
 build_dskit_node
 [[ -x "$dskit_node" ]] || skip "there is no Go, or the modules of interop/dskit are missing"
-become_isolated python3 -B -u "interop/clusters/guest/$script.py" "$(realpath "$bin")" "$dskit_node" "$seconds"
+become_isolated python3 -B -u "tests/interop/guest/$script.py" "$(realpath "$bin")" "$dskit_node" "$seconds"

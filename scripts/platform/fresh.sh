@@ -51,7 +51,7 @@ follow_installation() {
         "$system/first/CMakeLists.txt"
     in_system "$(grep -m 1 '^sudo apt install' README.md) git"
     in_system "cd /first && cmake -S . -B build && cmake --build build"
-    run tests/examples/hello.py --root "$system" /first/build/hello
+    run tests/docs/examples/hello.py --root "$system" /first/build/hello
 
     system=$folder/fresh-programs
     awk '/^## The programs/ { found = 1 } found && /^```/ { if (++fences == 2) exit; next } fences' docs/install.md >"$system/steps"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # agent_with_go.sh GO-PEER COMMAND...: for scripts/platforms. Two agents, which COMMAND runs, and
 # two Go nodes form an encrypted cluster. The agents need no file.
-source "$(dirname "${BASH_SOURCE[0]}")/../interop/shell_tests.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../support/shell_tests.sh"
 prefer_own_network "$@"
 
 go_peer=$1

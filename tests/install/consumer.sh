@@ -30,7 +30,7 @@ fail() { echo "FAILED  $kind: $*"; exit 1; }
 
 # run_program COMMAND...: runs two members of the README's program.
 run_program() {
-    "$source/tests/examples/hello.py" "$@" >output 2>&1 || fail "$*: $(<output)"
+    "$source/tests/docs/examples/hello.py" "$@" >output 2>&1 || fail "$*: $(<output)"
     echo "ok      $kind: $* runs, and both nodes are there"
 }
 

@@ -94,7 +94,7 @@ agent_pid() { inside systemctl show --property MainPID --value memberlist-agent;
 
 # Runs two members of the README's program with the system's libraries.
 run_hello() {
-    "$here/../examples/hello.py" --root "$system" /hello >"$work/log" 2>&1 || fail "$(<"$work/log")"
+    "$here/../docs/examples/hello.py" --root "$system" /hello >"$work/log" 2>&1 || fail "$(<"$work/log")"
 }
 
 check_library() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # debug_tools_with_go.sh GO-PEER BIN SUFFIX COMMAND...: for scripts/platforms. COMMAND runs each
 # debug tool of BIN, whose name ends in SUFFIX, against a Go node with a key.
-source "$(dirname "${BASH_SOURCE[0]}")/../interop/shell_tests.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../support/shell_tests.sh"
 
 go_peer=$1 tool=$2/memberlist-debug suffix=$3
 shift 3

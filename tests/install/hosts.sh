@@ -14,7 +14,7 @@
 #   global          a leave in the destructor of a global
 #   layout          flags that change the layout of our types; these programs must not build
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-source "$here/../interop/shell_tests.sh"
+source "$here/../support/shell_tests.sh"
 
 host=$1 build=$2 prefix=$3
 launcher=$(sed -n 's/^CMAKE_CXX_COMPILER_LAUNCHER:[A-Z]*=//p' "$build/CMakeCache.txt")

@@ -2,7 +2,7 @@
 # tests/install/options.sh SOURCE
 #
 # What CMake and scripts/bootstrap say if something is missing. Compiles nothing of ours.
-source "$(dirname "${BASH_SOURCE[0]}")/../interop/shell_tests.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../support/shell_tests.sh"
 
 source=$1
 configure=(cmake -S "$source" -B "$dir/tree" -G Ninja)

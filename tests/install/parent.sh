@@ -4,7 +4,7 @@
 # We disturb no project that takes us, and follow its choice of Asio and Boost. Only configures
 # parent/CMakeLists.txt, so a header with a version number stands in for each library.
 here=$(dirname "${BASH_SOURCE[0]}")
-source "$here/../interop/shell_tests.sh"
+source "$here/../support/shell_tests.sh"
 
 way=$1
 configure=(cmake -S "$here/parent" -B "$dir/tree" -G Ninja)

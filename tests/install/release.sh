@@ -4,7 +4,7 @@
 # scripts/release tags only a commit whose changelog and examples describe the version in the
 # header. Releases are also found in a copy without tags. The repository of this test holds just the
 # files that the scripts look at.
-source "$(dirname "$0")/../interop/shell_tests.sh"
+source "$(dirname "$0")/../support/shell_tests.sh"
 
 source=$(cd "$(dirname "$0")/../.." && pwd)
 read -r last_version last_commit < <(tail -n 1 "$source/packaging/releases.txt")

@@ -3,7 +3,7 @@
 #
 # The command line of sim-run: each mistake must end with exit code 2 and exactly one line that
 # names the option and the values it takes. Values at the limits must work.
-source "$(dirname "$0")/../interop/shell_tests.sh"
+source "$(dirname "$0")/../support/shell_tests.sh"
 
 program=$1
 need_program "$program"

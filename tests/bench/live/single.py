@@ -11,7 +11,7 @@ import kernel
 from nodes import ENVIRONMENT, PORT, PROGRAMS, Cluster, Failed, command, wait_until
 from plan import figure
 
-sys.path.append(str(pathlib.Path(__file__).parents[2] / "interop"))
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "support"))
 from crowd import Crowd, wire  # noqa: E402
 
 SENDER_CORE, NODE_CORE = min(os.sched_getaffinity(0)), max(os.sched_getaffinity(0))

@@ -12,7 +12,7 @@ import time
 from rows import BESIDE_OPENSSL, ROWS
 
 HERE = pathlib.Path(__file__).parent
-sys.path += [str(HERE.parent / "report"), str(HERE.parents[1] / "interop")]
+sys.path += [str(HERE.parent / "report"), str(HERE.parents[1] / "support")]
 import files  # noqa: E402
 import page  # noqa: E402
 import single_operations  # noqa: E402

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # go_import.sh GO GO-PEER: builds the program of interop/go/README.md outside the checkout, with the
 # module from a git repository, and has it read an entry of go-peer.
-source "$(dirname "${BASH_SOURCE[0]}")/../shell_tests.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../../support/shell_tests.sh"
 prefer_own_network "$@"
 
 go=$1 go_peer=$2

@@ -2,7 +2,7 @@
 # other_memberlists.sh GO BIN
 #
 # Scenarios with --memberlist: the oldest version, the oldest for our Go package, and a fork.
-source "$(dirname "$0")/../shell_tests.sh"
+source "$(dirname "$0")/../../support/shell_tests.sh"
 
 go=$1 bin=$2
 project=$(cd "$(dirname "$0")/../../.." && pwd)

@@ -17,10 +17,9 @@ import tempfile
 import threading
 import time
 
-from nodes import CppNode, GoNode, free_port, wait_until
-
-sys.path.append(str(pathlib.Path(__file__).parents[1]))
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "support"))
 from crowd import Crowd, wire  # noqa: E402
+from nodes import CppNode, GoNode, free_port, wait_until
 
 TAGS = b"\xff\x82" + wire.pack("role") + wire.pack("web") + wire.pack("zone") + wire.pack("eu-west-1a")
 SERF_VERSIONS = bytes([1, 5, 2, 2, 5, 5])

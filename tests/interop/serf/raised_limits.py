@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from nodes import CppNode, Failed, GoNode, attempt, free_port, run, wait_until
 
 SIZES = ["--user-event-size", "9216", "--query-size", "4096", "--query-response-size", "65000", "--payload-bytes", "9216"]

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # recorded_today.sh BIN: records messages of Serf, and runs the tests of recorded messages on them.
-source "$(dirname "$0")/../shell_tests.sh"
+source "$(dirname "$0")/../../support/shell_tests.sh"
 prefer_own_network "$@"
 
 bin=$1

@@ -17,6 +17,7 @@ import shutil
 import sys
 import tempfile
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import scenarios
 from nodes import CppNode, Failed, GoNode, checks_bounds
 

@@ -8,8 +8,10 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from nodes import CppNode, GoNode, run, wait_until
 
 KEY = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="

@@ -1,6 +1,6 @@
 // Generates docs/openapi.json from the table of commands and from openapi_parts.json, which has
 // what the table does not know: the paths that are no commands, and the schemas of answers.
-// tests/interop/agent_http.py compares the result with the answers of running agents.
+// tests/agent/agent_http.py compares the result with the answers of running agents.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>

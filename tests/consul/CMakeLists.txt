@@ -1,0 +1,11 @@
+# With stand-ins for Consul's API. `scripts/interop consul` runs the other files, with a real Consul.
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+add_executable(consul_program consul_program.cpp)
+target_link_libraries(consul_program PRIVATE memberlist::consul memberlist_warnings)
+add_dependencies(quick consul_program)
+foreach(part secrets variables)
+    interop_test(loopback "the API of Consul, ${part}" ${here}/consul_api.py ${bin} ${part})
+endforeach()
+foreach(part failover watches)
+    bounded_test(loopback "the API of Consul, ${part}" QUICK ${here}/consul_api.py ${bin} ${part})
+endforeach()

@@ -1,0 +1,2 @@
+add_subdirectory(examples)
+add_subdirectory(guide)
