@@ -83,7 +83,7 @@ std::string table_row(const CLI::Option& option) {
 std::string configuration_page(const CLI::App& app) {
     std::string page =
         "# Configuration\n\n"
-        "<!-- Generated from the agent's options by tests/unit/tools/settings_test.cpp. -->\n\n"
+        "<!-- Generated from the agent's options by tests/unit/tools/agent/settings_test.cpp. -->\n\n"
         "The options of [memberlist-agent](agent.md). In the file for `--config`, leave out the leading "
         "dashes. "
         "`--help-all` says more about many of them.\n"
