@@ -6,7 +6,7 @@
 #
 # The *_api.cpp files use every released name. They only have to compile and link.
 memberlist_test_program(released_tests
-    asio_api.cpp node_api.cpp serf_api.cpp table_api.cpp transports_api.cpp value_api.cpp
+    addresses_api.cpp asio_api.cpp node_api.cpp serf_api.cpp table_api.cpp transports_api.cpp value_api.cpp
     defaults_test.cpp ebb2364_test.cpp metrics_test.cpp numbers_test.cpp snapshot_test.cpp)
 target_link_libraries(released_tests PRIVATE
     memberlist::consul memberlist::serf_testing memberlist::status memberlist::transports memberlist_public_asio)
