@@ -1,4 +1,4 @@
-# Sourced by the test scripts in this folder: a folder for the output of programs, processes that do
+# Sourced by tests that are shell scripts: a folder for the output of programs, processes that do
 # not outlive the script, waits for conditions, and a count of failed checks.
 #
 # Bounds on time apply only with MEMBERLIST_TEST_BOUNDS=1, which needs an idle machine.
