@@ -1,4 +1,4 @@
-# With stand-ins for Consul's API. `scripts/interop consul` runs the other files, with a real Consul.
+# With stand-ins for Consul's API. `scripts/interop consul` runs the other files, with Consul.
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_executable(consul_program consul_program.cpp)
 target_link_libraries(consul_program PRIVATE memberlist::consul memberlist_warnings)
