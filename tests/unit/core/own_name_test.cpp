@@ -67,3 +67,18 @@ TEST_CASE("a ping without a name proves no membership", "[core][leave]") {
     ping(s, "");
     CHECK_FALSE(announces_leave(s));
 }
+
+TEST_CASE("a leaving node neither refutes its own alive message nor announces metadata", "[core][leave]") {
+    SwimScript s;
+    s.alive("n2");
+    REQUIRE(announces_leave(s));
+    const auto incarnation = s.member("self").incarnation;
+    s.sent.clear();
+    s.alive("self", 5, "10.0.0.1:7946");
+    s.swim.update(s.now, OpId{2}, s.effects);
+    s.collect();
+    s.run_for(1s);
+    CHECK(s.finished.back().error == Errc::shutting_down);
+    CHECK(s.member("self").incarnation == incarnation);
+    CHECK(s.sent_of(wire::MessageType::alive).empty());
+}

@@ -227,3 +227,24 @@ TEST_CASE("a state waits for the events of its members, except Serf's, which exp
     core::TableMerge merge(false, StreamRole::accepted);
     CHECK(s.swim.merge(s.now, at("10.0.0.50:7946"), remote, merge, s.effects).value() == is_under_serf);
 }
+
+TEST_CASE("the admission policy sees no unreadable member, and no list beyond the limit") {
+    struct : AdmissionPolicy {
+        std::error_code on_merge(std::span<const Node> peers) override {
+            seen = peers.size();
+            return {};
+        }
+        std::size_t seen = 0;
+    } policy;
+    core::SwimConfig config;
+    config.limits.members_bytes = 10'000;
+    SwimScript s(config, {.admission = &policy});
+    const bool is_too_long = GENERATE(false, true);
+    Table table;
+    table.add("odd", static_cast<NodeState>(9), 1);
+    for (int i = 0; i < (is_too_long ? 1'000 : 2); ++i)
+        table.add("m" + std::to_string(i), NodeState::alive, 1);
+    const auto merged = merge_all(s.swim, s.now, at("10.0.0.50:7946"), table.message(), true, s.effects);
+    CHECK(merged.has_value() != is_too_long);
+    CHECK(policy.seen == (is_too_long ? 0 : 2));
+}

@@ -150,3 +150,17 @@ TEST_CASE("a stream that is not dialed because too many are open is counted") {
     CHECK(bench.drops(Errc::limit_exceeded) == 2);
     CHECK(bench.endpoint.state().drops.total() == 2);
 }
+
+TEST_CASE("a ping over TCP fails if its answer is no ack") {
+    EndpointBench bench({});
+    const Node peer{.name = "n2", .address = *SocketAddress::parse(seed_address), .meta = {}, .versions = {}};
+    bench.endpoint.begin(bench.now, OpId{1}, endpoint::Ping{.to = peer, .path = {.over_stream = true}},
+                         bench.out);
+    const StreamId stream = bench.asked<endpoint::Connect>().at(0).id;
+    bench.endpoint.on_stream_connected(bench.now, stream, bench.out);
+    bench.receive(stream, header(0, 0));
+    CHECK(bench.drops(Errc::unknown_message_type) == 1);
+    bench.now += 1s;
+    bench.finish_work();
+    CHECK(bench.asked<endpoint::Finish>().at(0).error.code == Errc::no_response);
+}

@@ -71,4 +71,18 @@ TEST_CASE("a frame of a kept stream has the compression that was chosen for it")
     CHECK(node.asked<WriteStream>().back().data == framed({}, method, message));
 }
 
+TEST_CASE("a kept stream ends at anything but a user message") {
+    EndpointConfig config;
+    config.keeps_streams = true;
+    test::EndpointBench node(config);
+    const StreamId id = node.accept("10.0.0.2:1").value();
+    node.receive(id, wire::keep_request);
+    node.endpoint.send_kept(node.now, id, Bytes(1), wire::Compression::none, node.out);
+    Bytes ping;
+    wire::encode(wire::Ping{.seq_no = 1, .node = "n0", .source = {}}, ping);
+    node.receive(id, ping);
+    CHECK(node.drops(Errc::unknown_message_type) == 1);
+    CHECK(node.aborted() == 1);
+}
+
 }  // namespace memberlist::endpoint::kept_stream_test

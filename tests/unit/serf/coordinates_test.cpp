@@ -57,3 +57,17 @@ TEST_CASE("hostile coordinates cannot end the search for our place") {
     for (int i = 0; i < 300; ++i) coordinates.update({}, 10ms, known);
     CHECK(coordinates.ours().distance_to({}) < 1s);
 }
+
+TEST_CASE("a coordinate that is missing, cut off, or of another version or dimension is not read") {
+    Bytes payload = encode_coordinate({});
+    REQUIRE(decode_coordinate(payload));
+    SECTION("missing") { payload.clear(); }
+    SECTION("cut off") { payload.pop_back(); }
+    SECTION("another version") { ++payload.front(); }
+    SECTION("seven dimensions") {
+        const auto list_of_eight = std::find(payload.begin(), payload.end(), 0x98);
+        --*list_of_eight;
+        payload.erase(list_of_eight + 1, list_of_eight + 10);
+    }
+    CHECK_FALSE(decode_coordinate(payload));
+}

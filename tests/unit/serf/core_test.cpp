@@ -357,3 +357,45 @@ TEST_CASE("a state tells who left, and which events we missed") {
     CHECK(f.core->context().clock.now() == 10);
     CHECK(f.gossip() == 1);  // the leave of "back" that arrived; what a state says is not passed on
 }
+
+TEST_CASE("an event that exceeds the limit only when encoded is refused") {
+    Fixture f;
+    const memberlist::Bytes payload(CoreConfig{}.user_event_bytes_max - 1);
+    CHECK_FALSE(f.core->send_event(f.now, "e", payload, false));
+    CHECK(f.gossip() == 0);
+}
+
+TEST_CASE("no query starts while too many are open") {
+    Fixture f;
+    for (std::size_t i = 0; i < CoreLimits::open_queries; ++i) REQUIRE(f.core->ask(f.now, "q", {}, {}));
+    CHECK_FALSE(f.core->ask(f.now, "q", {}, {}));
+    f.pass(1min);
+    CHECK(f.core->ask(f.now, "q", {}, {}));
+}
+
+TEST_CASE("a join that ends during the leave does not take the leave back") {
+    Fixture f;
+    f.join("a");
+    f.core->leave(f.now);
+    f.core->announce_ourselves(f.now);
+    CHECK(f.status("us") == MemberStatus::leaving);
+}
+
+TEST_CASE("coalescing drops an event that arrives behind a later one of its name") {
+    CoreConfig config;
+    config.coalesce_period = 3s;
+    config.quiescent_period = 1s;
+    Fixture f(config);
+    const auto deploy = [&](LamportTime time, std::string_view version) {
+        f.receive(
+            MessageType::user_event,
+            UserEventMessage{
+                .time = time, .name = "deploy", .payload = memberlist::as_bytes(version), .coalesce = true});
+    };
+    f.pass(10s);
+    f.told();
+    deploy(6, "new");
+    deploy(5, "old");
+    f.pass(10s);
+    CHECK(f.told() == Names{"user deploy new"});
+}

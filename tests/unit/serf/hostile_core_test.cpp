@@ -350,3 +350,18 @@ TEST_CASE("a state with millions of values is read in many steps") {
     CHECK(steps_now(f) >= 15);
     CHECK(f.told().empty());
 }
+
+TEST_CASE("an oversized name, event or state is dropped and counted") {
+    Fixture f;
+    const std::string name(CoreLimits::name_bytes + 1, 'n');
+    SECTION("a join") { f.join_intent(5, name); }
+    SECTION("a leave") { f.leave_intent(5, name); }
+    SECTION("an event") {
+        const Bytes payload(CoreLimits::event_bytes);
+        f.receive(MessageType::user_event,
+                  UserEventMessage{.time = 5, .name = "e", .payload = BytesView(payload)});
+    }
+    SECTION("a state") { f.core->merge_state(f.now, Bytes(32 << 20), {}); }
+    CHECK(f.core->context().counters.excess_messages == 1);
+    CHECK(f.gossip() == 0);
+}

@@ -131,3 +131,15 @@ TEST_CASE("half a line that did not fit onto the disk does not swallow the next 
     CHECK(SnapshotFile::open(path.string())->read().value() == "first\nthird\n");
     std::filesystem::remove(path);
 }
+
+TEST_CASE("a member without an address and a clock without a number are unknown lines") {
+    const Snapshot snapshot = parse_snapshot("alive: a\nevent-clock: x\n", false);
+    CHECK(snapshot.unknown_lines == 2);
+    CHECK(snapshot.nodes.empty());
+    CHECK_FALSE(snapshot.has_event_clock);
+}
+
+TEST_CASE("a last line that has lost digits turns no clock back") {
+    CHECK(parse_snapshot("clock: 120\nclock: 12", false).clocks.clock == 120);
+    CHECK(parse_snapshot("query-clock: 120\nquery-clock: 12", false).clocks.query_clock == 120);
+}

@@ -355,3 +355,18 @@ TEST_CASE("a message decompressed in slices gives the same bytes, or the same er
     compressed.algorithm = 7;
     same_error(compressed, message.size());
 }
+
+TEST_CASE("a program's own decompressor is held to the limit, and its error is passed on") {
+    Result<void> result;
+    const Decompressor other = [&](std::uint8_t, BytesView, std::size_t, Bytes& out) {
+        out.resize(out.size() + 10);
+        return result;
+    };
+    const Compressed compressed{.algorithm = 77, .data = {}};
+    Bytes out;
+    CHECK(decompress(compressed, 10, out, &other));
+    CHECK(decompress(compressed, 9, out, &other).error().code == Errc::limit_exceeded);
+    result = Error(Errc::malformed_message);
+    CHECK(decompress(compressed, 10, out, &other).error().code == Errc::malformed_message);
+    CHECK(out.size() == 10);
+}
