@@ -172,6 +172,10 @@ func (t *Table) noteUnlistedWriter(named section) {
 func (t *Table) compareFor(s *tableSync, awaited []*peer) {
 	if !t.hasSettledAnswer(s) {
 		t.doubtUnnamed(s)
+	}
+	// See rule 5.
+	needsLaterAnswer := func(p *peer) bool { return p.standing == unknown && p.compares.gaveUpAt > t.settledAt }
+	if !t.hasSettledAnswer(s) || slices.ContainsFunc(awaited, needsLaterAnswer) {
 		t.askHoldersAgain(s)
 	}
 	due := map[standing][]*peer{}
@@ -199,7 +203,7 @@ func (t *Table) doubtUnnamed(s *tableSync) {
 	}
 }
 
-// askHoldersAgain turns to holders whose answers were not settled, because they may be by now.
+// askHoldersAgain turns to holders that have answered, because they may know more by now.
 func (t *Table) askHoldersAgain(s *tableSync) {
 	answered := t.peers(func(p *peer) bool {
 		return p.standing == holder && p.compares.answeredAt > s.since && !p.compares.isOpen

@@ -345,6 +345,17 @@ TEST_CASE("a newcomer does not speak for the silent members of a cluster that it
     CHECK(bench.node.view()->entries() == 1);
 }
 
+TEST_CASE("before a sync skips a stranger, it soon asks a holder that still answers") {
+    Bench bench;
+    for (int i = 0; i < 30; ++i) bench.add("h" + std::to_string(i)).answers(message_of(Message::answer));
+    REQUIRE(bench.sync(1s));
+    for (auto& [name, member] : bench.members) member = {};
+    bench.members["h0"].answers(message_of(Message::settled_answer));
+    bench.add("stranger");
+    CHECK(bench.sync(3500ms));
+    CHECK(bench.members["h0"].requests >= 2);
+}
+
 TEST_CASE("a search asks plain Go members ever more rarely, and ends if they ack") {
     const Presence presence = GENERATE(Presence::acks, Presence::silent);
     Bench bench;
