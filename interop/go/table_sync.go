@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,11 +89,22 @@ func (t *Table) addSync() *tableSync {
 
 func (t *Table) hasSettledAnswer(s *tableSync) bool { return t.settledAt > s.since }
 
+// settledUntil is the time of the last settled answer. Rule 5 may wait for a later one. If the
+// holders that have answered the sync are gone or silent, none will come, so it holds for good.
+func (t *Table) settledUntil(s *tableSync) uint64 {
+	stillAnswers := func(p *peer) bool { return p.compares.answeredAt > max(s.since, p.compares.gaveUpAt) }
+	if t.hasSettledAnswer(s) && !slices.ContainsFunc(t.withStanding(holder), stillAnswers) {
+		return math.MaxUint64
+	}
+	return t.settledAt
+}
+
 // awaitedMembers also has run take another step when time alone may change the result.
 func (t *Table) awaitedMembers(s *tableSync) []*peer {
 	now, current := time.Now(), poll{begun: s.since, skipsFrom: s.beganAt.Add(t.answerTimeout())}
+	settled := t.settledUntil(s)
 	return t.peers(func(p *peer) bool {
-		if needOf(p, current, t.settledAt, now) == needNothing {
+		if needOf(p, current, settled, now) == needNothing {
 			return false
 		}
 		for _, when := range []time.Time{current.skipsFrom, p.awaitedUntil} {

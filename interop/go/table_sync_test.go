@@ -335,6 +335,41 @@ func TestSyncAsksAHolderAgainUntilItsAnswerIsSettled(t *testing.T) {
 	})
 }
 
+// meetsStranger returns a table that has caught up with the holder a, and then lists the silent
+// member p. The counter has the answers of a since then.
+func (w *network) meetsStranger() (*Table, *atomic.Int32) {
+	var answers atomic.Int32
+	w.scripted(func(byte) tablePayload {
+		answers.Add(1)
+		return tablePayload{typ: typeSettledAnswer}
+	})
+	b := w.open(w.start("b", Options{}, quiet))
+	w.sync(b)
+	w.drop(func(_, to string, packet []byte) bool { return to == "p" && packet != nil })
+	w.joinOnly(w.create("p", Options{}, quiet), "b")
+	w.isolate("p")
+	synctest.Wait()
+	answers.Store(0)
+	return b, &answers
+}
+
+func TestSyncAsksAHolderAgainBeforeItSkipsAStranger(t *testing.T) {
+	simulate(t, func(w *network) {
+		b, answers := w.meetsStranger()
+		w.sync(b)
+		expect(w, []bool{answers.Load() >= 2}, true)
+	})
+}
+
+func TestSyncSkipsAStrangerIfNoHolderIsLeftToAskAgain(t *testing.T) {
+	simulate(t, func(w *network) {
+		b, answers := w.meetsStranger()
+		time.AfterFunc(10*time.Millisecond, func() { w.isolate("b") })
+		w.sync(b)
+		expect(w, []int32{answers.Load()}, 1)
+	})
+}
+
 func TestAHolderThatListsOnlyTheAskerSpeaksForNobody(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("a", quiet)

@@ -356,6 +356,18 @@ TEST_CASE("before a sync skips a stranger, it soon asks a holder that still answ
     CHECK(bench.members["h0"].requests >= 2);
 }
 
+TEST_CASE("a sync skips a stranger if no holder is left to ask again") {
+    Bench bench;
+    bench.add("holder").answers(message_of(Message::settled_answer));
+    REQUIRE(bench.sync(1s));
+    bench.node.syncs().begin(bench.now, OpId{1}, 1min);
+    bench.add("stranger");
+    REQUIRE_FALSE(bench.epoch_for(100ms));
+    SECTION("the holder leaves") { bench.node.on_gone(bench.now, "holder"); }
+    SECTION("it falls silent") { bench.members["holder"] = {}; }
+    CHECK(bench.epoch_for(3500ms));
+}
+
 TEST_CASE("a search asks plain Go members ever more rarely, and ends if they ack") {
     const Presence presence = GENERATE(Presence::acks, Presence::silent);
     Bench bench;
