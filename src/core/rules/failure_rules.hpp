@@ -56,6 +56,7 @@ private:
     bool believes(const Member& member, std::uint32_t incarnation, std::string_view from);
     bool is_accusation_of_us_refutable(std::uint32_t incarnation, std::string_view from);
     bool was_just_cut_off(TimePoint now, std::string_view name) const;
+    bool has_suspected_another(TimePoint now, const Member& accused) const;
     bool is_early_verdict(TimePoint now, const Member& member, std::string_view from) const;
     void doubt_verdict(TimePoint now, MemberId id, const wire::Dead& dead, Effects& out);
     void reschedule_suspicion(MemberId id);

@@ -326,6 +326,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
     if (fresh) context_.members.describe(id, *std::move(fresh));
     if (member.state != NodeState::alive) {
         member.has_returned = was_silent;
+        member.has_refuted = member.state == NodeState::suspect;
         context_.members.set_state(id, NodeState::alive, now);
         context_.successor.on_alive(now, id);
     }

@@ -41,6 +41,7 @@ struct Member : CompactNode {
     bool is_alive_elsewhere : 1 = false;  ///< It is dead here, but a peer has called it alive.
     bool has_refused : 1 = false;         ///< It has refused a probe, and not answered since.
     bool has_returned : 1 = false;        ///< It was suspect or dead before it became alive.
+    bool has_refuted : 1 = false;         ///< It was suspect before it became alive.
 
     std::unique_ptr<Suspicion> suspicion;  ///< While the state is suspect; otherwise null.
     TimerId suspicion_timer;

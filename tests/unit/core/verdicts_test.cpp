@@ -69,6 +69,32 @@ TEST_CASE("with closed ports, only the verdict of a member that was just cut off
     CHECK(s.member("victim").state == (is_doubted ? NodeState::suspect : NodeState::dead));
 }
 
+TEST_CASE("with closed ports, a verdict is doubted if another member was just a suspect") {
+    core::SwimConfig config = doubting();
+    config.detect_closed_ports = true;
+    SwimScript s(config);
+    for (const char* name : {"victim", "judge", "other"}) s.alive(name);
+    bool is_doubted = false;
+    SECTION("only the victim is one") { s.suspect("victim", 1, "judge"); }
+    SECTION("it still is") {
+        s.suspect("other", 1, "victim");
+        is_doubted = true;
+    }
+    SECTION("it has refuted") {
+        s.suspect("other", 1, "victim");
+        s.alive("other", 2);
+        is_doubted = GENERATE(true, false);
+        s.now += is_doubted ? 23s : 24s;  // the longest timeout
+    }
+    SECTION("it has failed, and perhaps restarted") {
+        s.suspect("other", 1, "victim");
+        s.dead("other", 1, "judge");
+        if (GENERATE(false, true)) s.alive("other", 2);
+    }
+    s.dead("victim", 1, "judge");
+    CHECK(s.member("victim").state == (is_doubted ? NodeState::suspect : NodeState::dead));
+}
+
 TEST_CASE("a probe that ends late waits once more for its ack") {
     SwimScript s;
     s.alive("n2");
