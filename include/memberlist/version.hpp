@@ -7,7 +7,7 @@
 #pragma once
 
 #define MEMBERLIST_VERSION_MAJOR 0  ///< Milestones.
-#define MEMBERLIST_VERSION_MINOR 6  ///< Additions and deprecations.
+#define MEMBERLIST_VERSION_MINOR 7  ///< Additions and deprecations.
 #define MEMBERLIST_VERSION_PATCH 0  ///< Fixes only.
 
 // Turns a number into a string literal.
