@@ -363,10 +363,9 @@ func TestSyncAsksAHolderAgainBeforeItSkipsAStranger(t *testing.T) {
 
 func TestSyncSkipsAStrangerIfNoHolderIsLeftToAskAgain(t *testing.T) {
 	simulate(t, func(w *network) {
-		b, answers := w.meetsStranger()
+		b, _ := w.meetsStranger()
 		time.AfterFunc(10*time.Millisecond, func() { w.isolate("b") })
-		w.sync(b)
-		expect(w, []int32{answers.Load()}, 1)
+		w.syncsTo(b)
 	})
 }
 
