@@ -364,7 +364,7 @@ func TestSyncAsksAHolderAgainBeforeItSkipsAStranger(t *testing.T) {
 func TestSyncSkipsAStrangerIfNoHolderIsLeftToAskAgain(t *testing.T) {
 	simulate(t, func(w *network) {
 		b, _ := w.meetsStranger()
-		time.AfterFunc(10*time.Millisecond, func() { w.isolate("b") })
+		time.AfterFunc(100*time.Millisecond, func() { w.isolate("b") }) // after the answer of a
 		w.syncsTo(b)
 	})
 }
