@@ -89,11 +89,13 @@ func (t *Table) addSync() *tableSync {
 
 func (t *Table) hasSettledAnswer(s *tableSync) bool { return t.settledAt > s.since }
 
-// settledUntil is the time of the last settled answer. Rule 5 may wait for a later one. If the
-// holders that have answered the sync are gone or silent, none will come, so it holds for good.
+// settledUntil is the time of the last settled answer. Rule 5 may wait for a later one from a
+// holder that has answered the sync. Once one of these has fallen silent, or all are gone, the
+// answer that we have holds for good. Trying them all could take minutes.
 func (t *Table) settledUntil(s *tableSync) uint64 {
-	stillAnswers := func(p *peer) bool { return p.compares.answeredAt > max(s.since, p.compares.gaveUpAt) }
-	if t.hasSettledAnswer(s) && !slices.ContainsFunc(t.withStanding(holder), stillAnswers) {
+	answered := t.peers(func(p *peer) bool { return p.standing == holder && p.compares.answeredAt > s.since })
+	hasFallenSilent := func(p *peer) bool { return p.compares.gaveUpAt > p.compares.answeredAt }
+	if t.hasSettledAnswer(s) && (len(answered) == 0 || slices.ContainsFunc(answered, hasFallenSilent)) {
 		return math.MaxUint64
 	}
 	return t.settledAt

@@ -358,13 +358,18 @@ TEST_CASE("before a sync skips a stranger, it soon asks a holder that still answ
 
 TEST_CASE("a sync skips a stranger if no holder is left to ask again") {
     Bench bench;
-    bench.add("holder").answers(message_of(Message::settled_answer));
+    for (int i = 0; i < 12; ++i)
+        bench.add("h" + std::to_string(i)).answers(message_of(Message::settled_answer));
     REQUIRE(bench.sync(1s));
     bench.node.syncs().begin(bench.now, OpId{1}, 1min);
     bench.add("stranger");
     REQUIRE_FALSE(bench.epoch_for(100ms));
-    SECTION("the holder leaves") { bench.node.on_gone(bench.now, "holder"); }
-    SECTION("it falls silent") { bench.members["holder"] = {}; }
+    SECTION("the holders leave") {
+        for (int i = 0; i < 12; ++i) bench.node.on_gone(bench.now, "h" + std::to_string(i));
+    }
+    SECTION("they fall silent") {
+        for (auto& [name, member] : bench.members) member = {};
+    }
     CHECK(bench.epoch_for(3500ms));
 }
 
