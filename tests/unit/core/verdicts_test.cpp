@@ -75,10 +75,14 @@ TEST_CASE("with closed ports, a verdict is doubted if another member was just a 
     SwimScript s(config);
     for (const char* name : {"victim", "judge", "other"}) s.alive(name);
     bool is_doubted = false;
-    SECTION("only the victim is one") { s.suspect("victim", 1, "judge"); }
+    SECTION("only the victim was one") {
+        s.suspect("victim", 1, "judge");
+        s.alive("victim", 2);
+    }
     SECTION("it still is") {
         s.suspect("other", 1, "victim");
-        is_doubted = true;
+        is_doubted = GENERATE(true, false);
+        s.now += is_doubted ? 2'000ms : 1'999ms;  // half the shortest timeout
     }
     SECTION("it has refuted") {
         s.suspect("other", 1, "victim");
@@ -91,7 +95,7 @@ TEST_CASE("with closed ports, a verdict is doubted if another member was just a 
         s.dead("other", 1, "judge");
         if (GENERATE(false, true)) s.alive("other", 2);
     }
-    s.dead("victim", 1, "judge");
+    s.dead("victim", 2, "judge");
     CHECK(s.member("victim").state == (is_doubted ? NodeState::suspect : NodeState::dead));
 }
 
