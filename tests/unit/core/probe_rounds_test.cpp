@@ -23,12 +23,16 @@ std::uint32_t await_ping(SwimScript& s) {
     return s.sent_of(MessageType::ping).at(0).as<wire::Ping>().seq_no;
 }
 
+std::uint32_t await_second_probe(SwimScript& s) {
+    s.alive("n2");
+    s.message(wire::Ack{.seq_no = await_ping(s), .payload = {}});
+    return await_ping(s);
+}
+
 // n2 has answered one probe, and its next one is open. n3 is a witness.
 struct Probing : SwimScript {
-    explicit Probing(const core::SwimConfig& config = detecting()) : SwimScript(config) {
-        alive("n2");
-        ack(await_ping(*this));
-        probe = await_ping(*this);
+    explicit Probing(const core::SwimConfig& config = detecting())
+        : SwimScript(config), probe(await_second_probe(*this)) {
         alive("n3");
         message(wire::Ping{.seq_no = 1, .node = "", .source = {.address = {}, .port = 0, .name = "n3"}});
         message(core::Witnesses::offer);
