@@ -373,6 +373,21 @@ TEST_CASE("a sync skips a stranger if no holder is left to ask again") {
     CHECK(bench.epoch_for(3500ms));
 }
 
+TEST_CASE("a sync skips no stranger while the holder that has answered it is learning more") {
+    Bench bench;
+    for (const char* name : {"holder", "crashed"})
+        bench.add(name).answers(message_of(Message::settled_answer));
+    REQUIRE(bench.sync(1s));
+    bench.members["crashed"] = {};
+    bench.node.syncs().begin(bench.now, OpId{1}, 1min);
+    bench.add("stranger");
+    REQUIRE_FALSE(bench.epoch_for(100ms));
+    bench.members["holder"].answers(message_of(Message::answer));
+    REQUIRE_FALSE(bench.epoch_for(5s));
+    bench.members["holder"].answers(message_of(Message::settled_answer));
+    CHECK(bench.epoch_for(3s));
+}
+
 TEST_CASE("a search asks plain Go members ever more rarely, and ends if they ack") {
     const Presence presence = GENERATE(Presence::acks, Presence::silent);
     Bench bench;
