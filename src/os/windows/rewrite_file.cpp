@@ -15,10 +15,32 @@ namespace {
 
 std::error_code last_error() { return {static_cast<int>(::GetLastError()), std::system_category()}; }
 
+// The security identifier of this process's user, as text.
+std::error_code find_user(std::string& user) {
+    HANDLE token = nullptr;
+    if (::OpenProcessToken(::GetCurrentProcess(), TOKEN_QUERY, &token) == 0) return last_error();
+    const std::unique_ptr<void, decltype(&::CloseHandle)> open(token, &::CloseHandle);
+    struct {
+        TOKEN_USER header;
+        BYTE identifier[SECURITY_MAX_SID_SIZE];
+    } found{};
+    DWORD size = 0;
+    char* text = nullptr;
+    if (::GetTokenInformation(token, TokenUser, &found, sizeof found, &size) == 0 ||
+        ::ConvertSidToStringSidA(found.header.User.Sid, &text) == 0)
+        return last_error();
+    const std::unique_ptr<void, decltype(&::LocalFree)> allocated(text, &::LocalFree);
+    user = text;
+    return {};
+}
+
 std::error_code write_private_file(const std::string& path, std::string_view text) {
-    constexpr const char* only_owner = "D:P(A;;FA;;;OW)";
+    // The rights name the user, because Wine grants nothing to "OW", the alias for a file's owner.
+    std::string user;
+    if (const std::error_code error = find_user(user)) return error;
+    const std::string only_user = "D:P(A;;FA;;;" + user + ")";
     SECURITY_ATTRIBUTES access{sizeof access, nullptr, FALSE};
-    if (::ConvertStringSecurityDescriptorToSecurityDescriptorA(only_owner, SDDL_REVISION_1,
+    if (::ConvertStringSecurityDescriptorToSecurityDescriptorA(only_user.c_str(), SDDL_REVISION_1,
                                                                &access.lpSecurityDescriptor, nullptr) == 0)
         return last_error();
     const std::unique_ptr<void, decltype(&::LocalFree)> rights(access.lpSecurityDescriptor, &::LocalFree);
