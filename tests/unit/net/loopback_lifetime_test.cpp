@@ -242,6 +242,7 @@ TEST_CASE("callbacks may call back in, but not wait", "[net]") {
 TEST_CASE("a callback cannot block on another node, so two nodes cannot deadlock", "[net]") {
     LoopbackNode a("a");
     LoopbackNode b("b");
+    REQUIRE(b->ping(b->local_node()));  // outlasts the events of its start
     EventStream events = b->events();
     struct Answers {
         std::error_code ping, join, leave, next;
@@ -252,8 +253,6 @@ TEST_CASE("a callback cannot block on another node, so two nodes cannot deadlock
         const auto code_of = [](const auto& result) {
             return result ? std::error_code() : result.error().code;
         };
-        while (events.try_next()) {
-        }
         Answers all;
         all.ping = code_of(b->ping(b->local_node()));
         all.join = code_of(b->join({b.address()}, 1s));
