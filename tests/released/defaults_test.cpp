@@ -570,4 +570,8 @@ TEST_CASE("no preset has a founding delay", "[defaults]") {
         pin_empty<Duration>(config.founding_delay);
 }
 
+TEST_CASE("a Serf node has no keyring file unless it is given one", "[defaults]") {
+    pin_empty<std::string>(serf::Config().keyring_file);
+}
+
 }  // namespace memberlist::released
