@@ -369,6 +369,14 @@ func TestSyncSkipsAStrangerIfNoHolderIsLeftToAskAgain(t *testing.T) {
 	})
 }
 
+func TestSyncSkipsAStrangerIfTheHolderThatAnsweredHasLeft(t *testing.T) {
+	simulate(t, func(w *network) {
+		b, _ := w.meetsStranger()
+		time.AfterFunc(100*time.Millisecond, func() { b.onLeave("a") }) // after the answer of a
+		w.syncsTo(b)
+	})
+}
+
 func TestAHolderThatListsOnlyTheAskerSpeaksForNobody(t *testing.T) {
 	simulate(t, func(w *network) {
 		w.plain("a", quiet)
