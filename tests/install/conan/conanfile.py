@@ -28,5 +28,5 @@ class Hello(ConanFile):
     def test(self):
         if not can_run(self):
             return
-        driver = os.path.join(self.recipe_folder, "../../examples/hello.py")
+        driver = os.path.join(self.recipe_folder, "../../docs/examples/hello.py")
         self.run(f'python3 "{driver}" "{os.path.join(self.build_folder, "hello")}"')
