@@ -2,8 +2,8 @@
 """mistakes.py BIN [ROW...]
 
 A new node makes one ordinary mistake as it joins two Go members. Its warnings, memberlist-debug-ping and the doctor must each name the
-cause as far as they can see it, and no other cause. Each row has two hosts of its own, which are network namespaces, and all rows run at
-once. With ROW, runs only the rows of these names, and prints what everybody says.
+cause as far as they can see it, and no other cause. Each row has two hosts of its own, which are network namespaces.
+With ROW, runs only the rows of these names, and prints what everybody says.
 """
 import base64
 import re
@@ -21,6 +21,7 @@ import network
 from processes import ENVIRONMENT, Failed, kill, poll, start, wait_until
 
 PATIENCE = 90  # seconds; it only ends a row that fails
+ROWS_AT_ONCE = 6  # each starts tools again and again; with sanitizers, all at once starve each other and the tests beside them
 SEED, NODE = "10.9.0.1", "10.9.0.3"
 BRIDGE = "ip address add 172.17.0.1/32 dev lo"  # as on every host that runs containers
 
@@ -276,7 +277,7 @@ def main():
         return 77
     network.enter()
     ENVIRONMENT["PATH"] = f"{programs}:{ENVIRONMENT['PATH']}"
-    with ThreadPoolExecutor(len(rows)) as pool:
+    with ThreadPoolExecutor(ROWS_AT_ONCE) as pool:
         results = list(pool.map(check, rows))
     for row, (verdict, text) in zip(rows, results, strict=True):
         print(f"{verdict:4} {row.name}" + (f"\n{text}" if names or verdict != "ok" else ""))
