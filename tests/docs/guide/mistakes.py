@@ -21,7 +21,8 @@ import network
 from processes import ENVIRONMENT, Failed, kill, poll, start, wait_until
 
 PATIENCE = 90  # seconds; it only ends a row that fails
-ROWS_AT_ONCE = 6  # each starts tools again and again; with sanitizers, all at once starve each other and the tests beside them
+# Each row starts tools again and again. With sanitizers, all at once starve the tests beside them.
+ROWS_AT_ONCE = 6
 SEED, NODE = "10.9.0.1", "10.9.0.3"
 BRIDGE = "ip address add 172.17.0.1/32 dev lo"  # as on every host that runs containers
 
