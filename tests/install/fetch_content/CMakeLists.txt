@@ -4,7 +4,7 @@ project(hello LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(memberlist
     GIT_REPOSITORY https://git.example.org/memberlist.git
-    GIT_TAG c7a91df665008862e60ca93858f17dd03f6dc5f9)  # version 0.6.0
+    GIT_TAG v0.7.0)
 FetchContent_MakeAvailable(memberlist)
 add_executable(hello hello.cpp)
 target_link_libraries(hello PRIVATE memberlist::memberlist)
