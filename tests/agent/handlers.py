@@ -31,6 +31,15 @@ def at_exit(node: CppNode, folder: pathlib.Path) -> int:
     node.leave()
     if not snapshot.read_text().endswith("event-clock: 1\n"):
         raise Failed(f"the snapshot counts an event as handled: {snapshot.read_text()}")
+    node.start("--snapshot", str(snapshot), "--rejoin", "--event-handler-grace", "100ms", "--event-handler", "user:slow=sleep 1000")
+    for name in ("quick", "quick", "slow"):  # at the times 2, 3 and 4
+        node.must("event", name)
+    wait_until("the events are noted", lambda: "event-clock: 4\n" in snapshot.read_text())
+    with snapshot.open("a") as file:  # where the clock of a leaving node stays if it misses event 3
+        file.write("event-clock: 2\n")
+    node.leave()
+    if not snapshot.read_text().endswith("event-clock: 2\n"):
+        raise Failed(f"the snapshot skips an event that the node has missed: {snapshot.read_text()}")
     snapshot.write_text("other data\n")
     node.start("--snapshot", str(snapshot), "--event-handler-grace", "100ms", "--event-handler", "user:slow=sleep 1000")
     node.must("event", "slow")

@@ -258,8 +258,18 @@ void Core::measure_queues() {
 
 SnapshotClocks Core::clocks() const {
     return {.clock = context_.clock.now() - 1,
-            .event_clock = std::max(events_.last_time(), noted_clocks_.event_clock),
+            .event_clock = event_time_to_note(),
             .query_clock = std::max(received_queries_.last_time(), noted_clocks_.query_clock)};
+}
+
+// The next run skips all events up to this time. Members stop gossiping to a node that leaves, so
+// it hears only some events, and its time must not pass one that is missing. Go notes no event once
+// it leaves (snapshot.go flushEvent), and so also repeats those before the gap.
+LamportTime Core::event_time_to_note() const {
+    LamportTime time = noted_clocks_.event_clock;
+    if (!is_leaving()) return std::max(events_.last_time(), time);
+    while (events_.history().has(time + 1)) ++time;
+    return time;
 }
 
 bool Core::is_clock_unnoted() const {

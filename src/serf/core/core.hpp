@@ -127,6 +127,7 @@ private:
     void relay(TimePoint now, BytesView message);
     void perform(TimePoint now, const Task& task);
     void measure_queues();
+    LamportTime event_time_to_note() const;
     bool is_clock_unnoted() const;
     void note_clocks(const SnapshotClocks& clocks);
     SnapshotClocks clocks() const;

@@ -47,6 +47,11 @@ public:
         return Novelty::news;
     }
 
+    bool has(LamportTime time) const {
+        const Slot& slot = slots_.at(time % slots);
+        return slot.time == time && !slot.entries.empty();
+    }
+
     static constexpr std::size_t slots = CoreLimits::history_slots;
     const std::array<Slot, slots>& all() const { return slots_; }
 

@@ -91,6 +91,47 @@ TEST_CASE("events are in the snapshot before they are reported, and a return fro
     CHECK(appended(core).starts_with("alive: us 10.0.0.1:7946\n"));
 }
 
+TEST_CASE("the snapshot of a leaving node ends before the first event that it has missed") {
+    CoreConfig config;
+    config.name = "us";
+    config.keeps_snapshot = true;
+    NoMatcher matcher;
+    Core core(config, Rng(1), matcher);
+    const TimePoint now{std::chrono::hours(1)};
+    core.start(now);
+    Node us;
+    us.name = "us";
+    core.on_joined(now, us);
+    core.take_outputs();
+    const auto lines_for_event = [&](LamportTime time) {
+        core.on_message(now, encode_message(MessageType::user_event,
+                                            UserEventMessage{.time = time, .name = "deploy", .payload = {}}));
+        return appended(core);
+    };
+    // 514 shares its slot of the history with 2.
+    CHECK(lines_for_event(2) == "event-clock: 2\n");
+    CHECK(lines_for_event(512) == "event-clock: 512\n");
+    const LamportTime intent = core.stats().member_time;
+    core.leave(now);
+    CHECK(appended(core) == "leave\n");
+    CHECK(lines_for_event(513) == "event-clock: 513\n");
+    CHECK(lines_for_event(515).empty());
+    CHECK(parse_snapshot(core.snapshot(), true).clocks.event_clock == 513);
+    SECTION("until that event arrives") { CHECK(lines_for_event(514) == "event-clock: 515\n"); }
+    SECTION("also after the leave is over") {
+        core.on_intent_sent(now, intent);
+        core.on_deadline(now);
+        core.on_node_left(now);
+        core.on_deadline(now + config.leave_propagate_delay);
+        REQUIRE(std::holds_alternative<LeaveOver>(core.take_outputs().back()));
+        CHECK(parse_snapshot(core.snapshot(), true).clocks.event_clock == 513);
+    }
+    SECTION("until it joins again") {
+        core.begin_join();
+        CHECK(parse_snapshot(appended(core), true).clocks.event_clock == 515);
+    }
+}
+
 TEST_CASE("a restarted node hears events, however high the clocks in its snapshot are") {
     for (const LamportTime last : {LamportTime{100}, LamportTime{1} << 63, ~LamportTime{0} - 1}) {
         INFO(last);
