@@ -85,6 +85,8 @@ public:
     Result<std::optional<Coordinate>> coordinate(std::string_view member);
 
     // --- the cluster's encryption keys; see Serf ---
+    // If members refuse or stay silent, the call still succeeds: KeyReport::is_complete() takes the
+    // place of Go's error. Check it before the next step of a rotation.
     Result<KeyReport> install_key(BytesView key);  ///< Go: InstallKey.
     Result<KeyReport> use_key(BytesView key);      ///< Go: UseKey.
     Result<KeyReport> remove_key(BytesView key);   ///< Go: RemoveKey.

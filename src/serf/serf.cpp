@@ -69,6 +69,19 @@ void add_key_reply(const QueryReply& reply, KeyReport& report) {
     if (!response->primary_key.empty()) ++report.primary[std::string(response->primary_key)];
 }
 
+// Go returns an error with this count (keymanager.go handleKeyRequest), and a port that checks only
+// our result would go on with its rotation. A shutdown ends the call with an error of its own.
+void warn_if_incomplete(const RunningSerf& serf, std::string_view query, const KeyReport& report) {
+    if (query == query_list_keys || report.is_complete() || !serf.check_running()) return;
+    serf.log().warn(
+        "{query} is incomplete: {done}/{members} nodes reported success, and {failures} failure; repeat it "
+        "before the next step of a key rotation, which could lock members out",
+        {{"query", query.substr(internal_prefix.size())},
+         {"done", report.answers - report.failures},
+         {"members", report.members},
+         {"failures", report.failures}});
+}
+
 // Asks all members to change or list the cluster's keys (Go: keymanager.go). `query`: one of the
 // names in core/internal_queries.hpp. `key`: empty for a list. `on_report` is called once, when all
 // members have answered or the time is over. Errors are those of a query.
@@ -80,18 +93,20 @@ Result<StartedQuery> start_key_query(const std::shared_ptr<RunningSerf>& serf, s
     const Bytes request = encode_message(MessageType::key_request, KeyRequest{.key = key});
     // All members have to answer, and in a large cluster, some packets are lost.
     const QueryOptions options{.nodes = {}, .tags = {}, .relay_factor = 2};
-    return serf->start_query(query, request, options,
-                             [report, on_report = std::move(on_report), weak = std::weak_ptr(serf)](
-                                 QueryId id, const QueryReply& reply) {
-                                 if (reply.kind == QueryReply::Kind::end)
-                                     return on_report(std::move(*report));
-                                 if (reply.kind == QueryReply::Kind::ack) return;
-                                 add_key_reply(reply, *report);
-                                 if (report->answers < report->members) return;
-                                 // Everybody has answered.
-                                 if (const auto running = weak.lock())
-                                     running->with_core([&](Core& core, TimePoint) { core.cancel(id); });
-                             });
+    auto on_reply = [report, query, on_report = std::move(on_report), weak = std::weak_ptr(serf)](
+                        QueryId id, const QueryReply& reply) {
+        const auto running = weak.lock();
+        if (reply.kind == QueryReply::Kind::end) {
+            if (running != nullptr) warn_if_incomplete(*running, query, *report);
+            return on_report(std::move(*report));
+        }
+        if (reply.kind == QueryReply::Kind::ack) return;
+        add_key_reply(reply, *report);
+        const bool have_all_answered = report->answers >= report->members;
+        if (have_all_answered && running != nullptr)
+            running->with_core([&](Core& core, TimePoint) { core.cancel(id); });
+    };
+    return serf->start_query(query, request, options, std::move(on_reply));
 }
 
 }  // namespace

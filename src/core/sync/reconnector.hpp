@@ -79,6 +79,8 @@ private:
     void join(TimePoint now, LostMember& lost, JoinDecision decision, Effects& out);
     void stay_apart(TimePoint now, LostMember& lost, LookVerdict verdict);
     void say_why_apart(TimePoint now, const LostMember& lost, LookVerdict verdict);
+    void warn_if_nobody_answers(LookVerdict verdict);
+    bool has_untried_previous() const;
 
     NodeContext& context_;
     Duration interval_ = context_.config.heal_interval;
@@ -92,6 +94,7 @@ private:
     TimerId urgent_timer_;
     TimePoint warned_of_refusal_ = TimePoint::min();
     TimePoint advised_ = TimePoint::min();
+    bool may_warn_of_rejoin_ = true;  // since the start, nobody has answered, and we have not said so
 };
 
 }  // namespace memberlist::core

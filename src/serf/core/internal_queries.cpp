@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "memberlist/encoding.hpp"
+#include "memberlist/text.hpp"
 #include "serf/core/codec.hpp"
 
 namespace memberlist::serf {
@@ -17,6 +18,11 @@ std::string message_of(const Error& error) {
     return error.message();
 }
 
+std::string failure_of(std::string_view query) {
+    if (query == query_install_key) return "Failed to install key";
+    return query == query_use_key ? "Failed to change primary key" : "Failed to remove key";
+}
+
 }  // namespace
 
 Bytes key_response(bool is_ok, std::string_view message) {
@@ -24,13 +30,14 @@ Bytes key_response(bool is_ok, std::string_view message) {
                           KeyResponse{.is_ok = is_ok, .message = message, .keys = {}, .primary_key = {}});
 }
 
-std::optional<InternalQueries::Answer> InternalQueries::answer(std::string_view name, BytesView payload,
+std::optional<InternalQueries::Answer> InternalQueries::answer(TimePoint now, const QueryMessage& query,
                                                                std::size_t bytes_max) {
+    const std::string_view name = query.name;
     if (name == query_list_keys) return Answer{list_keys(bytes_max)};
     if (name == query_install_key || name == query_use_key || name == query_remove_key)
-        return change_keys(name, payload);
+        return change_keys(now, query);
     if (name == query_conflict) {
-        if (auto known = describe(as_text(payload))) return Answer{std::move(*known)};
+        if (auto known = describe(as_text(query.payload.bytes))) return Answer{std::move(*known)};
     }
     return std::nullopt;  // or `query_ping`, whose acknowledgement is the answer, or unknown
 }
@@ -58,16 +65,36 @@ std::optional<Bytes> InternalQueries::describe(std::string_view member) const {
 
 // --- keys ----------------------------------------------------------------------------------------
 
-InternalQueries::Answer InternalQueries::change_keys(std::string_view name, BytesView payload) {
-    if (payload.empty()) return {key_response(false, "")};
-    const auto request = decode_body<KeyRequest>(payload.subspan(1));
-    if (!request || static_cast<MessageType>(payload.front()) != MessageType::key_request)
-        return {key_response(false, "")};
-    if (context_.config.keyring == nullptr || context_.config.keyring->empty())
-        return {key_response(false, "No keyring to modify (encryption not enabled)")};
-    const auto changed = change_key(name, request->key.bytes);
-    if (!changed) return {key_response(false, message_of(changed.error()))};
-    return {key_response(true, ""), true};
+InternalQueries::Answer InternalQueries::change_keys(TimePoint now, const QueryMessage& query) {
+    const BytesView payload = query.payload.bytes;
+    const bool is_request =
+        !payload.empty() && static_cast<MessageType>(payload.front()) == MessageType::key_request;
+    const auto request = is_request ? decode_body<KeyRequest>(payload.subspan(1)) : std::nullopt;
+    if (!request) {
+        log_change(now, query, "the request is malformed");
+        return {key_response(false, "")};  // as in Go
+    }
+    std::optional<std::string> refusal;
+    if (context_.config.keyring == nullptr || context_.config.keyring->empty()) {
+        refusal = "No keyring to modify (encryption not enabled)";
+    } else if (const auto changed = change_key(query.name, request->key.bytes); !changed) {
+        refusal = message_of(changed.error());
+    }
+    log_change(now, query, refusal);
+    return {key_response(!refusal, refusal.value_or("")), !refusal};
+}
+
+// Go: internal_query.go handleInstallKey, handleUseKey and handleRemoveKey. Difference: any member
+// can cause refusals, so only the first one of a minute has the level of an error.
+void InternalQueries::log_change(TimePoint now, const QueryMessage& query,
+                                 const std::optional<std::string>& refusal) {
+    const std::string source = render_text(query.source, name_bytes_shown, TextForm::sentence);
+    if (!refusal) {
+        const std::string change(query.name.substr(internal_prefix.size()));
+        return context_.log(LogLevel::info, "Received " + change + " query from " + source);
+    }
+    const LogLevel level = refusal_errors_.take(now) ? LogLevel::error : LogLevel::info;
+    context_.log(level, failure_of(query.name) + ": " + *refusal + " (asked by " + source + ')');
 }
 
 Result<void> InternalQueries::change_key(std::string_view name, BytesView key) {

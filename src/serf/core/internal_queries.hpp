@@ -29,16 +29,18 @@ public:
     explicit InternalQueries(Context& context) : context_(context) {}
 
     // Our answer, whose payload is at most `bytes_max` long; nullopt: there is none.
-    std::optional<Answer> answer(std::string_view name, BytesView payload, std::size_t bytes_max);
+    std::optional<Answer> answer(TimePoint now, const QueryMessage& query, std::size_t bytes_max);
 
 private:
     std::optional<Bytes> describe(std::string_view member) const;
-    Answer change_keys(std::string_view name, BytesView payload);
+    Answer change_keys(TimePoint now, const QueryMessage& query);
+    void log_change(TimePoint now, const QueryMessage& query, const std::optional<std::string>& refusal);
     Result<void> change_key(std::string_view name, BytesView key);
     bool has_room_for(BytesView key) const;
     Bytes list_keys(std::size_t bytes_max) const;
 
     Context& context_;
+    RateLimit refusal_errors_{1, std::chrono::minutes(1)};
 };
 
 // The payload of an answer about keys.

@@ -95,8 +95,7 @@ std::size_t ReceivedQueries::room_for_answer(const QueryMessage& message, const 
 
 void ReceivedQueries::answer_internally(TimePoint now, const QueryMessage& message, Open query) {
     if (message.name == query_ping || !may_answer(now, message.name)) return;
-    const auto answer =
-        internal_.answer(message.name, message.payload.bytes, room_for_answer(message, query));
+    const auto answer = internal_.answer(now, message, room_for_answer(message, query));
     if (!answer) return;
     if (!answer->has_changed_keys || !context_.config.saves_keys)
         return send(now, query, encode_response(message.time, message.id, 0, answer->payload));

@@ -1,0 +1,141 @@
+// What a Serf node's log says about changes of keys, and about a restart that finds nobody.
+#include <map>
+
+#include "unit/serf/serf_cluster.hpp"
+#include "unit/serf/snapshot_folder.hpp"
+
+namespace memberlist::serf::warnings_test {
+
+using Lines = std::vector<std::string>;
+
+// Nodes with one-letter names, each always at the same address.
+struct Logged {
+    static std::string address(const std::string& name) {
+        return "10.1.0." + std::to_string(int{name.front()}) + ":7946";
+    }
+    Config config_of(const std::string& name) {
+        Config config = named(name);
+        config.node.advertise = SocketAddress::parse(address(name)).value();
+        config.node.secret_key = Bytes(16, 1);
+        config.node.log = [this, name](const LogRecord& record) {
+            logs[name].push_back(std::string(log_level_name(record.level)) + ' ' + render(record));
+        };
+        return config;
+    }
+    std::vector<Serf> start_three() {
+        std::vector<Serf> nodes;
+        for (const std::string name : {"a", "b", "c"}) {
+            nodes.push_back(create(network, config_of(name)).serf);
+            if (name != "a") REQUIRE(nodes.back().join({address("a")}));
+        }
+        network.run_for(5s);
+        return nodes;
+    }
+    Serf restart_with(const Lines& previous, Lines seeds = {}) {
+        std::string snapshot;
+        for (const std::string& name : previous) snapshot += "alive: " + name + ' ' + address(name) + '\n';
+        folder.write(snapshot, "a");
+        Config config = config_of("a");
+        config.snapshot = folder.path("a");
+        config.node.seeds = std::move(seeds);
+        return create(network, config).serf;
+    }
+    // The node's lines with this word since the last call.
+    Lines take(const std::string& name, const std::string& word) {
+        Lines lines = std::exchange(logs[name], {});
+        std::erase_if(lines, [&](const std::string& line) { return line.find(word) == std::string::npos; });
+        return lines;
+    }
+
+    std::map<std::string, Lines> logs;
+    const SnapshotFolder folder;
+    Network network;
+};
+
+TEST_CASE("a complete rotation leaves one line for each step at each member, without a key or a warning") {
+    Logged logged;
+    std::vector<Serf> nodes = logged.start_three();
+    REQUIRE(nodes[0].install_key(Bytes(16, 2))->is_complete());
+    REQUIRE(nodes[0].use_key(Bytes(16, 2))->is_complete());
+    REQUIRE(nodes[0].remove_key(Bytes(16, 1))->is_complete());
+    REQUIRE(nodes[0].list_keys()->is_complete());
+    for (const std::string name : {"a", "b", "c"}) {
+        CHECK(logged.take(name, "key") == Lines{"INFO Received install-key query from a",
+                                                "INFO Received use-key query from a",
+                                                "INFO Received remove-key query from a"});
+    }
+}
+
+TEST_CASE("the node that asked warns of each change of keys that members have refused or missed") {
+    const std::string advice =
+        " failure; repeat it before the next step of a key rotation, which could lock members out";
+    Logged logged;
+    std::vector<Serf> nodes = logged.start_three();
+    REQUIRE(nodes[0].use_key(Bytes(16, 2)));
+    CHECK(logged.take("a", "incomplete") ==
+          Lines{"WARN use-key is incomplete: 0/3 nodes reported success, and 3" + advice});
+    nodes[2].shutdown();
+    REQUIRE(nodes[0].install_key(Bytes(16, 2)));
+    CHECK(logged.take("a", "incomplete") ==
+          Lines{"WARN install-key is incomplete: 2/3 nodes reported success, and 0" + advice});
+    CHECK(logged.take("b", "incomplete").empty());
+}
+
+TEST_CASE("a list of keys that lacks a member gets no warning") {
+    Logged logged;
+    std::vector<Serf> nodes = logged.start_three();
+    nodes[2].shutdown();
+    CHECK_FALSE(nodes[0].list_keys()->is_complete());
+    CHECK(logged.take("a", "incomplete").empty());
+}
+
+TEST_CASE("a change of keys that a shutdown ends is an error, and calls the sink no more") {
+    Logged logged;
+    std::vector<Serf> nodes = logged.start_three();
+    nodes[2].shutdown();
+    Memberlist(nodes[0].memberlist()).start_timer(1s, [&](std::error_code) { nodes[0].shutdown(); });
+    CHECK(nodes[0].install_key(Bytes(16, 2)).error().code == Errc::shutting_down);
+    CHECK(logged.take("a", "incomplete").empty());
+}
+
+TEST_CASE("a member logs each refusal of a key, and one of them a minute as an error") {
+    Logged logged;
+    std::vector<Serf> nodes = logged.start_three();
+    REQUIRE(nodes[0].use_key(Bytes(16, 2)));
+    REQUIRE(nodes[0].remove_key(Bytes(16, 1)));
+    logged.network.run_for(1min);
+    REQUIRE(nodes[0].install_key(Bytes(5, 2)));
+    CHECK(logged.take("b", "key") ==
+          Lines{"ERR Failed to change primary key: requested key is not in the keyring (asked by a)",
+                "INFO Failed to remove key: removing the primary key is not allowed (asked by a)",
+                "ERR Failed to install key: key size must be 16, 24 or 32 bytes (asked by a)"});
+}
+
+TEST_CASE("a restarted node says once that no member of its snapshot answers, with or without seeds") {
+    Logged logged;
+    const Serf node = logged.restart_with({"b", "c"}, GENERATE(Lines{}, Lines{"10.9.0.1:7946"}));
+    logged.network.run_for(10min);
+    CHECK(logged.take("a", "re-join") ==
+          Lines{"WARN Failed to re-join any previously known node; this node is alone, and keeps trying"});
+}
+
+TEST_CASE("a restarted node that finds one member of its snapshot does not warn, whichever it is") {
+    Logged logged;
+    Serf survivor = create(logged.network, logged.config_of(GENERATE("b", "c", "d"))).serf;
+    const Serf node = logged.restart_with({"b", "c", "d"});
+    logged.network.run_for(1min);
+    CHECK(node.members().size() == 2);
+    survivor.shutdown();
+    logged.network.run_for(10min);
+    CHECK(logged.take("a", "re-join").empty());
+}
+
+TEST_CASE("a restarted node that finds its seed does not warn of its snapshot") {
+    Logged logged;
+    const Serf seed = create(logged.network, logged.config_of("s")).serf;
+    const Serf node = logged.restart_with({"b"}, {Logged::address("s")});
+    logged.network.run_for(10min);
+    CHECK(logged.take("a", "re-join").empty());
+}
+
+}  // namespace memberlist::serf::warnings_test
