@@ -45,6 +45,8 @@ start b "$program" -node b "-bind=$own_net.2" -retry-join "$own_net.1" "-encrypt
     --events json --control "$dir/b.sock" -rpc-addr "$own_net.2:7373" --rpc-auth-file "$dir/rpc.key"
 await b "--rpc-auth-file $dir/rpc.key: every user.*chmod 600" log
 await b '"event":"join","node":"a"'
+await a "\[INFO\] serf: EventMemberJoin: b $own_net.2\$" log
+report "without Serf's defaults, the log has no events" "$(grep EventMember "$dir/b.log")"
 report "listening is the first event" "$(head -n 1 "$dir/b.out" | grep -v '"event":"listening"')"
 
 # ---- SIGHUP ----

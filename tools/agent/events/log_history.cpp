@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "agent/system/error_output.hpp"
+
 namespace memberlist::agent {
 
 namespace {
@@ -24,6 +26,8 @@ std::string lost_line(std::uint64_t count) {
                   std::chrono::system_clock::now()}));
 }
 
+}  // namespace
+
 // Go: serf.go handleNodeJoin, handleNodeLeave, handleNodeUpdate, reap.
 std::string member_note(serf::MemberChange change, const serf::Member& member) {
     const std::string name = render_text(member.name, name_bytes_shown, TextForm::sentence);
@@ -38,8 +42,6 @@ std::string member_note(serf::MemberChange change, const serf::Member& member) {
     return {};
 }
 
-}  // namespace
-
 LogSink LogHistory::keep(LogSink next) {
     return [this, next = std::move(next)](const LogRecord& record) {
         next(record);
@@ -51,8 +53,7 @@ LogSink LogHistory::keep(LogSink next) {
 void LogHistory::note(const std::string& text) {
     const auto now = std::chrono::system_clock::now();
     if (!admit(notes_, now)) return;
-    const std::string empty = log_line({LogLevel::info, {}, {}, {}, now});
-    add(LogLevel::info, empty.substr(0, empty.find(']')) + "] " + text);
+    add(LogLevel::info, without_line_break(go_agent_line({LogLevel::info, text, {}, {}, now})));
 }
 
 // Go: agent.go eventLoop.

@@ -17,6 +17,9 @@
 
 namespace memberlist::agent {
 
+// The line that Go's agent logs for this change, such as "serf: EventMemberJoin: web-1 10.0.0.5".
+std::string member_note(serf::MemberChange change, const serf::Member& member);
+
 class LogHistory {
 public:
     struct Line {

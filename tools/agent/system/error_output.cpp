@@ -29,8 +29,8 @@ std::string dropped_line(tools::LineClock::Time time, std::size_t count) {
 }
 
 // The name comes first, as with a prefix of Go's loggers, so that the rest equals Go's line.
-std::string text_line(const LogRecord& record) {
-    return render_text(record.node, name_bytes_shown, TextForm::field) + " " + log_line(record);
+std::string text_line(const LogRecord& record, const std::string& line) {
+    return render_text(record.node, name_bytes_shown, TextForm::field) + " " + line;
 }
 
 std::string json_line(const LogRecord& record) {
@@ -64,7 +64,16 @@ std::function<std::string(const std::string&, LogLevel)>& complaint_line() {
 }  // namespace
 
 std::string record_line(OutputFormat format, const LogRecord& record) {
-    return format == OutputFormat::json ? json_line(record) : text_line(record);
+    return format == OutputFormat::json ? json_line(record) : text_line(record, log_line(record));
+}
+
+std::string go_agent_line(const LogRecord& record) {
+    const std::string empty = log_line({record.level, {}, {}, {}, record.time});
+    return empty.substr(0, empty.find(']')) + "] " + std::string(record.message) + '\n';
+}
+
+void print_go_agent_line(OutputFormat format, const LogRecord& record) {
+    lines().push(format == OutputFormat::json ? json_line(record) : text_line(record, go_agent_line(record)));
 }
 
 LogSink error_log(OutputFormat format, const std::string& node) {

@@ -20,6 +20,12 @@ LogSink error_log(OutputFormat format, const std::string& node);
 // Returns the line for one record, with its line break.
 std::string record_line(OutputFormat format, const LogRecord& record);
 
+// Returns log_line() for a line of Go's agent, whose message brings its own prefix, such as
+// "serf: ". The message is printable, and has no placeholders.
+std::string go_agent_line(const LogRecord& record);
+// Prints such a line, in the form of the log.
+void print_go_agent_line(OutputFormat format, const LogRecord& record);
+
 // Prints the message as one printable line: a log record or, before error_log() is called,
 // "memberlist-agent: " and the message.
 void complain(const std::string& message, LogLevel level = LogLevel::warn);
