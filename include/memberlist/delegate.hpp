@@ -23,16 +23,16 @@ struct MEMBERLIST_API Delegate {
     virtual ~Delegate() = default;
 
     // Returns the metadata to advertise for this node, at most `limit` bytes: 512, or fewer if that
-    // would not fit into a gossip packet. Longer metadata is truncated, logged and counted. Called
-    // when the node starts, when Memberlist::update_metadata() is called, and when join() brings
-    // the node back after leave(). If it returns nothing, as it does unless you override it,
-    // Config::metadata and Memberlist::set_metadata() apply. Go: NodeMeta.
+    // would not fit into a gossip packet. Longer metadata is truncated and counted, and the log
+    // warns. Called when the node starts, when Memberlist::update_metadata() is called, and when
+    // join() brings the node back after leave(). If it returns nothing, as it does unless you
+    // override it, Config::metadata and Memberlist::set_metadata() apply. Go: NodeMeta.
     virtual Bytes node_meta([[maybe_unused]] std::size_t limit) { return {}; }
     // Returns user messages to gossip in the packet being built. Each costs `overhead` bytes in
     // addition to its size, and together they must fit into `limit` bytes; any that do not fit are
-    // dropped and counted. The application can keep its messages in a BroadcastQueue
-    // (broadcast_queue.hpp), which chooses them and limits how many times each is sent. Go:
-    // GetBroadcasts.
+    // dropped and counted, and the log warns. The application can keep its messages in a
+    // BroadcastQueue (broadcast_queue.hpp), which chooses them and limits how many times each is
+    // sent. Go: GetBroadcasts.
     virtual std::vector<Bytes> broadcasts([[maybe_unused]] std::size_t overhead,
                                           [[maybe_unused]] std::size_t limit) {
         return {};

@@ -52,6 +52,9 @@ public:
         return std::exchange(announced_bytes_, std::nullopt);
     }
 
+    // The same length, at any later time. Zero for a message that is not encrypted.
+    std::size_t sealed_bytes() const { return sealed_bytes_; }
+
     // The type of the message inside encryption and compression, once it is known.
     std::optional<std::uint8_t> message_type() const { return message_type_; }
 

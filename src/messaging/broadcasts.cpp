@@ -84,7 +84,14 @@ bool Broadcasts::accept(TimePoint now, const TopicEnvelope& envelope, const User
         context_.drop({reason, std::string(envelope.sender)}, message.from);
         return false;
     };
-    if (envelope.number > numbers_.highest_plausible()) return refuse(Errc::future_broadcast);
+    if (envelope.number > numbers_.highest_plausible()) {
+        if (clock_warnings_.take(now))
+            context_.telemetry.log.warn(
+                "broadcasts of {node} are dropped, because our clock is more than a day behind, or its clock "
+                "more than a day ahead",
+                {{"node", envelope.sender}});
+        return refuse(Errc::future_broadcast);
+    }
     const Novelty novelty = gossip_.add(now, envelope, message.payload);
     update();
     if (novelty == Novelty::stale) numbers_.on_stale(now, envelope.sender);

@@ -10,6 +10,7 @@
 
 #include <set>
 
+#include "base/rate_limit.hpp"
 #include "messaging/topic_broadcasts.hpp"
 #include "messaging/topic_numbers.hpp"
 
@@ -80,6 +81,7 @@ private:
     TimePoint silent_until_{};  // warn_if_behind() logs nothing before this time
     std::uint64_t drops_reported_ = 0;
     std::set<std::string, std::less<>> stale_senders_;  // senders that we have warned about
+    RateLimit clock_warnings_{1, std::chrono::minutes(1)};
 };
 
 }  // namespace memberlist::messaging

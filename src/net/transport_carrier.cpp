@@ -113,8 +113,12 @@ bool TransportCarrier::note_dropped() {
     if (dropped.total() == 0) return false;
     over_limit_ += dropped.total();
     metrics_.count("memberlist.drops", {"reason", errc_name(Errc::limit_exceeded)}, dropped.total());
-    log_.debug("the transport's inbox is full, dropped {packets} packets and {streams} streams",
-               {{"packets", dropped.packets}, {"streams", dropped.streams}});
+    const bool is_warning =
+        drop_warnings_.take(TimePoint(std::chrono::steady_clock::now().time_since_epoch()));
+    const LogField counts[] = {{"packets", dropped.packets}, {"streams", dropped.streams}};
+    log_.write(is_warning ? LogLevel::warn : LogLevel::debug,
+               "the transport's inbox is full, dropped {packets} packets and {streams} streams",
+               std::span(counts));
     return true;
 }
 

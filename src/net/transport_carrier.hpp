@@ -8,6 +8,7 @@
 #include <set>
 #include <unordered_map>
 
+#include "base/rate_limit.hpp"
 #include "base/telemetry.hpp"
 #include "net/carrier.hpp"
 #include "net/transport_inbox.hpp"
@@ -71,6 +72,7 @@ private:
     std::set<StreamId> paused_;  // some may have ended
     std::size_t backlog_room_;   // bytes
     std::uint64_t over_limit_ = 0;
+    RateLimit drop_warnings_{1, std::chrono::minutes(1)};
 };
 
 }  // namespace memberlist::net

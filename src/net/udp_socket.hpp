@@ -43,6 +43,8 @@ public:
     // that the system refuses are appended to `refused`.
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
               Counters& counters);
+    // Asks the system, without waiting.
+    bool has_unread() const;
     void close();
 
 private:
@@ -53,7 +55,8 @@ private:
     std::error_code take_turn();
     void take_errors();
     SendResult send_some(std::span<const OutboundDatagram> datagrams);
-    void warn_of_other_family(const SocketAddress& to, const std::error_code& error);
+    void warn_of_overflow();
+    void warn_of_failure(const SocketAddress& to, const std::error_code& error);
 
     Socket socket_;
     Observer& observer_;
@@ -61,7 +64,13 @@ private:
     int family_;
     bool queues_errors_ = false;
     bool has_met_other_family_ = false;  // and has said so
+    // The system's count of the datagrams that the receive buffer has lost: as we last read it, and
+    // as we last warned of it.
+    std::uint32_t lost_ = 0;
+    std::uint32_t lost_reported_ = 0;
+    RateLimit overflow_warnings_{1, std::chrono::minutes(1)};
     RateLimit full_warnings_{1, std::chrono::minutes(1)};
+    RateLimit failure_warnings_{1, std::chrono::minutes(1)};
     StandingOperation waiting_;
     ReceiveBatch batch_;
 };

@@ -147,6 +147,9 @@ struct Datagram {
 std::size_t receive_datagrams(Socket socket, std::span<Datagram> datagrams, std::size_t room,
                               std::error_code& error);
 std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::error_code& error);
+// How many datagrams the system has dropped since the socket was opened, because its receive buffer
+// was full. The count wraps around. Absent if the system does not tell.
+std::optional<std::uint32_t> dropped_datagrams(Socket socket);
 // Has the system queue the errors that other hosts report for our datagrams. False if it cannot.
 // Each of them also makes the socket readable, and fails one call to send or receive.
 bool queue_datagram_errors(Socket socket, int family);

@@ -188,6 +188,7 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
             context_.peer_log.drop(Errc::message_too_large,
                                    "a user broadcast is larger than the room it was offered",
                                    {{"bytes", payload.size()}});
+            ++unreported_drops_;
             continue;
         }
         if (room.parts == 0) {
@@ -200,6 +201,16 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
         --room.parts;
         out.add_message(wire::UserData{payload});
     }
+}
+
+// Go sends such messages, in a packet that is larger than UDPBufferSize (broadcast.go
+// getBroadcasts). So a port may rely on that.
+void Gossip::warn_of_drops(TimePoint now) {
+    if (unreported_drops_ == 0 || !drop_warnings_.take(now)) return;
+    context_.log.warn(
+        "{count} messages of Delegate::broadcasts() were dropped, because they exceeded its limit; return "
+        "fewer or smaller ones, or raise udp_buffer_size",
+        {{"count", std::exchange(unreported_drops_, 0)}});
 }
 
 }  // namespace memberlist::core

@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "base/rate_limit.hpp"
 #include "core/state/node_context.hpp"
 #include "core/state/versions.hpp"
 
@@ -28,6 +29,9 @@ public:
         Delegate* const delegate = context_.questions.delegate;
         return context_.broadcasts.size() > 0 || (delegate != nullptr && delegate->needs_gossip_rounds());
     }
+
+    // Call it regularly. Warns of the delegate's messages that did not fit, at most once a minute.
+    void warn_of_drops(TimePoint now);
 
     // Sends `message` to as many random members as a relayed one is gossiped to, each time in a
     // packet of its own. Grafana's fork gossips large messages in such packets.
@@ -95,10 +99,12 @@ private:
     // and a new salt voids all.
     std::array<std::uint16_t, 1'024> aimed_{};
     std::uint64_t salt_ = 0;
-    Effects taken_;                    // reused
-    std::vector<BytesView> messages_;  // reused
-    std::vector<BytesView> fresh_;     // reused
-    std::vector<MemberId> receivers_;  // reused
+    Effects taken_;                       // reused
+    std::vector<BytesView> messages_;     // reused
+    std::vector<BytesView> fresh_;        // reused
+    std::vector<MemberId> receivers_;     // reused
+    std::uint64_t unreported_drops_ = 0;  // of the delegate's messages
+    RateLimit drop_warnings_{1, std::chrono::minutes(1)};
 };
 
 }  // namespace memberlist::core

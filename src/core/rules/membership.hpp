@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/rate_limit.hpp"
 #include "core/gossip/broadcaster.hpp"
 #include "core/rules/corrections.hpp"
 #include "core/rules/failure_rules.hpp"
@@ -139,6 +140,7 @@ private:
     Corrections& corrections_;
     NameConflicts conflicts_;
     std::optional<ProtocolVersions> last_compatible_;  // mostly, all members have the same
+    RateLimit metadata_warnings_{1, std::chrono::minutes(1)};
 };
 
 }  // namespace memberlist::core

@@ -59,6 +59,19 @@ std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::er
     return count_or_error(::sendmmsg(socket, headers.data(), headers.count(), without_waiting), error);
 }
 
+// The answer is an array of counters; linux/sock_diag.h, which not every toolchain has, calls the
+// index of this one SK_MEMINFO_DROPS. Linux has the option since 4.12.
+std::optional<std::uint32_t> dropped_datagrams([[maybe_unused]] Socket socket) {
+#ifdef SO_MEMINFO
+    constexpr std::size_t drops = 8;
+    std::array<std::uint32_t, drops + 1> counters{};
+    socklen_t size = sizeof counters;
+    if (::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, counters.data(), &size) == 0 && size == sizeof counters)
+        return counters[drops];
+#endif
+    return std::nullopt;
+}
+
 // A socket of IPv6 may carry IPv4, too.
 bool queue_datagram_errors(Socket socket, int family) {
     const bool has_v4 = !set_option(socket, IPPROTO_IP, IP_RECVERR, 1);

@@ -29,6 +29,7 @@ std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::er
     return error ? 0 : 1;
 }
 
+std::optional<std::uint32_t> dropped_datagrams(Socket /*socket*/) { return std::nullopt; }
 bool queue_datagram_errors(Socket /*socket*/, int /*family*/) { return false; }
 DatagramError take_datagram_error(Socket /*socket*/, sockaddr_storage& /*peer*/) {
     return DatagramError::none;

@@ -1,4 +1,4 @@
-// What the log says about broadcasts that arrive too late.
+// What the log says about broadcasts that arrive too late or too early.
 #include <algorithm>
 
 #include "messaging/topic_envelope.hpp"
@@ -76,4 +76,18 @@ TEST_CASE("however many members send old broadcasts, the log names a limited num
     CHECK(late.log().has("[WARN] memberlist: 200 log lines about peers were withheld"));
     late.receive(TimePoint(2s), 1'000'000, 1);
     CHECK(late.warnings() == LogLimit::lines_max + 1);
+}
+
+TEST_CASE("broadcasts from more than a day ahead get one warning a minute, whoever sends them") {
+    constexpr std::uint64_t two_days = 48 * 3'600'000'000;
+    LateBroadcasts late;
+    late.receive(TimePoint(1s), two_days + 1, two_days);
+    late.receive(TimePoint(60s), two_days + 1, two_days);
+    CHECK(late.drops()[Errc::future_broadcast] == 6);
+    CHECK(late.warnings() == 1);
+    CHECK(
+        late.log().has("[WARN] memberlist: broadcasts of m1 are dropped, because our clock is more than a "
+                       "day behind, or its clock more than a day ahead"));
+    late.receive(TimePoint(61s), two_days + 1, two_days);
+    CHECK(late.warnings() == 2);
 }
