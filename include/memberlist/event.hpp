@@ -1,7 +1,8 @@
 // The events that a node reports, through Config::on_event and EventStream (event_stream.hpp). An
 // Event is a std::variant, so a visitor that does not handle a newly added kind fails to compile.
 //
-// Events are reported in the order in which they happened.
+// Events are reported in the order in which they happened. The one exception is a UserMessage that
+// has to wait for slow callbacks.
 #pragma once
 
 #include <cstddef>
@@ -70,6 +71,16 @@ struct NameConflict {
 /// A user message arrived. Its source address does not prove who sent it. Unless Config::topics is
 /// false, a message that begins with the bytes 89 4d 4c 54 is not reported here, because those
 /// bytes mark messages on topics (topic.hpp).
+///
+/// As in Go, its handler may take its time. Once callbacks have held up the node for a twentieth of
+/// Config::probe_timeout, messages from packets wait in a queue, and the node answers pings between
+/// them. They keep their order, but other events, results and messages from streams may pass them.
+/// Before a NodeLeft, waiting messages are reported for up to a fifth of Config::probe_timeout,
+/// which all leaves within one such timeout share; only a longer backlog follows that event.
+///
+/// The queue holds 65,536 messages or 32 MiB. Further messages, and those that a shutdown finds in
+/// the queue, are dropped with a warning. Stats::drops counts them as `limit_exceeded` and
+/// `shutting_down`. The messages of a Serf node never wait.
 struct UserMessage {
     Bytes payload;       ///< The message as it was sent.
     SocketAddress from;  ///< The source; for a stream, its port is not the advertised one.

@@ -1,7 +1,8 @@
 // Messenger: runs src/messaging on a node's engine, and calls the application's handlers.
 //
 // The calling thread checks and encodes a message and takes its share of a quota; the engine's
-// thread queues it. Sending, handlers and completions run in short turns (TurnScheduler).
+// thread queues it. Sending, handlers and completions run in short turns (TurnScheduler). User
+// messages without a topic have turns of their own while their handler is slow (WaitingMessages).
 #pragma once
 
 #include <atomic>
@@ -10,6 +11,7 @@
 
 #include "api/handler_table.hpp"
 #include "api/turn_scheduler.hpp"
+#include "api/waiting_messages.hpp"
 #include "frame/packet_budget.hpp"
 #include "messaging/messaging.hpp"
 #include "net/engine.hpp"
@@ -34,7 +36,7 @@ struct Draft {
 
 Result<void> check_request_timeout(Duration timeout);
 
-class Messenger final : private messaging::Host {
+class Messenger final : private messaging::Host, private WaitingMessages::Host {
 public:
     using Done = Completion<endpoint::Finish>;
 
@@ -82,7 +84,8 @@ public:
     void begin(OpId id, Result<messaging::Outgoing>&& message);
     // Call it after each input to core(), so that the next turn is taken in time.
     void wake();
-    // Calls the handlers for what has come from a member whose leave is about to be reported.
+    // Calls the handlers for what has come from a member whose leave is about to be reported,
+    // and for the waiting user messages, whose senders are unknown.
     void deliver_last_of(const std::string& member);
     void on_kept(endpoint::KeptReport& report);
     // An operation has ended that is not the application's.
@@ -95,6 +98,7 @@ public:
     void stop();
 
     messaging::Messaging& core() { return core_; }
+    WaitingMessages& waiting_messages() { return waiting_; }
     messaging::Context& context() { return context_; }
     const messaging::Context& context() const { return context_; }
     std::size_t gossip_bytes_max() const { return budget_.gossip_payload_bytes_max(); }
@@ -119,6 +123,15 @@ private:
     bool watches_restarts() const override { return restart_handlers_.find({}) != nullptr; }
     void on_restart(std::string_view member) override;
     void finish(OpId operation, Error error, Bytes reply) override;
+
+    TimePoint now() const override;
+    Duration time_in_callbacks() const override;
+    bool has_unread_packets() const override;
+    void report(UserMessage&& message) override;
+    void count_dropped(Errc reason, std::uint64_t messages) override {
+        context_.count_drop(reason, messages);
+    }
+    void ask_for_turn() override { waiting_turns_->wake(); }
 
     Result<messaging::TopicEnvelope> envelope_for(std::string_view topic, BytesView payload);
     messaging::Fit fit_of(const messaging::Outgoing& message, std::size_t bytes) const;
@@ -153,6 +166,9 @@ private:
         Duration left{};
         TimePoint renewed = TimePoint::min();
     } time_for_leavers_;
+    WaitingMessages waiting_{*this, context_.telemetry.log, context_.probe_timeout};
+    const std::shared_ptr<TurnScheduler> waiting_turns_ =
+        std::make_shared<TurnScheduler>(node_, TurnTaker{[this] { return waiting_.take_turn(); }});
 };
 
 }  // namespace memberlist::api

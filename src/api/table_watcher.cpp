@@ -12,7 +12,7 @@ void TableWatcher::call(const TableChange& change) {
     call_origin_ = {};
     lock.unlock();
     try {
-        call_back([&] { handler_(change); });
+        call_back(CallbackKind::table_watcher, [&] { handler_(change); });
     } catch (const std::bad_alloc&) {
         end_call();
         throw;

@@ -3,6 +3,7 @@
 #include <exception>
 #include <new>
 
+#include "base/callback_timer.hpp"
 #include "memberlist/executor.hpp"
 
 namespace memberlist {
@@ -18,7 +19,10 @@ DeferredExceptions::DeferredExceptions(const Executor* executor)
 
 DeferredExceptions::~DeferredExceptions() { executor_for_exceptions = outer_; }
 
-bool call_back(FunctionRef<void()> callback) {
+bool call_back(FunctionRef<void()> completion) { return call_back(CallbackKind::completion, completion); }
+
+bool call_back(CallbackKind kind, FunctionRef<void()> callback) {
+    const CallbackTimer::Call timed(kind);
     const Executor* const executor = executor_for_exceptions;
     if (executor == nullptr) {
         callback();

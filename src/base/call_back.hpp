@@ -8,6 +8,7 @@
 // A std::bad_alloc always passes, because the node has its own way to go on (net/step_loop.hpp).
 #pragma once
 
+#include <cstdint>
 #include <utility>
 
 #include "base/function_ref.hpp"
@@ -30,13 +31,34 @@ private:
     const Executor* const outer_;
 };
 
-// Returns false if `callback` has thrown. Exported only because Serf is a library of its own.
-MEMBERLIST_API bool call_back(FunctionRef<void()> callback);
+// What the warning about slow callbacks tells apart (base/callback_timer.hpp).
+enum class CallbackKind : std::uint8_t {
+    on_event,
+    on_message,
+    on_request,
+    on_restart,
+    on_reply,
+    save_keys,
+    table_watcher,
+    completion,
+    delegate,
+    ping_delegate,
+    admission_policy,
+    predicate,  // such as Config::relay, or the filter of request_owner()
+    log_sink,
+    metrics_sink,  // the last
+};
+
+// Calls and times `callback`. Returns false if it has thrown. Both functions are exported only
+// because Serf is a library of its own.
+MEMBERLIST_API bool call_back(CallbackKind kind, FunctionRef<void()> callback);
+// The same for a completion.
+MEMBERLIST_API bool call_back(FunctionRef<void()> completion);
 
 // Returns the answer of `callback`, or `fallback` if it has thrown.
 template <class Answer, class Callback>
-Answer call_back_or(Answer fallback, const Callback& callback) {
-    call_back([&] { fallback = callback(); });
+Answer call_back_or(CallbackKind kind, Answer fallback, const Callback& callback) {
+    call_back(kind, [&] { fallback = callback(); });
     return fallback;
 }
 

@@ -29,7 +29,9 @@ public:
     // For records whose fields or level are chosen at run time.
     void write(LogLevel level, std::string_view message, std::span<const LogField> fields) const {
         if (is_enabled(level))
-            call_back([&] { sink_(LogRecord{level, message, fields, origin_->node, origin_->now()}); });
+            call_back(CallbackKind::log_sink, [&] {
+                sink_(LogRecord{level, message, fields, origin_->node, origin_->now()});
+            });
     }
 
     void trace(std::string_view message, std::initializer_list<LogField> fields = {}) const {

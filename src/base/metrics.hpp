@@ -25,25 +25,27 @@ public:
     bool is_enabled() const { return state_ != nullptr; }
 
     void count(std::string_view name, std::uint64_t delta = 1) const {
-        if (state_) call_back([&] { state_->sink.counter(name, delta, state_->constant()); });
+        if (state_) call_sink([&] { state_->sink.counter(name, delta, state_->constant()); });
     }
     void count(std::string_view name, const MetricLabelView& label, std::uint64_t delta = 1) const {
-        if (state_) call_back([&] { state_->sink.counter(name, delta, state_->with(label)); });
+        if (state_) call_sink([&] { state_->sink.counter(name, delta, state_->with(label)); });
     }
     void gauge(std::string_view name, double value) const {
-        if (state_) call_back([&] { state_->sink.gauge(name, value, state_->constant()); });
+        if (state_) call_sink([&] { state_->sink.gauge(name, value, state_->constant()); });
     }
     void gauge(std::string_view name, double value, const MetricLabelView& label) const {
-        if (state_) call_back([&] { state_->sink.gauge(name, value, state_->with(label)); });
+        if (state_) call_sink([&] { state_->sink.gauge(name, value, state_->with(label)); });
     }
     void sample(std::string_view name, double value) const {
-        if (state_) call_back([&] { state_->sink.sample(name, value, state_->constant()); });
+        if (state_) call_sink([&] { state_->sink.sample(name, value, state_->constant()); });
     }
     void sample(std::string_view name, Duration duration) const {
         sample(name, std::chrono::duration<double, std::milli>(duration).count());
     }
 
 private:
+    static void call_sink(FunctionRef<void()> call) { call_back(CallbackKind::metrics_sink, call); }
+
     struct State {
         State(MetricsSink& sink_, const std::vector<MetricLabel>& labels_) : sink(sink_), labels(labels_) {
             for (const MetricLabel& label : labels) views.push_back({label.name, label.value});

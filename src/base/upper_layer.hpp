@@ -55,6 +55,9 @@ struct LayerPolicy {
     /// The layer's state tells who has left, and who has merely failed. So ours travels with our
     /// leave, and the layer gets a peer's state before it hears of that push/pull's members.
     bool state_explains_leaves = false;
+    /// User messages from packets may wait for a slow application while member events pass them.
+    /// That is wrong if a message explains such an event, as Serf's leave explains a NodeLeft.
+    bool user_messages_may_wait = true;
 };
 
 // Serf repairs lost messages in push/pulls, and has its own list and timeout of failed members.
@@ -62,7 +65,8 @@ inline constexpr LayerPolicy serf_policy{.user_messages_follow_ring = false,
                                          .syncs_after_refutation = true,
                                          .reconnects_back_off = false,
                                          .core_owns_lost_members = false,
-                                         .state_explains_leaves = true};
+                                         .state_explains_leaves = true,
+                                         .user_messages_may_wait = false};
 
 // A member that the previous run of this node knew.
 struct PreviousMember {

@@ -64,6 +64,7 @@ struct ForgetSeeds {
 
 struct Announce {
     Event event;
+    bool may_wait = false;  // see core::Announce
 };
 
 // An operation has ended. Exactly one per operation that was begun.

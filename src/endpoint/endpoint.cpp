@@ -356,7 +356,7 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
             },
             [&](core::Announce& announce) {
                 seed_joining_.on_event(announce.event);
-                out.push(Announce{std::move(announce.event)});
+                out.push(Announce{std::move(announce.event), announce.may_wait});
             },
             [&](core::Finish& finish) {
                 out.push(Finish{

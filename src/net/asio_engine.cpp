@@ -38,6 +38,8 @@ public:
     bool runs_by_itself() const override { return true; }
     void run_until(FunctionRef<bool()>) override {}
     void step(Input input) override;
+    Duration time_in_callbacks() const override;
+    bool has_unread_packets() const override;
 
 private:
     struct Parts;
@@ -228,9 +230,10 @@ Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
         watch_context(*parts_->strand, [this, owner](WatchEnd end) { parts_->leave_context(end); });
     try {
         parts_->mailbox->post({.command = [loop = parts_->loop, owner](std::error_code) {
-            const DeferredExceptions deferred(loop->given_executor());
-            loop->open();
-            loop->deliver();
+            loop->run_callbacks([&] {
+                loop->open();
+                loop->deliver();
+            });
         }});
     } catch (const std::bad_alloc&) {
         parts_->context_watch->cancel();  // or the context would never run out of work
@@ -248,7 +251,7 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
         parts_->loop->start();
         parts_->loop->open();
         started.set_value();
-        parts_->loop->deliver();
+        parts_->loop->run_callbacks([&] { parts_->loop->deliver(); });
         parts_->context->run();
     };
     try {
@@ -263,10 +266,9 @@ Result<void> AsioEngine::start_thread(std::shared_ptr<void> owner) {
 void AsioEngine::post(Completion<> command) {
     const auto run = [](void* target, Completion<>& posted) {
         StepLoop& loop = *static_cast<StepLoop*>(target);
+        if (!loop.is_stopped()) return loop.run_callbacks([&] { posted({}); });
         const DeferredExceptions deferred(loop.given_executor());
-        if (loop.is_stopped()) return loop.refusals().refuse(std::move(posted));
-        const EngineThread::Work at_work;
-        posted({});
+        loop.refusals().refuse(std::move(posted));
     };
     // On an executor, the task keeps the owner alive, and the loop with it.
     const std::shared_ptr<void> owner = owner_.lock();
@@ -299,5 +301,9 @@ bool AsioEngine::is_on_executor() const { return parts_->context == nullptr; }
 bool AsioEngine::is_left_behind() const { return parts_->mailbox->is_left_behind(); }
 
 void AsioEngine::step(Input input) { parts_->loop->step(input); }
+
+Duration AsioEngine::time_in_callbacks() const { return parts_->loop->time_in_callbacks(); }
+
+bool AsioEngine::has_unread_packets() const { return parts_->loop->has_unread_packets(); }
 
 }  // namespace memberlist::net

@@ -77,6 +77,10 @@ public:
     // Goes on with the streams that need not wait any longer. Returns whether others still wait.
     virtual bool resume() = 0;
 
+    // Whether packets wait in a socket. A transport's need no such question: their report is posted
+    // as they arrive, and so precedes whatever is posted later.
+    virtual bool has_unread_packets() const { return false; }
+
     virtual void stop_accepting() = 0;
     virtual void close() = 0;
     // How many packets and streams it has refused for lack of room.

@@ -46,7 +46,7 @@ struct EngineListener {
     // that a NodePort refused; the total since the start.
     virtual void on_step(const core::NodeContext& state, std::uint64_t over_limit) = 0;
     // `members`: the node's table, which may be ahead of the event; valid only during the call.
-    virtual void on_event(Event event, const core::MemberTable& members) = 0;
+    virtual void on_event(endpoint::Announce& announce, const core::MemberTable& members) = 0;
     virtual void on_finish(endpoint::Finish finish) = 0;
     // Only with EndpointConfig::keeps_streams, or after Endpoint::dial_kept().
     virtual void on_kept(endpoint::KeptReport& /*report*/) {}
@@ -114,6 +114,11 @@ public:
 
     // Runs one step: passes the endpoint to `input` and reports what it announces before returning.
     virtual void step(Input input) = 0;
+    // What the application's callbacks have taken so far in this command or, in a report, in its
+    // step. On virtual time, they take none.
+    virtual Duration time_in_callbacks() const { return Duration::zero(); }
+    // Whether packets wait in the node's socket.
+    virtual bool has_unread_packets() const { return false; }
 };
 
 }  // namespace memberlist::net

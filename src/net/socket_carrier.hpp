@@ -30,6 +30,7 @@ public:
     void finish(StreamId id, std::optional<Duration> wanted_for) override;
     void abort(StreamId id) override;
     bool resume() override;
+    bool has_unread_packets() const override { return udp_->has_unread(); }
     void stop_accepting() override;
     void close() override;
 

@@ -31,11 +31,10 @@ std::chrono::steady_clock::time_point to_steady(TimePoint time) {
 StepLoop::StepLoop(Machine machine, EngineConfig config, EngineListener& listener)
     : listener_(listener),
       executor_(config.executor),
-      log_(config.log),
-      metrics_(config.metrics),
+      telemetry_(config.log, config.metrics),
+      callback_timer_(config.endpoint.swim.probe_timeout, [this] { return clock_->now(); }),
       entropy_(config.entropy ? config.entropy : std::make_shared<security::SystemEntropy>()),
-      endpoint_(std::move(config.endpoint), Rng(config.random_seed), *entropy_, config.questions,
-                {config.log, config.metrics}),
+      endpoint_(std::move(config.endpoint), Rng(config.random_seed), *entropy_, config.questions, telemetry_),
       mailbox_(std::move(machine.mailbox)),
       clock_(std::move(machine.clock)),
       carrier_(std::move(machine.carrier)),
@@ -99,10 +98,19 @@ void StepLoop::release_machine() {
 // --- steps ---------------------------------------------------------------------------------------
 
 void StepLoop::step(Engine::Input input) {
+    run_callbacks([&] {
+        run_step(input);
+        deliver();
+        follow_up();
+    });
+}
+
+// A node that has stopped must not call the sink any more.
+void StepLoop::run_callbacks(FunctionRef<void()> work) {
     const DeferredExceptions deferred(given_executor());
-    run_step(input);
-    deliver();
-    follow_up();
+    const EngineThread::Work at_work;
+    if (callback_timer_.measure(work) && !is_stopped_)
+        shortage_.attempt([&] { callback_timer_.warn_if_slow(telemetry_.log); });
 }
 
 // Reporting a failed send may make the endpoint try other members, whose sends may fail in turn.
@@ -135,13 +143,13 @@ void StepLoop::run_step(Engine::Input input) {
     // clock and the sending is ours, so we measure the whole step, including anything else due at
     // that moment.
     const bool has_gossiped = endpoint_.state().counters.gossip_ticks != ticks_before;
-    if (has_gossiped && metrics_.is_enabled())
-        shortage_.attempt([&] { metrics_.sample("memberlist.gossip", clock_->now() - start); });
+    if (has_gossiped && telemetry_.metrics.is_enabled())
+        shortage_.attempt([&] { telemetry_.metrics.sample("memberlist.gossip", clock_->now() - start); });
     if (!shortage_.attempt([&] { arm_timer(); })) {
         shortage_.free_reserve();
         shortage_.attempt([&] { arm_timer(); });
     }
-    shortage_.end_step(start, log_, metrics_);
+    shortage_.end_step(start, telemetry_.log, telemetry_.metrics);
     const std::uint64_t over_limit = carrier_->over_limit() + shortage_.count();
     shortage_.attempt([&] { listener_.on_step(endpoint_.state(), over_limit); });
 }
@@ -179,7 +187,7 @@ void StepLoop::deliver() {
     for (endpoint::Action& action : actions_.list()) {
         shortage_.attempt([&] {
             if (auto* announce = std::get_if<endpoint::Announce>(&action))
-                listener_.on_event(std::move(announce->event), endpoint_.state().members);
+                listener_.on_event(*announce, endpoint_.state().members);
             if (auto* finish = std::get_if<endpoint::Finish>(&action))
                 listener_.on_finish(std::move(*finish));
             if (auto* report = std::get_if<endpoint::KeptReport>(&action)) listener_.on_kept(*report);
@@ -261,7 +269,14 @@ void StepLoop::on_alarm(TimePoint due) {
     if (now < due) return watch_clock(due);
     const auto next = endpoint_.next_deadline();
     if (!next || *next > now) return arm_timer();
-    step([](Endpoint& endpoint, TimePoint at, Actions& out) { endpoint.on_deadline(at, out); });
+    step_on_deadline();
+}
+
+void StepLoop::step_on_deadline() {
+    step([&](Endpoint& endpoint, TimePoint now, Actions& out) {
+        callback_timer_.on_deadline(now, endpoint.next_deadline().value_or(now));
+        endpoint.on_deadline(now, out);
+    });
 }
 
 void StepLoop::watch_clock(TimePoint due) {
@@ -284,7 +299,7 @@ void StepLoop::on_timer(std::error_code error) {
         return;
     }
     timer_due_.reset();
-    step([](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.on_deadline(now, out); });
+    step_on_deadline();
 }
 
 // --- what the carrier reports --------------------------------------------------------------------
@@ -349,7 +364,7 @@ void StepLoop::on_refused(const SocketAddress& to) {
 void StepLoop::on_dropped(const SocketAddress& peer, const Error& why) {
     if (why.code == transport_has_ended()) {
         const EngineThread::Work at_work;
-        log_.error("stopping, because the transport has ended: {reason}", {{"reason", why.detail}});
+        telemetry_.log.error("stopping, because the transport has ended: {reason}", {{"reason", why.detail}});
         return listener_.on_transport_ended();
     }
     step([&](Endpoint& endpoint, TimePoint, Actions&) { endpoint.on_transport_drop(peer, why); });

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/callback_timer.hpp"
 #include "memberlist/capabilities.hpp"
 #include "net/carrier.hpp"
 #include "net/engine.hpp"
@@ -78,6 +79,11 @@ public:
     void deliver();
 
     void step(Engine::Input input);
+    // Runs `work`, which may call the application, and warns if its callbacks were slow. Within
+    // step() or another such call, `work` counts as a part of that.
+    void run_callbacks(FunctionRef<void()> work);
+    Duration time_in_callbacks() const { return callback_timer_.spent(); }
+    bool has_unread_packets() const { return carrier_->has_unread_packets(); }
 
     // Stops, in this order: accepting streams, all operations, the timer, the carrier; then
     // delivers the last reports. Idempotent.
@@ -107,6 +113,7 @@ private:
     void on_resume_timer(std::error_code error);
     void on_timer(std::error_code error);
     void on_alarm(TimePoint due);
+    void step_on_deadline();
 
     void run_step(Engine::Input input);
     void step_on(StreamId id, Engine::Input input);
@@ -126,8 +133,8 @@ private:
 
     EngineListener& listener_;
     std::optional<Executor> executor_;
-    Logger log_;
-    Metrics metrics_;
+    Telemetry telemetry_;
+    CallbackTimer callback_timer_;
     std::shared_ptr<Entropy> entropy_;
     endpoint::Endpoint endpoint_;
     endpoint::Actions actions_;  // of the current step, until its reports are delivered; reused

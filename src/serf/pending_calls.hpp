@@ -54,7 +54,8 @@ public:
         for (Completion<>& done : take_own_leaves()) call_back([&] { done(Errc::shutting_down); });
         for (auto& intent : std::exchange(intents_, {}))
             call_back([&] { intent.second(Errc::shutting_down); });
-        for (auto& query : std::exchange(replies_, {})) call_back([&] { (*query.second)(query.first, {}); });
+        for (auto& query : std::exchange(replies_, {}))
+            call_back(CallbackKind::on_reply, [&] { (*query.second)(query.first, {}); });
     }
 
 private:

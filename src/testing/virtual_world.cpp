@@ -98,8 +98,7 @@ void VirtualWorld::deliver() {
         }
         std::visit(Overloaded{
                        [&, host = host](endpoint::Announce& event) {
-                           node->second->on_event(std::move(event.event),
-                                                  world_.process(host).state().members);
+                           node->second->on_event(event, world_.process(host).state().members);
                        },
                        [&](endpoint::Finish& finish) { node->second->on_finish(std::move(finish)); },
                        [&](endpoint::KeptReport& kept) { node->second->on_kept(kept); },

@@ -32,6 +32,8 @@ class MemberView {
 public:
     // `members`: the node's own table, which may be ahead of the event.
     void apply(const EventRecord& record, const core::MemberTable& members);
+    // The same for an event that changes no member.
+    void count(std::uint64_t sequence);
     // Called after each step. Publishes our own record and the counters. `over_limit`: see
     // net::EngineListener.
     void publish(const core::NodeContext& state, std::uint64_t over_limit);
@@ -51,7 +53,6 @@ private:
     // Each applies a change and its event number under one lock, so a reader sees both or neither.
     void put(core::CompactNode node, std::uint64_t sequence);
     void remove(std::string_view name, std::uint64_t sequence);
-    void count(std::uint64_t sequence);
     void change(std::uint64_t sequence, FunctionRef<void(MemberTree& tree, std::uint64_t edition)> edit);
     void refresh_local(const core::Member& self);
     void copy_counters(const core::NodeContext& state, std::uint64_t over_limit);

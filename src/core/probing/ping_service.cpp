@@ -24,7 +24,7 @@ void PingService::on_ping(TimePoint now, const SocketAddress& from, const wire::
     if (!ping.node.empty()) context_.own_name.on_ping(now);
     Bytes payload;
     if (context_.questions.ping != nullptr)
-        call_back([&] { payload = context_.questions.ping->ack_payload(); });
+        call_back(CallbackKind::ping_delegate, [&] { payload = context_.questions.ping->ack_payload(); });
     const SocketAddress to = answer_address(ping.source, from);
     const wire::Ack ack{.seq_no = ping.seq_no,
                         .payload = payload.empty() ? wire::NilableBytes{} : wire::NilableBytes{payload}};

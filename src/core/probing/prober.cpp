@@ -272,7 +272,7 @@ void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& a
         context_.answers.on_late_answer(round_->target);
     }
     if (round_->phase == Phase::direct && context_.questions.ping != nullptr) {
-        call_back([&] {
+        call_back(CallbackKind::ping_delegate, [&] {
             context_.questions.ping->on_ping_complete(context_.members[round_->target].to_node(), round_trip,
                                                       ack.payload.bytes);
         });

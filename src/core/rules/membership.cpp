@@ -179,9 +179,11 @@ bool Membership::has_believable_incarnation(const wire::Alive& alive, AliveOrigi
 bool Membership::admits(const Claim& claim, AliveOrigin origin) {
     // Without versions there is no node to ask about, only a message about us to refute.
     if (context_.questions.admission == nullptr || !claim.versions) return true;
-    const std::error_code refusal = call_back_or(make_error_code(Errc::refused_by_policy), [&] {
-        return context_.questions.admission->on_alive(claim.to_node(context_.config.meta_bytes_max_received));
-    });
+    const std::error_code refusal =
+        call_back_or(CallbackKind::admission_policy, make_error_code(Errc::refused_by_policy), [&] {
+            return context_.questions.admission->on_alive(
+                claim.to_node(context_.config.meta_bytes_max_received));
+        });
     if (!refusal) return true;
     context_.peer_log.refuse(Errc::refused_by_policy, LogLevel::warn,
                              "ignoring alive message for '{node}' ({address}): {error}",

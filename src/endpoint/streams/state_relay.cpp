@@ -47,7 +47,8 @@ private:
 bool StateRelay::is_needed_for(const wire::PushPull& request) const {
     const auto* const is_wanted = swim_.state().questions.relays_state;
     return request.join && (request.nodes.size() <= 1 || request.user_state.empty()) &&
-           is_wanted != nullptr && swim_.lacks_state_of_peers() && call_back_or(false, *is_wanted);
+           is_wanted != nullptr && swim_.lacks_state_of_peers() &&
+           call_back_or(CallbackKind::predicate, false, *is_wanted);
 }
 
 void StateRelay::add_joiner(TimePoint now, StreamId stream, const wire::PushPull& request) {

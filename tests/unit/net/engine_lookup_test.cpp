@@ -86,7 +86,9 @@ private:
     void on_step(const core::NodeContext& state, std::uint64_t) override {
         states_merged_ = state.counters.states_merged;
     }
-    void on_event(Event event, const core::MemberTable&) override { events_.add(event); }
+    void on_event(endpoint::Announce& report, const core::MemberTable&) override {
+        events_.add(report.event);
+    }
     void on_finish(endpoint::Finish finish) override {
         const std::lock_guard lock(mutex_);
         const OpId id = finish.operation;

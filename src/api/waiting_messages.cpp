@@ -1,0 +1,71 @@
+#include "api/waiting_messages.hpp"
+
+#include <utility>
+
+#include "base/assert.hpp"
+#include "base/upper_layer.hpp"
+
+namespace memberlist::api {
+
+void WaitingMessages::on_message(UserMessage&& message) {
+    if (messages_.empty()) {
+        if (host_.time_in_callbacks() <= share_) return host_.report(std::move(message));
+        begin_pause();
+    }
+    if (messages_.size() < messages_max && bytes_ + message.payload.size() <= bytes_max) {
+        bytes_ += messages_.emplace_back(std::move(message)).payload.size();
+        return host_.ask_for_turn();
+    }
+    host_.count_dropped(Errc::limit_exceeded, 1);
+    if (warnings_.take(host_.now()))
+        log_.warn(
+            "handler queue full, dropping user messages: {count} of them with {bytes} bytes wait, because "
+            "on_event takes too long",
+            {{"count", messages_.size()}, {"bytes", bytes_}});
+}
+
+// Asks again, in case there was no memory for the last request.
+void WaitingMessages::on_step() {
+    if (messages_.empty()) return;
+    may_have_work_ = true;
+    host_.ask_for_turn();
+}
+
+// Pauses until the node has nothing else to do. A socket is read a few packets at a time, so with
+// only one such read between two slow callbacks, its buffer would fill up and lose the pings.
+TimePoint WaitingMessages::take_turn() {
+    const bool is_node_busy = std::exchange(may_have_work_, false) || host_.has_unread_packets();
+    if (!is_node_busy || host_.now() >= pause_end_) {
+        while (host_.time_in_callbacks() <= share_ && report_next()) {
+        }
+        begin_pause();
+    }
+    return messages_.empty() ? no_turn : turn_at_once;
+}
+
+void WaitingMessages::begin_pause() {
+    may_have_work_ = true;
+    pause_end_ = host_.now() + share_;
+}
+
+bool WaitingMessages::report_next() {
+    if (messages_.empty()) return false;
+    UserMessage message = std::move(messages_.front());
+    messages_.pop_front();
+    bytes_ -= message.payload.size();
+    MEMBERLIST_ASSERT(!messages_.empty() || bytes_ == 0);
+    host_.report(std::move(message));
+    return true;
+}
+
+void WaitingMessages::on_stopped() {
+    const std::size_t count = messages_.size();
+    if (count == 0) return;
+    messages_.clear();
+    bytes_ = 0;
+    host_.count_dropped(Errc::shutting_down, count);
+    log_.warn("the shutdown has dropped {count} user messages that were waiting for on_event",
+              {{"count", count}});
+}
+
+}  // namespace memberlist::api

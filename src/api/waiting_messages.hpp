@@ -1,0 +1,73 @@
+// WaitingMessages: keeps a slow handler of user messages from making the node miss its pings, which
+// lie behind the messages in the same socket. Go: net.go handleCommand, the handoff queue.
+//
+// A message from a packet is reported at once, until the callbacks of its step have used up their
+// share of time. From then on, messages wait here in order, until none is left. They are reported
+// in turns of the same length, and before each turn the node handles the input that has arrived.
+//
+// Differences from Go, which holds 1,024 messages and reports the newest first: the order stays,
+// and the queue holds a burst that would fit into a large socket buffer.
+//
+// Has no clock and no thread of its own. For the engine's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+#include "base/logger.hpp"
+#include "base/rate_limit.hpp"
+#include "memberlist/error.hpp"
+#include "memberlist/event.hpp"
+
+namespace memberlist::api {
+
+class WaitingMessages {
+public:
+    static constexpr std::size_t messages_max = 65'536;
+    static constexpr std::size_t bytes_max = 32 << 20;  // of their payloads
+
+    struct Host {
+        virtual ~Host() = default;
+        virtual TimePoint now() const = 0;
+        // What the callbacks of the current step or turn have taken so far.
+        virtual Duration time_in_callbacks() const = 0;
+        virtual bool has_unread_packets() const = 0;
+        // Gives the message to the application.
+        virtual void report(UserMessage&& message) = 0;
+        virtual void count_dropped(Errc reason, std::uint64_t messages) = 0;
+        // Has take_turn() called soon, after the node's other work.
+        virtual void ask_for_turn() = 0;
+    };
+
+    // `host` and `log` outlive this object.
+    WaitingMessages(Host& host, const Logger& log, Duration probe_timeout)
+        : host_(host), log_(log), share_(probe_timeout / 20) {}
+
+    // Reports the message, lets it wait, or drops it if the queue is full.
+    void on_message(UserMessage&& message);
+    // Call it in each step of the node.
+    void on_step();
+    // Returns when the next turn is due: `turn_at_once` or `no_turn`.
+    TimePoint take_turn();
+    // Reports the oldest message, even out of turn. Returns false if none was waiting.
+    bool report_next();
+    // Drops the messages that still wait.
+    void on_stopped();
+
+private:
+    void begin_pause();
+
+    Host& host_;
+    const Logger& log_;
+    const Duration share_;  // of one step or turn in callbacks, and of one pause between turns
+    std::deque<UserMessage> messages_;
+    std::size_t bytes_ = 0;
+    // Whether a step or a report has come since the last call of take_turn(). Streams and long work
+    // take several steps, so more may be due.
+    bool may_have_work_ = false;
+    TimePoint pause_end_{};  // at the latest, because a flood must not starve the application
+    RateLimit warnings_{1, std::chrono::minutes(1)};
+};
+
+}  // namespace memberlist::api

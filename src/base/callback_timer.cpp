@@ -1,0 +1,86 @@
+#include "base/callback_timer.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace memberlist {
+
+namespace {
+
+// With a short probe_timeout, each stall of a busy host would look like a slow callback.
+constexpr Duration slow_callbacks_min = std::chrono::milliseconds(500);
+
+thread_local CallbackTimer* current_timer = nullptr;
+
+struct CurrentTimer {
+    explicit CurrentTimer(CallbackTimer* timer) : outer(std::exchange(current_timer, timer)) {}
+    ~CurrentTimer() { current_timer = outer; }
+    CurrentTimer(const CurrentTimer&) = delete;
+    CurrentTimer& operator=(const CurrentTimer&) = delete;
+
+    CallbackTimer* const outer;
+};
+
+// The names under which the application knows its callbacks.
+std::string_view callback_name(CallbackKind kind) {
+    switch (kind) {
+        case CallbackKind::on_event: return "on_event";
+        case CallbackKind::on_message: return "on_message";
+        case CallbackKind::on_request: return "on_request";
+        case CallbackKind::on_restart: return "on_restart";
+        case CallbackKind::on_reply: return "on_reply";
+        case CallbackKind::save_keys: return "save_keys";
+        case CallbackKind::table_watcher: return "Table::watch";
+        case CallbackKind::completion: return "Completion";
+        case CallbackKind::delegate: return "Delegate";
+        case CallbackKind::ping_delegate: return "PingDelegate";
+        case CallbackKind::admission_policy: return "AdmissionPolicy";
+        case CallbackKind::predicate: return "predicate";
+        case CallbackKind::log_sink: return "LogSink";
+        case CallbackKind::metrics_sink: return "MetricsSink";
+    }
+    return {};
+}
+
+}  // namespace
+
+CallbackTimer::CallbackTimer(Duration probe_timeout, std::function<TimePoint()> now)
+    : spent_max_(std::max(probe_timeout, slow_callbacks_min)), now_(std::move(now)) {}
+
+bool CallbackTimer::measure(FunctionRef<void()> work) {
+    const CurrentTimer current(this);
+    const bool is_own_stretch = current.outer != this;
+    if (is_own_stretch && std::exchange(spent_, {}) > Duration::zero()) spent_by_kind_ = {};
+    work();
+    return is_own_stretch;
+}
+
+void CallbackTimer::warn_if_slow(const Logger& log) {
+    if (spent_ <= spent_max_ || !warnings_.take(last_switch_)) return;
+    const auto slowest = std::ranges::max_element(spent_by_kind_) - spent_by_kind_.begin();
+    log.warn(
+        "callbacks have held up this node for {milliseconds} ms, mostly {callback}; it answers no pings "
+        "meanwhile and may be declared dead, so do slow work on a thread of your own",
+        {{"milliseconds", static_cast<std::uint64_t>(spent_ / std::chrono::milliseconds(1))},
+         {"callback", callback_name(static_cast<CallbackKind>(slowest))}});
+}
+
+std::optional<CallbackKind> CallbackTimer::switch_to(std::optional<CallbackKind> kind) {
+    const TimePoint before = std::exchange(last_switch_, now_());
+    if (running_) {
+        spent_by_kind_[static_cast<std::size_t>(*running_)] += last_switch_ - before;
+        spent_ += last_switch_ - before;
+    }
+    return std::exchange(running_, kind);
+}
+
+CallbackTimer::Call::Call(CallbackKind kind) : timer_(current_timer) {
+    if (timer_ != nullptr && kind == CallbackKind::metrics_sink && !timer_->times_metrics_) timer_ = nullptr;
+    if (timer_ != nullptr) outer_ = timer_->switch_to(kind);
+}
+
+CallbackTimer::Call::~Call() {
+    if (timer_ != nullptr) timer_->switch_to(outer_);
+}
+
+}  // namespace memberlist

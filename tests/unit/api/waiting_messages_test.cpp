@@ -1,0 +1,167 @@
+// The queue of user messages, on a clock that only the handler and the test advance.
+#include "api/waiting_messages.hpp"
+
+#include <map>
+
+#include "base/upper_layer.hpp"
+#include "support/catch.hpp"
+#include "support/log_recorder.hpp"
+
+namespace memberlist::api::waiting_messages_test {
+
+using namespace std::chrono_literals;
+using Texts = std::vector<std::string>;
+
+// With a probe_timeout of 500 ms, the share of a step or turn is 25 ms.
+struct SlowNode final : WaitingMessages::Host {
+    explicit SlowNode(Duration work_) : work(work_) {}
+
+    TimePoint now() const override { return time; }
+    Duration time_in_callbacks() const override { return spent; }
+    bool has_unread_packets() const override { return has_packets; }
+    void report(UserMessage&& message) override {
+        reported.emplace_back(as_text(message.payload).substr(0, 8));
+        time += work;
+        spent += work;
+    }
+    void count_dropped(Errc reason, std::uint64_t messages) override { dropped[reason] += messages; }
+    void ask_for_turn() override { is_turn_due = true; }
+
+    void step(const Texts& messages) {
+        spent = {};
+        queue.on_step();
+        for (const std::string& text : messages) queue.on_message({to_bytes(text), {}});
+    }
+    // Returns how many messages the turn has reported.
+    std::size_t turn() {
+        const std::size_t before = reported.size();
+        spent = {};
+        is_turn_due = queue.take_turn() == turn_at_once;
+        return reported.size() - before;
+    }
+    void finish() {
+        for (std::size_t i = 0; is_turn_due; ++i, turn()) REQUIRE(i < 2 * WaitingMessages::messages_max + 2);
+    }
+
+    Duration work;
+    TimePoint time{1h};
+    Duration spent{};
+    bool has_packets = false;
+    bool is_turn_due = false;
+    Texts reported;
+    std::map<Errc, std::uint64_t> dropped;
+    test::LogRecorder log;
+    const Logger logger = log.logger();
+    WaitingMessages queue{*this, logger, 500ms};
+};
+
+TEST_CASE("messages for a quick handler never wait") {
+    SlowNode node(10us);
+    node.step(Texts(2'000, "x"));
+    CHECK(node.reported.size() == 2'000);
+    CHECK_FALSE(node.is_turn_due);
+}
+
+TEST_CASE("messages wait once the callbacks of a step have taken a twentieth of probe_timeout") {
+    SlowNode node(10ms);
+    node.step({"a", "b", "c", "d", "e"});
+    CHECK(node.reported == Texts{"a", "b", "c"});
+    CHECK(node.is_turn_due);
+}
+
+TEST_CASE("later messages wait behind the waiting ones, until none is left") {
+    SlowNode node(30ms);
+    node.step({"a", "b"});
+    node.step({"c", "d"});
+    CHECK(node.reported == Texts{"a"});
+    node.finish();
+    CHECK(node.reported == Texts{"a", "b", "c", "d"});
+    node.step({"e"});
+    CHECK(node.reported.back() == "e");
+    CHECK(node.log.lines.empty());
+}
+
+TEST_CASE("a turn reports waiting messages for a twentieth of probe_timeout, and a pause follows it") {
+    SlowNode node(10ms);
+    node.step(Texts(10, "x"));
+    std::vector<std::size_t> turns;
+    while (node.is_turn_due && turns.size() < 10) turns.push_back(node.turn());
+    CHECK(turns == std::vector<std::size_t>{0, 3, 0, 3, 0, 1});
+}
+
+TEST_CASE("waiting messages pause while the node has input, but not for longer than a turn") {
+    SlowNode node(30ms);
+    node.step(Texts(3, "x"));
+    for (int round = 0; round < 2; ++round) {
+        for (int i = 0; i < 24; ++i) {
+            node.time += 1ms;
+            node.step({});
+            REQUIRE(node.turn() == 0);
+        }
+        node.time += 1ms;
+        node.step({});
+        CHECK(node.turn() == 1);
+    }
+}
+
+TEST_CASE("waiting messages pause until the socket is empty, in whatever order its reads are scheduled") {
+    SlowNode node(30ms);
+    node.step(Texts(3, "x"));
+    node.has_packets = true;
+    for (int i = 0; i < 5; ++i) REQUIRE(node.turn() == 0);
+    node.has_packets = false;
+    CHECK(node.turn() == 1);
+}
+
+TEST_CASE("a turn that could not be posted is asked for again in the next step") {
+    SlowNode node(30ms);
+    node.step({"a", "b"});
+    node.is_turn_due = false;
+    node.step({});
+    CHECK(node.is_turn_due);
+}
+
+TEST_CASE("65,536 messages wait, and further ones are counted, with one warning a minute") {
+    SlowNode node(30ms);
+    node.step(Texts(1 + 65'536, "old"));
+    CHECK(node.dropped.empty());
+    node.step(Texts(5, "new"));
+    node.time += 59s;
+    node.step({"new"});
+    CHECK(node.log.lines == Texts{"[WARN] memberlist: handler queue full, dropping user messages: 65536 of "
+                                  "them with 196608 bytes wait, because on_event takes too long"});
+    node.time += 1s;
+    node.step({"new"});
+    CHECK(node.log.lines.size() == 2);
+    CHECK(node.dropped == std::map<Errc, std::uint64_t>{{Errc::limit_exceeded, 7}});
+    node.work = {};
+    node.finish();
+    CHECK(node.reported == Texts(1 + 65'536, "old"));
+}
+
+TEST_CASE("32 MiB of messages wait, and each one that is reported makes room") {
+    SlowNode node(30ms);
+    const std::string large(32'768, 'x');
+    node.step(Texts(1 + 1'024, large));
+    CHECK(node.dropped.empty());
+    node.step({"y"});
+    CHECK(node.dropped[Errc::limit_exceeded] == 1);
+    REQUIRE(node.queue.report_next());
+    node.step({large});
+    CHECK(node.dropped[Errc::limit_exceeded] == 1);
+}
+
+TEST_CASE("a shutdown counts the messages that still wait, and warns only if there are any") {
+    SlowNode node(30ms);
+    node.queue.on_stopped();
+    CHECK(node.log.lines.empty());
+    node.step({"a", "b", "c"});
+    node.queue.on_stopped();
+    CHECK(node.dropped == std::map<Errc, std::uint64_t>{{Errc::shutting_down, 2}});
+    CHECK(
+        node.log.lines ==
+        Texts{"[WARN] memberlist: the shutdown has dropped 2 user messages that were waiting for on_event"});
+    CHECK_FALSE(node.queue.report_next());
+}
+
+}  // namespace memberlist::api::waiting_messages_test

@@ -1,0 +1,281 @@
+// A node on the real engine, with callbacks that advance its clock instead of sleeping.
+#include <map>
+
+#include "unit/executor/server.hpp"
+#include "unit/net/hand_clock.hpp"
+#include "unit/net/memory_transport.hpp"
+#include "wire/encode.hpp"
+
+namespace memberlist::test::slow_callbacks_test {
+namespace {
+
+using Texts = std::vector<std::string>;
+
+// The node "slow", with LAN timing, and its member "other". The test also sends packets itself.
+struct Pair {
+    Config named(const std::string& name, const std::string& address) const {
+        Config config = Config::lan();
+        config.name = name;
+        config.clock = clock;
+        config.transport = std::make_shared<MemoryTransport>(board, address);
+        config.log = nullptr;
+        return config;
+    }
+    Config slow_config() {
+        Config config = named("slow", slow_address);
+        config.log_level = LogLevel::warn;
+        config.log = [this](const LogRecord& record) { warnings.push_back(render(record)); };
+        config.on_event = [this](const EventRecord& record) {
+            CHECK(record.sequence == ++events);
+            if (std::holds_alternative<NodeLeft>(record.event)) seen.emplace_back("left");
+            const auto* message = std::get_if<UserMessage>(&record.event);
+            if (message == nullptr) return;
+            seen.emplace_back(as_text(message->payload));
+            take(work);
+        };
+        return config;
+    }
+    void start(const Memberlist& node) {
+        slow = node;
+        Config config = named("other", "10.1.0.2:7946");
+        const ProtocolVersions versions = node.local_node().versions;  // Serf has its own
+        config.delegate_version = versions.delegate;
+        config.delegate_version_min = versions.delegate_min;
+        config.delegate_version_max = versions.delegate_max;
+        other = server.create(config);
+        other->start_join({slow_address}, no_timeout, [](std::error_code, const JoinSummary&) {});
+        server.poll();
+        REQUIRE(slow->member_count() == 2);
+    }
+    void take(Duration time) const { clock->jump_to(clock->now() + time); }
+
+    template <class Message>
+    void send(const Message& message) {
+        Bytes packet;
+        wire::encode(message, packet);
+        NodePort port = board->find(slow->bound_address()).value();
+        REQUIRE(port.received(other->bound_address(), packet));
+    }
+    // Returns their texts.
+    Texts send_messages(int count) {
+        Texts texts;
+        for (int i = 0; i < count; ++i) send(wire::UserData{as_bytes(texts.emplace_back(std::to_string(i)))});
+        return texts;
+    }
+    void send_leave() { send(wire::Dead{other->local_node().incarnation, "other", "other"}); }
+    std::size_t position_of(const std::string& text) const {
+        return static_cast<std::size_t>(std::ranges::find(seen, text) - seen.begin());
+    }
+    void run_until_seen(std::size_t count) {
+        server.context.restart();
+        while (seen.size() < count) REQUIRE(server.context.poll_one() == 1);
+    }
+
+    const std::string slow_address = "10.1.0.1:7946";
+    const std::shared_ptr<HandClock> clock = std::make_shared<HandClock>();
+    const std::shared_ptr<Switchboard> board = std::make_shared<Switchboard>();
+    Duration work = 30ms;
+    std::uint64_t events = 0;
+    Texts seen;
+    Texts warnings;
+    Server server;
+    std::optional<Memberlist> slow;
+    std::optional<Memberlist> other;
+};
+
+TEST_CASE("a node answers a ping between two calls of a slow handler, however many packets precede it") {
+    Pair pair;
+    Config config = pair.slow_config();
+    config.topics = GENERATE(true, false);
+    pair.start(pair.server.create(config));
+    Texts sent = pair.send_messages(10);
+    pair.run_until_seen(2);
+    for (const std::string& text : pair.send_messages(1'000)) sent.push_back(text);
+    std::optional<std::size_t> seen_at_answer;
+    pair.other->start_ping(pair.slow->local_node(), 1h, {}, [&](std::error_code error, Duration) {
+        if (!error) seen_at_answer = pair.seen.size();
+    });
+    pair.server.poll();
+    CHECK(seen_at_answer == 2);
+    CHECK(pair.seen == sent);
+    CHECK(pair.slow->snapshot().sequence() == pair.events);
+    CHECK(pair.warnings.empty());
+}
+
+TEST_CASE("a leave follows the waiting messages, unless they take more than a fifth of probe_timeout") {
+    const auto [messages, before_leave] = GENERATE(std::pair(4, 4), std::pair(20, 1 + 4));
+    Pair pair;
+    pair.start(pair.server.create(pair.slow_config()));
+    Texts expected = pair.send_messages(messages);
+    pair.send_leave();
+    pair.server.poll();
+    expected.insert(expected.begin() + before_leave, "left");
+    CHECK(pair.seen == expected);
+}
+
+TEST_CASE("a message from a stream passes the waiting messages") {
+    Pair pair;
+    pair.start(pair.server.create(pair.slow_config()));
+    pair.send_messages(20);
+    pair.run_until_seen(2);
+    pair.other->start_send_reliable(pair.slow->local_node(), to_bytes("stream"), 1h, [](std::error_code) {});
+    pair.server.poll();
+    CHECK(pair.seen.size() == 21);
+    CHECK(pair.position_of("stream") < 20);
+}
+
+TEST_CASE("the messages of a Serf node never wait, so no leave passes them") {
+    Pair pair;
+    serf::Config config = serf::Config::lan();
+    config.node = pair.slow_config();
+    const serf::Serf node = pair.server.create(config);
+    pair.start(node.memberlist());
+    pair.send_messages(20);
+    pair.send_leave();
+    pair.server.poll();
+    CHECK(pair.position_of("left") == 20);
+    CHECK(pair.seen.size() == 21);
+}
+
+TEST_CASE("a shutdown counts the waiting messages as dropped, and reports none of them afterwards") {
+    Pair pair;
+    pair.start(pair.server.create(pair.slow_config()));
+    pair.send_messages(20);
+    pair.run_until_seen(2);
+    pair.slow->shutdown();
+    pair.server.poll();
+    CHECK(pair.seen.size() == 2);
+    const Stats stats = pair.slow->stats();
+    REQUIRE(stats.drops.size() == 1);
+    CHECK(stats.drops[0].reason == "shutting_down");
+    CHECK(stats.drops[0].count == 18);
+    CHECK(pair.warnings == Texts{"the shutdown has dropped 18 user messages that were waiting for on_event"});
+}
+
+struct SlowMetadata final : Delegate {
+    explicit SlowMetadata(std::function<void()> work_) : work(std::move(work_)) {}
+    Bytes node_meta(std::size_t) override {
+        work();
+        return {};
+    }
+    const std::function<void()> work;
+};
+
+TEST_CASE("the log names the kind of a callback that holds up the node") {
+    Pair pair;
+    pair.work = 1s;
+    bool has_started = false;
+    const auto work = [&] { pair.take(has_started ? 1s : 0s); };
+    Config config = pair.slow_config();
+    config.delegate = std::make_shared<SlowMetadata>(work);
+    config.on_message["t"] = [&](const TopicMessage&) { work(); };
+    config.on_request["t"] = [&](const TopicRequest&) { work(); };
+    pair.start(pair.server.create(config));
+    has_started = true;
+    const auto ignore = [](std::error_code, const auto&...) {};
+    const std::map<std::string, std::function<void()>> causes{
+        {"on_event", [&] { pair.send_messages(1); }},
+        {"on_message", [&] { REQUIRE(pair.other->post("slow", "t", "x")); }},
+        {"on_request", [&] { pair.other->start_request("slow", "t", "x", 1h, SendMode::automatic, ignore); }},
+        {"Delegate", [&] { pair.slow->start_update_metadata(1h, ignore); }},
+        {"Completion", [&] { pair.slow->defer([&](std::error_code) { work(); }); }},
+    };
+    for (const auto& [kind, cause] : causes) {
+        CAPTURE(kind);
+        pair.take(1min);
+        pair.warnings.clear();
+        cause();
+        pair.server.poll();
+        const std::string line = "callbacks have held up this node for 1000 ms, mostly " + kind + ';';
+        CHECK(std::ranges::count_if(pair.warnings, [&](auto& said) { return said.starts_with(line); }) == 1);
+    }
+}
+
+struct SlowMetrics final : MetricsSink {
+    void counter(std::string_view, std::uint64_t, MetricLabels) override { work(); }
+    void gauge(std::string_view, double, MetricLabels) override { work(); }
+    void sample(std::string_view, double, MetricLabels) override { work(); }
+    std::function<void()> work = [] {};
+};
+
+TEST_CASE("the log names a sink of metrics that makes the node miss its deadlines") {
+    Pair pair;
+    const auto sink = std::make_shared<SlowMetrics>();
+    Config config = pair.slow_config();
+    config.metrics = sink;
+    pair.start(pair.server.create(config));
+    int slow_calls = 20;
+    sink->work = [&] { pair.take(slow_calls-- > 0 ? 1s : 0s); };
+    pair.send_messages(1);
+    pair.server.poll();
+    for (int i = 0; i < 10; ++i, pair.server.poll()) pair.clock->advance(pair.clock->now());
+    sink->work = [] {};
+    const auto names_sink = [](const std::string& line) {
+        return line.find("mostly MetricsSink;") != line.npos;
+    };
+    CHECK(std::ranges::count_if(pair.warnings, names_sink) == 1);
+}
+
+TEST_CASE("a node reads its socket to the end between two calls of a slow handler") {
+    const auto clock = std::make_shared<HandClock>();
+    Server server;
+    std::vector<std::uint64_t> received_at_call;
+    LoopbackNode sender("sender");
+    Config config = quick_config("slow");
+    config.clock = clock;
+    constexpr std::uint64_t burst = 200;  // more than three reads, and less than a stock buffer
+    config.on_event = [&](Memberlist& node, const Event& event) {
+        if (!std::holds_alternative<UserMessage>(event)) return;
+        received_at_call.push_back(node.stats().datagrams_received);
+        clock->jump_to(clock->now() + config.probe_timeout / 10);
+    };
+    const Memberlist slow = server.create(config);
+    server.poll();
+    for (std::uint64_t i = 0; i < burst; ++i)
+        REQUIRE(sender->send_best_effort(slow.local_node(), as_bytes("x")));
+    REQUIRE(eventually([&] { return sender->stats().datagrams_sent == burst; }));
+    REQUIRE(server.run_until([&] { return received_at_call.size() == burst; }));
+    CHECK(received_at_call[1] == burst);
+}
+
+TEST_CASE("the log names Serf's on_event when a burst of quick calls holds up the node") {
+    Pair pair;
+    serf::Config config = serf::Config::lan();
+    config.node = pair.slow_config();
+    config.on_event = [&](const serf::Event& event) {
+        if (std::holds_alternative<serf::UserEvent>(event)) pair.take(50ms);
+    };
+    serf::Serf node = pair.server.create(config);
+    for (int i = 0; i < 11; ++i) REQUIRE(node.user_event("job", as_bytes(std::to_string(i)), false));
+    pair.server.poll();
+    REQUIRE(pair.warnings.size() == 1);
+    CHECK(pair.warnings[0].starts_with("callbacks have held up this node for 550 ms, mostly on_event;"));
+}
+
+TEST_CASE("a node that has stopped says nothing of the slow callbacks of its shutdown") {
+    Pair pair;
+    pair.start(pair.server.create(pair.slow_config()));
+    bool has_ended = false;
+    pair.slow->start_timer(1h, [&](std::error_code) {
+        pair.take(1s);
+        has_ended = true;
+    });
+    pair.slow->shutdown();
+    pair.server.poll();
+    CHECK(has_ended);
+    CHECK(pair.warnings.empty());
+}
+
+TEST_CASE("a transport's full inbox gets one warning, and then lines at debug level") {
+    Pair pair;
+    pair.start(pair.server.create(pair.slow_config()));
+    NodePort port = pair.board->find(pair.slow->bound_address()).value();
+    for (int i = 0; i < 3; ++i) {
+        REQUIRE_FALSE(port.received(pair.other->bound_address(), Bytes(65'536)));
+        pair.server.poll();
+    }
+    CHECK(pair.warnings == Texts{"the transport's inbox is full, dropped 1 packets and 0 streams"});
+}
+
+}  // namespace
+}  // namespace memberlist::test::slow_callbacks_test
