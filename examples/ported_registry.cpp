@@ -1,7 +1,8 @@
 // The port of a Go program, which runs in one cluster with the original
 // (interop/go-peer/registry.go). Each member publishes a record, and holds those of all members.
 //
-// It reads commands, one per line: join ADDRESS, set VALUE, meta TEXT, list, and leave.
+// It reads commands, one per line: join ADDRESS, set VALUE, meta TEXT, list, and leave. The command
+// jobs NAME sends that member a burst of messages, each of which takes its handler 30 ms.
 #include <memberlist/broadcast_queue.hpp>
 #include <memberlist/memberlist.hpp>
 
@@ -13,6 +14,7 @@
 #include <mutex>
 #include <set>
 #include <sstream>
+#include <thread>
 
 using namespace memberlist;
 using namespace std::chrono_literals;
@@ -108,6 +110,28 @@ private:
     BroadcastQueue queue_;
 };
 
+constexpr std::string_view job = "job";
+
+bool is_job(const Event& event) {
+    const auto* message = std::get_if<UserMessage>(&event);
+    return message != nullptr && as_text(message->payload) == job;
+}
+
+// Stands for slow work in NotifyMsg, such as a write to a database.
+void do_job() {
+    std::this_thread::sleep_for(30ms);
+    print("job done");
+}
+
+void send_jobs(Memberlist& node, const std::string& name) {
+    const auto member = node.find_node(name);
+    if (!member) return print("error no member is called " + name);
+    for (int i = 0; i < 1000; ++i) {
+        node.send_best_effort(*member, as_bytes(job)).value();
+        std::this_thread::sleep_for(1ms);
+    }
+}
+
 // Holds no lock while it calls the node, because the node's thread needs the registry's.
 void run_commands(Memberlist& node, Registry& registry) {
     std::string command;
@@ -120,6 +144,8 @@ void run_commands(Memberlist& node, Registry& registry) {
             registry.set(word);
         } else if (command == "meta" && std::cin >> word) {
             node.set_metadata(to_bytes(word), 1min).value();
+        } else if (command == "jobs" && std::cin >> word) {
+            send_jobs(node, word);
         } else if (command == "list") {
             registry.list();
         } else {
@@ -141,7 +167,10 @@ int main(int argc, char** argv) try {
     config.bind_host = address.ip.to_string();
     config.bind_port = address.port;
     config.delegate = registry;
-    config.on_event = [registry](const Event& event) { registry->on_event(event); };
+    config.on_event = [registry](const Event& event) {
+        if (is_job(event)) return do_job();
+        registry->on_event(event);
+    };
 
     Memberlist node = Memberlist::create(config).value();
     run_commands(node, *registry);

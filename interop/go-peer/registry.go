@@ -64,7 +64,17 @@ func (r *registry) NotifyLeave(node *memberlist.Node) {
 	}
 }
 
-func (r *registry) NotifyMsg(message []byte) { r.merge("broadcast", message, false) }
+// A job stands for slow work in NotifyMsg, such as a write to a database.
+const job = "job"
+
+func (r *registry) NotifyMsg(message []byte) {
+	if string(message) == job {
+		time.Sleep(30 * time.Millisecond)
+		fmt.Println("job done")
+		return
+	}
+	r.merge("broadcast", message, false)
+}
 
 func (r *registry) LocalState(bool) (state []byte) {
 	r.logger.Print("[DEBUG] go-peer: LocalState")
@@ -119,6 +129,22 @@ func (r *registry) printRecords() {
 	fmt.Println("records" + strings.Join(entries, ""))
 }
 
+func sendJobs(list *memberlist.Memberlist, name string) error {
+	for _, member := range list.Members() {
+		if member.Name != name {
+			continue
+		}
+		for i := 0; i < 1000; i++ {
+			if err := list.SendBestEffort(member, []byte(job)); err != nil {
+				return err
+			}
+			time.Sleep(time.Millisecond)
+		}
+		return nil
+	}
+	return fmt.Errorf("no member is called %s", name)
+}
+
 // nextWord returns "" at the end of standard input.
 func nextWord() (word string) {
 	_, _ = fmt.Scan(&word)
@@ -136,6 +162,8 @@ func (r *registry) runCommands(list *memberlist.Memberlist) {
 		case "meta":
 			r.meta.Store(nextWord())
 			err = list.UpdateNode(time.Minute)
+		case "jobs":
+			err = sendJobs(list, nextWord())
 		case "list":
 			r.printRecords()
 		default:

@@ -31,6 +31,20 @@ push_pulls_of_member() {
 # wait_long WHAT CHECK...: like wait_until, for what takes many seconds.
 wait_long() { look_every=1 wait_until "$@"; }
 
+# The member's handler takes 30 ms for each of 1,000 messages, which arrive within about a second.
+# They travel in packets, so a few may be lost.
+work_off_a_burst() {
+    local before
+    before=$(bytes_of_member)
+    run_commands go-1 "jobs $member"
+    wait_long "$member has done 900 jobs" jobs_are_done_or_somebody_failed
+    [[ -z "$(failures)" ]] || give_up "during a burst of slow messages, $(failures)"
+    bytes_of_burst=$(($(bytes_of_member) - before))
+}
+
+failures() { awk -F'\t' '$3 == "failed" { print $2 " declared " $4 " dead"; exit }' "$dir/rows"; }
+jobs_are_done_or_somebody_failed() { (($(rows_of "$member" job "done") >= 900)) || [[ -n "$(failures)" ]]; }
+
 crash_and_restart() {
     victims=("$member")
     kill_node "$member"
@@ -59,11 +73,13 @@ split_and_reunite() {
 
 story() {
     join_and_write
+    work_off_a_burst
     crash_and_restart
     split_and_reunite
     leave_and_count
     note "push/pulls that the member starts" "$(push_pulls_of_member)"
-    note "bytes to and from the member" "$(bytes_of_member)"
+    # Without the burst, which costs both the same and would hide a difference.
+    note "bytes to and from the member" $(($(bytes_of_member) - bytes_of_burst))
     note_errors
 }
 
