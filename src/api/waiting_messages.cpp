@@ -9,7 +9,12 @@ namespace memberlist::api {
 
 void WaitingMessages::on_message(UserMessage&& message) {
     if (messages_.empty()) {
-        if (host_.time_in_callbacks() <= share_) return host_.report(std::move(message));
+        const Duration spent = host_.time_in_callbacks();
+        if (spent <= share_ && !has_been_busy_for_long()) {
+            host_.report(std::move(message));
+            handling_time_ += host_.time_in_callbacks() - spent;
+            return;
+        }
         begin_pause();
     }
     if (messages_.size() < messages_max && bytes_ + message.payload.size() <= bytes_max) {
@@ -22,6 +27,16 @@ void WaitingMessages::on_message(UserMessage&& message) {
             "handler queue full, dropping user messages: {count} of them with {bytes} bytes wait, because "
             "on_event takes too long",
             {{"count", messages_.size()}, {"bytes", bytes_}});
+}
+
+// A step has at most 16 packets, so a handler of a millisecond never uses up its share, however far
+// the node falls behind. Returns whether the handler's last probe_timeout was most of the node's
+// time. A shorter backlog costs no ping, and so keeps its order with other events.
+bool WaitingMessages::has_been_busy_for_long() {
+    if (handling_time_ < probe_timeout_) return false;
+    const TimePoint now = host_.now();
+    const Duration elapsed = now - std::exchange(handling_since_, now);
+    return std::exchange(handling_time_, {}) > elapsed / 2;
 }
 
 // Asks again, in case there was no memory for the last request.

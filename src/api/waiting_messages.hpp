@@ -2,8 +2,9 @@
 // lie behind the messages in the same socket. Go: net.go handleCommand, the handoff queue.
 //
 // A message from a packet is reported at once, until the callbacks of its step have used up their
-// share of time. From then on, messages wait here in order, until none is left. They are reported
-// in turns of the same length, and before each turn the node handles the input that has arrived.
+// share of time, or the handler has kept the node busy for long. From then on, messages wait here
+// in order, until none is left. They are reported in turns of that share, and before each turn the
+// node handles the input that has arrived.
 //
 // Differences from Go, which holds 1,024 messages and reports the newest first: the order stays,
 // and the queue holds a burst that would fit into a large socket buffer.
@@ -42,7 +43,7 @@ public:
 
     // `host` and `log` outlive this object.
     WaitingMessages(Host& host, const Logger& log, Duration probe_timeout)
-        : host_(host), log_(log), share_(probe_timeout / 20) {}
+        : host_(host), log_(log), probe_timeout_(probe_timeout), share_(probe_timeout / 20) {}
 
     // Reports the message, lets it wait, or drops it if the queue is full.
     void on_message(UserMessage&& message);
@@ -56,10 +57,12 @@ public:
     void on_stopped();
 
 private:
+    bool has_been_busy_for_long();
     void begin_pause();
 
     Host& host_;
     const Logger& log_;
+    const Duration probe_timeout_;
     const Duration share_;  // of one step or turn in callbacks, and of one pause between turns
     std::deque<UserMessage> messages_;
     std::size_t bytes_ = 0;
@@ -67,6 +70,9 @@ private:
     // take several steps, so more may be due.
     bool may_have_work_ = false;
     TimePoint pause_end_{};  // at the latest, because a flood must not starve the application
+    // The handler's time for messages that did not wait, and since when it is added up.
+    Duration handling_time_{};
+    TimePoint handling_since_{};
     RateLimit warnings_{1, std::chrono::minutes(1)};
 };
 

@@ -50,26 +50,41 @@ CallbackTimer::CallbackTimer(Duration probe_timeout, std::function<TimePoint()> 
 bool CallbackTimer::measure(FunctionRef<void()> work) {
     const CurrentTimer current(this);
     const bool is_own_stretch = current.outer != this;
-    if (is_own_stretch && std::exchange(spent_, {}) > Duration::zero()) spent_by_kind_ = {};
+    if (is_own_stretch && spent() > Duration::zero()) in_stretch_ = {};
     work();
     return is_own_stretch;
 }
 
 void CallbackTimer::warn_if_slow(const Logger& log) {
-    if (spent_ <= spent_max_ || !warnings_.take(last_switch_)) return;
-    const auto slowest = std::ranges::max_element(spent_by_kind_) - spent_by_kind_.begin();
+    if (spent() <= spent_max_ && !cause_of_delay_) return;
+    const Times times = std::exchange(cause_of_delay_, std::nullopt).value_or(in_stretch_);
+    if (!warnings_.take(last_switch_)) return;
+    const auto slowest = std::ranges::max_element(times.by_kind) - times.by_kind.begin();
     log.warn(
         "callbacks have held up this node for {milliseconds} ms, mostly {callback}; it answers no pings "
         "meanwhile and may be declared dead, so do slow work on a thread of your own",
-        {{"milliseconds", static_cast<std::uint64_t>(spent_ / std::chrono::milliseconds(1))},
+        {{"milliseconds", static_cast<std::uint64_t>(times.total / std::chrono::milliseconds(1))},
          {"callback", callback_name(static_cast<CallbackKind>(slowest))}});
+}
+
+void CallbackTimer::on_deadline(TimePoint now, TimePoint due) {
+    // Many short stretches can run before the node gets to its timer and its socket again, such as
+    // one for each stream of a burst.
+    const bool is_held_up = due < now - spent_max_ && since_deadline_.total > spent_max_;
+    if (is_held_up) cause_of_delay_ = since_deadline_;
+    since_deadline_ = {};
+    // A MetricsSink gets several calls for each packet, which mostly cost less than reading the
+    // clock. So these are timed only while the node is late.
+    times_metrics_ = due < now - spent_max_ / 20;
 }
 
 std::optional<CallbackKind> CallbackTimer::switch_to(std::optional<CallbackKind> kind) {
     const TimePoint before = std::exchange(last_switch_, now_());
     if (running_) {
-        spent_by_kind_[static_cast<std::size_t>(*running_)] += last_switch_ - before;
-        spent_ += last_switch_ - before;
+        for (Times* const times : {&in_stretch_, &since_deadline_}) {
+            times->by_kind[static_cast<std::size_t>(*running_)] += last_switch_ - before;
+            times->total += last_switch_ - before;
+        }
     }
     return std::exchange(running_, kind);
 }

@@ -25,14 +25,12 @@ public:
     // whether a stretch has ended, which is not so if `work` was part of an outer one.
     bool measure(FunctionRef<void()> work);
     // The time in the callbacks of the current or the last stretch.
-    Duration spent() const { return spent_; }
-    // Warns if that time is long enough to get the node suspected, at most once a minute.
+    Duration spent() const { return in_stretch_.total; }
+    // Call it after each stretch. Warns, at most once a minute, if the callbacks of that stretch
+    // took long enough to get the node suspected, or if earlier ones have delayed it for as long.
     void warn_if_slow(const Logger& log);
-
-    // A step at `now` handles a deadline of the node that was `due`. A MetricsSink gets several
-    // calls for each packet, which mostly cost less than reading the clock. So these are timed only
-    // while the node is late for its deadlines.
-    void on_deadline(TimePoint now, TimePoint due) { times_metrics_ = due < now - spent_max_ / 20; }
+    // The current stretch begins at `now`, and handles a deadline of the node that was `due`.
+    void on_deadline(TimePoint now, TimePoint due);
 
     // While it exists, this thread's time counts for a callback of `kind`. If that callback causes
     // another, such as a log sink, each gets its own part. No effect outside a stretch.
@@ -51,6 +49,11 @@ public:
 private:
     static constexpr std::size_t kinds = static_cast<std::size_t>(CallbackKind::metrics_sink) + 1;
 
+    struct Times {
+        std::array<Duration, kinds> by_kind{};
+        Duration total{};
+    };
+
     // Returns the kind that was running.
     std::optional<CallbackKind> switch_to(std::optional<CallbackKind> kind);
 
@@ -58,8 +61,9 @@ private:
     const std::function<TimePoint()> now_;
     std::optional<CallbackKind> running_;  // the innermost callback
     TimePoint last_switch_{};
-    std::array<Duration, kinds> spent_by_kind_{};
-    Duration spent_{};  // their sum
+    Times in_stretch_;
+    Times since_deadline_;
+    std::optional<Times> cause_of_delay_;  // of the current stretch
     bool times_metrics_ = false;
     RateLimit warnings_{1, std::chrono::minutes(1)};
 };

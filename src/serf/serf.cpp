@@ -74,8 +74,8 @@ void add_key_reply(const QueryReply& reply, KeyReport& report) {
 void warn_if_incomplete(const RunningSerf& serf, std::string_view query, const KeyReport& report) {
     if (query == query_list_keys || report.is_complete() || !serf.check_running()) return;
     serf.log().warn(
-        "{query} is incomplete: {done}/{members} nodes reported success, and {failures} failure; repeat it "
-        "before the next step of a key rotation, which could lock members out",
+        "{query} is incomplete: {done}/{members} nodes reported success, and {failures} refused; the "
+        "next step of a key rotation could lock members out",
         {{"query", query.substr(internal_prefix.size())},
          {"done", report.answers - report.failures},
          {"members", report.members},

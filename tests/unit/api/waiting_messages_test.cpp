@@ -69,6 +69,20 @@ TEST_CASE("messages wait once the callbacks of a step have taken a twentieth of 
     CHECK(node.is_turn_due);
 }
 
+TEST_CASE("messages wait once a handler has kept the node busy for probe_timeout, even in short steps") {
+    SlowNode node(1ms);
+    while (!node.is_turn_due && node.reported.size() < 5'000) node.step(Texts(16, "x"));
+    CHECK(node.reported.size() >= 500);
+    CHECK(node.reported.size() <= 1'000);
+}
+
+TEST_CASE("messages never wait for a handler that leaves the node half of its time") {
+    SlowNode node(1ms);
+    for (int i = 0; i < 1'000; ++i, node.time += 11ms) node.step(Texts(10, "x"));
+    CHECK(node.reported.size() == 10'000);
+    CHECK_FALSE(node.is_turn_due);
+}
+
 TEST_CASE("later messages wait behind the waiting ones, until none is left") {
     SlowNode node(30ms);
     node.step({"a", "b"});

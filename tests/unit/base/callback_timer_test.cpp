@@ -84,6 +84,21 @@ TEST_CASE("the node's own work, and callbacks outside a stretch, do not count") 
     CHECK(timed.timer.spent() == 2ms);
 }
 
+TEST_CASE("short stretches get a warning if together they have made the node miss a deadline by as much") {
+    Timed timed;
+    const auto warns = [&](int calls, Duration lateness) {
+        for (int i = 0; i < calls; ++i) REQUIRE_FALSE(timed.warns_after(100ms));
+        timed.stretch([&] { timed.timer.on_deadline(timed.time, timed.time - lateness); });
+        return !timed.log.lines.empty();
+    };
+    CHECK_FALSE(warns(10, 500ms));
+    CHECK_FALSE(warns(5, 10s));  // the whole process has stalled
+    CHECK(warns(6, 501ms));
+    CHECK(timed.has_named("for 600 ms, mostly on_event;"));
+    timed.time += 1min;
+    CHECK_FALSE(timed.warns_after(1ms));
+}
+
 TEST_CASE("a sink of metrics is timed only while the node is late for its deadlines") {
     Timed timed;
     const auto spent_if_late_by = [&](Duration lateness) {

@@ -67,8 +67,7 @@ TEST_CASE("a complete rotation leaves one line for each step at each member, wit
 }
 
 TEST_CASE("the node that asked warns of each change of keys that members have refused or missed") {
-    const std::string advice =
-        " failure; repeat it before the next step of a key rotation, which could lock members out";
+    const std::string advice = " refused; the next step of a key rotation could lock members out";
     Logged logged;
     std::vector<Serf> nodes = logged.start_three();
     REQUIRE(nodes[0].use_key(Bytes(16, 2)));
