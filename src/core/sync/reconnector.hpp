@@ -94,7 +94,7 @@ private:
     TimerId urgent_timer_;
     TimePoint warned_of_refusal_ = TimePoint::min();
     TimePoint advised_ = TimePoint::min();
-    bool may_warn_of_rejoin_ = true;  // since the start, nobody has answered, and we have not said so
+    bool may_warn_of_rejoin_ = true;  // until somebody answers, or we have warned
 };
 
 }  // namespace memberlist::core
