@@ -142,7 +142,10 @@ TEST_CASE("a restarted node that gets no answer backs off, and warns of no other
     const std::size_t looks = node.look_for(1min);
     CHECK(looks > 1);
     CHECK(looks < 20);
-    CHECK_FALSE(node.has_logged("[WARN]"));
+    std::vector<std::string> warnings = node.log.lines;
+    std::erase_if(warnings, [](const std::string& line) { return !line.starts_with("[WARN]"); });
+    REQUIRE(warnings.size() == 1);
+    CHECK(warnings[0].starts_with("[WARN] memberlist: Failed to re-join any previously known node"));
 }
 
 TEST_CASE("Serf dials a member that was lost hours ago in every interval") {
