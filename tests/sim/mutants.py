@@ -81,8 +81,9 @@ MUTANTS = [
      "    if (now < member.next_correction || !subjects_.take(now)) return false;\n",
      "    if (!member.name().empty()) return true;\n"),
     ("a message that is announced twice", "src/core/swim.cpp",
-     "                out.push(Announce{UserMessage{to_bytes(user.payload), from}});\n",
-     "                out.push(Announce{UserMessage{to_bytes(user.payload), from}});\n" * 2),
+     "                out.push(Announce{UserMessage{to_bytes(user.payload), from},\n",
+     "                out.push(Announce{UserMessage{to_bytes(user.payload), from}});\n"
+     "                out.push(Announce{UserMessage{to_bytes(user.payload), from},\n"),
     ("pings for others that are never forgotten", "src/core/probing/ping_service.cpp",
      "    context_.acks.remove(seq_no);", "    if (ping.purpose != PingPurpose::relay) context_.acks.remove(seq_no);"),
     ("pings for others, without limit", "src/core/probing/ping_service.cpp",
