@@ -64,8 +64,8 @@ enum class SendMode : std::uint8_t {
     stream,
     /// As a packet if it fits into Config::udp_buffer_size, so that the network need not fragment
     /// it; otherwise over a stream. Small messages take the connection, too, during a burst, behind
-    /// messages that wait for it, while many requests are open, and while requests in packets go
-    /// unanswered.
+    /// messages that wait for it, while many requests are open and one of them to the same member,
+    /// and while requests in packets go unanswered.
     automatic,
 };
 

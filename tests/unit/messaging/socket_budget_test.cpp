@@ -60,6 +60,11 @@ TEST_CASE_METHOD(Sender, "the replies of all members share our socket, until the
     CHECK(packets_of(Kind::request, 10, 50, 16) == 70);
 }
 
+TEST_CASE_METHOD(Sender, "a member's only request stays a packet, however many members are asked") {
+    CHECK(packets_of(Kind::request, 120, 1, 16) == 120);
+    CHECK(packets_of(Kind::request, 120, 1, 16) == 0);
+}
+
 TEST_CASE_METHOD(Sender, "large requests fill a member's socket sooner than small ones") {
     CHECK(packets_of(Kind::request, 1, 100, 1'050) == 15);
     for (std::uint64_t id = 2; id <= operations; ++id) REQUIRE(node.cancel(OpId{id}));
