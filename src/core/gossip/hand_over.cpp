@@ -29,6 +29,8 @@ void HandOver::start(TimePoint now, OpId operation, Effects& out) {
 void HandOver::ping_heirs(TimePoint now, OpId operation, Effects& out) {
     // A stream needs two round trips. The third is for a lost segment.
     const TimePoint deadline = now + 3 * context_.config.probe_timeout;
+    context_.timers.schedule(now + context_.config.probe_timeout,
+                             {TimerKind::heirs_overdue, static_cast<std::uint64_t>(operation)});
     for (const MemberId id : pick_receivers()) {
         const Member& member = context_.members[id];
         const std::string name(member.name());
@@ -40,10 +42,17 @@ void HandOver::ping_heirs(TimePoint now, OpId operation, Effects& out) {
 
 void HandOver::on_ping_over(std::uint32_t seq_no, bool is_answered, Effects& out) {
     const auto heir = std::ranges::find(heirs_, seq_no, &Heir::seq_no);
-    if (heir == heirs_.end() || heir->phase != Phase::pinged) return;
+    if (heir == heirs_.end() || !heir->owes_ack()) return;
     MEMBERLIST_ASSERT(!context_.is_leaving);
     if (is_answered) out.push(StartPushPull(heir->stream));
     heir->phase = is_answered ? Phase::receiving : Phase::failed;
+    finish_if_settled(out);
+}
+
+void HandOver::on_pings_overdue(OpId operation, Effects& out) {
+    for (Heir& heir : heirs_) {
+        if (heir.stream.operation == operation && heir.phase == Phase::pinged) heir.phase = Phase::overdue;
+    }
     finish_if_settled(out);
 }
 
@@ -55,15 +64,18 @@ void HandOver::on_stream_over(const StartPushPull& stream, bool is_merged, Effec
     finish_if_settled(out);
 }
 
+// An overdue heir may be on a host that has vanished. It is worth the delay of the leave only while
+// the state would otherwise be lost.
 void HandOver::finish_if_settled(Effects& out) {
-    if (!has_heir(Phase::pinged) && !has_heir(Phase::receiving)) finish(out);
+    const bool needs_overdue_heir = has_heir(Phase::overdue) && !has_heir(Phase::merged);
+    if (!has_heir(Phase::pinged) && !has_heir(Phase::receiving) && !needs_overdue_heir) finish(out);
 }
 
 void HandOver::finish(Effects& out) {
     if (operations_.empty()) return;
     out.make_room(operations_.size());  // first, so that no result is lost
     for (Heir& heir : heirs_) {
-        if (heir.phase == Phase::pinged) heir.phase = Phase::failed;
+        if (heir.owes_ack()) heir.phase = Phase::failed;
     }
     for (const OpId operation : operations_) out.push(Finish{operation, {}});
     operations_.clear();

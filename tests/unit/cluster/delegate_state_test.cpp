@@ -102,6 +102,45 @@ TEST_CASE("a leave waits for the more distant heir, too") {
     CHECK(s.b->has_seen_hand_over());
 }
 
+TEST_CASE("once one heir has the state, a leave waits one probe_timeout for a silent one") {
+    Story s;
+    s.join_and_write();
+    s.network.partition({"b"});
+    const TimePoint began = s.network.now();
+    s.start_leave(no_timeout);
+    s.network.run_for(5s);
+    CHECK(s.a->has_seen_hand_over());
+    CHECK(s.a->left_at - began >= Config().probe_timeout);
+    CHECK(s.a->left_at - began <= Config().probe_timeout + 10ms);
+}
+
+TEST_CASE("a leave waits for overdue heirs while none has the state") {
+    Story s;
+    s.join_and_write();
+    s.network.partition({"b"});
+    s.network.pause("a", 800ms);
+    const TimePoint began = s.network.now();
+    s.start_leave(no_timeout);
+    s.network.run_for(5s);
+    CHECK(s.a->has_seen_hand_over());
+    CHECK(s.a->left_at - began <= 820ms);
+}
+
+TEST_CASE("the heirs of a second leave get a whole probe_timeout") {
+    Story s;
+    s.join_and_write();
+    const TimePoint first = s.network.now();
+    s.start_leave(no_timeout);
+    s.network.run_for(50ms);
+    REQUIRE(s.writer->join(Lines{"a", "b"}));
+    s.network.run_for(first + 400ms - s.network.now());
+    s.b->seen.clear();
+    s.network.pause("b", 300ms);
+    CHECK(s.writer->leave(5s));
+    s.network.run_for(1s);
+    CHECK(s.b->has_seen_hand_over());
+}
+
 TEST_CASE("the streams that replace the lost packets of a leave carry no state") {
     const bool hands_over = GENERATE(true, false);
     Story s(hands_over);
