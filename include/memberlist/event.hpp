@@ -72,9 +72,10 @@ struct NameConflict {
 /// false, a message that begins with the bytes 89 4d 4c 54 is not reported here, because those
 /// bytes mark messages on topics (topic.hpp).
 ///
-/// As in Go, its handler may take its time. Once callbacks have held up the node for a twentieth of
-/// Config::probe_timeout, messages from packets wait in a queue, and the node answers pings between
-/// them. They keep their order, but other events, results and messages from streams may pass them.
+/// As in Go, its handler may take its time. Messages from packets wait in a queue once callbacks
+/// have held up the node for a twentieth of Config::probe_timeout, or once the handler has had most
+/// of the node's time for a whole such timeout. The node answers pings between waiting messages.
+/// They keep their order, but other events, results and messages from streams may pass them.
 /// Before a NodeLeft, waiting messages are reported for up to a fifth of Config::probe_timeout,
 /// which all leaves within one such timeout share; only a longer backlog follows that event.
 ///
