@@ -5,6 +5,8 @@ set(hang_seconds 900)
 
 # What scripts/test builds: all that ships, and the programs of the tests with the label quick.
 add_custom_target(quick)
+# The programs of the tests with the label long.
+add_custom_target(long)
 
 set(sanitized FALSE)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
@@ -63,7 +65,7 @@ endfunction()
 
 # memberlist_test_cases(TARGET PREFIX LABEL [QUICK] [SPEC]): registers each case of a Catch2 program
 # that matches SPEC. The tags [slow] and [loopback] give a case that label instead of LABEL. QUICK
-# adds the label quick to all but the slow ones.
+# adds the label quick to all but the slow ones, and the tag [long] adds the label long.
 function(memberlist_test_cases target prefix label)
     # If CMake mangles a test name, for example one with a semicolon, the program does not know it.
     set(options TEST_PREFIX "${prefix}: " EXTRA_ARGS ${fail_without_match} PROPERTIES TIMEOUT ${hang_seconds})
@@ -75,7 +77,7 @@ function(memberlist_test_cases target prefix label)
         set(quick LABELS quick)  # Discovery cannot pass a list on, but ctest adds labels up.
         add_dependencies(quick ${target})
     endif()
-    foreach(tag slow loopback)
+    foreach(tag slow loopback long)
         # Discovery warns if it finds no case.
         foreach(source IN LISTS sources)
             file(STRINGS ${source} tagged REGEX "\\[${tag}\\]" LIMIT_COUNT 1)
@@ -83,6 +85,9 @@ function(memberlist_test_cases target prefix label)
                 set(more ${quick})
                 if(tag STREQUAL slow)
                     set(more RUN_SERIAL TRUE)
+                elseif(tag STREQUAL long)
+                    list(APPEND more LABELS ${label})
+                    add_dependencies(long ${target})
                 endif()
                 catch_discover_tests(${target} TEST_SPEC "[${tag}]${others}" ${options} LABELS ${tag} ${more})
                 string(APPEND others "~[${tag}]")
@@ -120,4 +125,27 @@ function(memberlist_test label name)
         # and these tests measure that.
         set_tests_properties("${name}" PROPERTIES PROCESSORS 3)
     endif()
+endfunction()
+
+# memberlist_only_in_full(NAME...): adds the label full to these tests of this folder. scripts/ci
+# then runs them only with --full.
+function(memberlist_only_in_full)
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS full)
+endfunction()
+
+# memberlist_gate_keeps(LABEL NAME...): adds the label full to the tests of this folder that have
+# LABEL, except for these. It comes last in its file, so that a new test does not lengthen the gate.
+function(memberlist_gate_keeps label)
+    get_directory_property(names TESTS)
+    foreach(name IN LISTS ARGN)
+        if(NOT name IN_LIST names)
+            message(FATAL_ERROR "The gate cannot keep '${name}', because this folder has no such test")
+        endif()
+    endforeach()
+    foreach(name IN LISTS names)
+        get_test_property("${name}" LABELS labels)
+        if(label IN_LIST labels AND NOT name IN_LIST ARGN)
+            memberlist_only_in_full("${name}")
+        endif()
+    endforeach()
 endfunction()

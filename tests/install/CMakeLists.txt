@@ -75,3 +75,10 @@ memberlist_test(unit "install: scripts/release tags what the changelog and the e
 # The first steps of a newcomer, as described in README.md.
 memberlist_test(slow "install: the program of README.md"
     ${CMAKE_CURRENT_SOURCE_DIR}/readme.sh ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+
+memberlist_gate_keeps(slow
+    "install: the library, to a folder of its own"
+    "install: find_package, static and shared"
+    "install: the shared library shows the API only"
+    "install: no program can replace a symbol of our dependencies"
+    "install: the exported symbols are those of the committed list")

@@ -2,7 +2,8 @@
 """labels.py BUILD
 
 Checks that every test of BUILD has exactly one of the labels of tests/README.md, and prints how
-many tests each label has. A default test may have the label quick beside its own.
+many tests each label has. A default test may have the labels quick and long beside its own,
+and any other test the label full. Programs that BUILD lacks are named; their cases are not known.
 """
 import collections
 import json
@@ -22,9 +23,14 @@ with tempfile.TemporaryDirectory() as folder:
 counts = collections.Counter()
 faults = []
 for test in json.loads(listing)["tests"]:
+    if "_NOT_BUILT" in test["name"]:
+        print(test["name"])
+        continue
     labels = next((item["value"] for item in test.get("properties", []) if item["name"] == "LABELS"), [])
-    if "quick" in labels and any(label in DEFAULT_LABELS for label in labels):
-        labels.remove("quick")
+    if {"quick", "long"} & set(labels) and any(label in DEFAULT_LABELS for label in labels):
+        labels = [label for label in labels if label not in ("quick", "long")]
+    elif "full" in labels:
+        labels.remove("full")
     if len(labels) == 1 and labels[0] in LABELS:
         counts[labels[0]] += 1
     else:

@@ -8,7 +8,8 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/lanes.XXXXXX")
 trap 'rm -r "$work"' EXIT
 cp -r "$(dirname "$0")/../../scripts" "$work/scripts"
 cd "$work"
-mkdir -p bin build/dev interop
+mkdir -p bin build/dev interop tests/{unit,new}
+touch tests/{unit,new}/CMakeLists.txt
 
 # stub FILE [CODE]: notes that it was called.
 stub() {
@@ -37,8 +38,11 @@ holds() {
 ci
 holds "it passes if every lane does" test "$code" = 0
 holds "it calls scripts/test" grep -qx 'test ' calls
-holds "and then the other default tests" grep -qx 'test --all --label-exclude quick' calls
-holds "and those with other memberlists" grep -q 'slow tests in .*tests/interop/clusters' output
+holds "and then the default tests of any folder but those for sanitizers" grep -q 'mixed tests in tests/new (dev)' output
+holds "it builds them first" grep -q '^build dev .* tests/new/all$' calls
+holds "the unit tests run with sanitizers" grep -q 'tests in tests/unit .*(asan)' output
+holds "but the long ones without" grep -q 'long tests in tests/unit (dev)' output
+holds "the other lanes leave out the label full" test "$(grep '^ctest' calls | grep -vc 'label-exclude [^ ]*full')" = 1
 holds "checks without a build come first" test "$(grep -m 1 -oE '^(lint|test|build)' calls)" = lint
 calls=$(cut -d " " -f 1 calls)
 
@@ -52,6 +56,13 @@ stub scripts/format
 stub bin/ctest
 ci
 holds "tests that leave no results fail" test "$code" = 1
+
+ci --full
+holds "--full runs all default tests" grep -qx 'test --all' calls
+holds "and those with other memberlists" grep -q 'slow tests in .*tests/interop/clusters' output
+holds "and all live clusters with sanitizers" grep -q 'live tests in .* tests/interop/clusters (asan)' output
+holds "and the long unit tests, too" grep -q 'long tests in tests/unit (asan)' output
+holds "only the gate's five lanes leave out tests" test "$(grep -c '^ctest .*label-exclude' calls)" = 5
 
 ci --full papers
 holds "a part runs alone" test "$(grep -cE '^(test|lint|ctest) ' calls)" = 1

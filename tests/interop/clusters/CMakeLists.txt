@@ -69,3 +69,16 @@ interop_test(mixed "the Go package, imported from outside the checkout" ${import
 # It downloads modules.
 with_recent_go(others ${CMAKE_CURRENT_SOURCE_DIR}/other_memberlists.sh ${GO_EXECUTABLE} ${bin})
 interop_test(slow "other versions of memberlist, and a fork" ${others})
+
+# Between them, these have each layer of a packet, and each way in which a member comes and goes.
+memberlist_gate_keeps(live
+    "interop: udp-only"
+    "interop: partition-heal"
+    "interop: labels-encrypted"
+    "interop: rolling-restart"
+    "interop: leave"
+    "interop: crash"
+    "interop: name-conflict"
+    "interop: user-messages"
+    "interop: Go suspects C++, which refutes"
+    "interop: C++ cluster, lz4, label and AES-256")

@@ -73,7 +73,8 @@ TEST_CASE_METHOD(BadDay, "a single handler that outlasts a probe gets its member
     CHECK(suspicions > 0);
 }
 
-TEST_CASE_METHOD(BadDay, "at twice its capacity, a member stays alive and useful, and soon recovers") {
+TEST_CASE_METHOD(BadDay, "at twice its capacity, a member stays alive and useful, and soon recovers",
+                 "[long]") {
     const int capacity = GENERATE(10, 100, 500);
     CAPTURE(capacity);
     handler_time = Duration(1s) / capacity;

@@ -54,7 +54,8 @@ struct Senders {
     std::vector<Memberlist> nodes;
 };
 
-TEST_CASE("twenty broadcasts per second stay prompt, and their repeats do not pile up", "[broadcasts]") {
+TEST_CASE("twenty broadcasts per second stay prompt, and their repeats do not pile up",
+          "[broadcasts][long]") {
     Senders all(10);
     all.send_steadily(GENERATE(1U, 10U), 20, 200, 3min);
     CHECK(all.percent_within(1s) > 50);

@@ -46,7 +46,7 @@ struct Five {
     std::vector<Memberlist> nodes;
 };
 
-TEST_CASE("a killed process is known in a quarter of the time, and never later", "[closed ports]") {
+TEST_CASE("a killed process is known in a quarter of the time, and never later", "[closed ports][long]") {
     Duration usual{};
     Duration quick{};
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
@@ -81,7 +81,7 @@ TEST_CASE("every member gets the verdict directly, because gossip may miss one",
     CHECK(deaths == nodes.size() - 1);
 }
 
-TEST_CASE("two nodes with the setting find each other among many without it", "[closed ports]") {
+TEST_CASE("two nodes with the setting find each other among many without it", "[closed ports][long]") {
     std::size_t deaths = 0;
     testing::Network network(GENERATE(range(1U, 6U)));
     std::vector<Memberlist> nodes;
@@ -102,7 +102,7 @@ TEST_CASE("two nodes with the setting find each other among many without it", "[
     CHECK(deaths == nodes.size() - 1);
 }
 
-TEST_CASE("a rule that rejects one member's traffic to another kills nobody", "[closed ports]") {
+TEST_CASE("a rule that rejects one member's traffic to another kills nobody", "[closed ports][long]") {
     Five all(GENERATE(range(1U, 51U)), 5);
     all.network.set_quality({.loss = GENERATE(0.0, 0.2)});
     all.world().network().set_link(all.host(0), all.host(4),

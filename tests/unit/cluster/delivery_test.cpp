@@ -81,7 +81,7 @@ TEST_CASE_METHOD(Pair, "what is canceled or has expired is not sent") {
     CHECK(a.stats().requests_failed == 2);
 }
 
-TEST_CASE_METHOD(Pair, "requests survive the loss of packets, and each is handled once") {
+TEST_CASE_METHOD(Pair, "requests survive the loss of packets, and each is handled once", "[long]") {
     network.set_quality({.loss = GENERATE(0.2, 1.0), .duplication = 0.2});
     const Duration pause = GENERATE(Duration(5ms), Duration(7s));
     for (int i = 0; i < 1'000; ++i) {

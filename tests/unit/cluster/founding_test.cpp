@@ -106,7 +106,7 @@ TEST_CASE("a seed's other faults are a warning at once", "[ready]") {
     CHECK(seeds.warnings.size() == 1);
 }
 
-TEST_CASE("members that start together and leave log no warning", "[ready]") {
+TEST_CASE("members that start together and leave log no warning", "[ready][long]") {
     for (std::uint64_t seed = 1; seed <= 200; ++seed) {
         CAPTURE(seed);
         Seeds seeds(seed);

@@ -77,7 +77,7 @@ TEST_CASE("in an own cluster, a crashed member soon returns at another address",
     CHECK(shop.agrees_within(3s));
 }
 
-TEST_CASE("a partition that heals kills no bystander", "[presets]") {
+TEST_CASE("a partition that heals kills no bystander", "[presets][long]") {
     int reports = 0;
     const bool is_fast = GENERATE(false, true);
     Config config = is_fast ? Config::fast() : own();

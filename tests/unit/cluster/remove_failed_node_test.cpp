@@ -10,7 +10,7 @@ using namespace memberlist::test;
 using namespace std::chrono_literals;
 using testing::Network;
 
-TEST_CASE("once a failed member is declared to have left, no member looks for it any more") {
+TEST_CASE("once a failed member is declared to have left, no member looks for it any more", "[long]") {
     Network network;
     auto nodes = cluster(network, 5);
     network.run_for(1min);  // until each has answered each

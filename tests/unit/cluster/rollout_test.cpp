@@ -149,7 +149,7 @@ TEST_CASE("two newcomers wait for a distant seed that has accepted their connect
 
 // --- leaving -------------------------------------------------------------------------------------
 
-TEST_CASE("a request to a member that leaves is answered, or may be sent to another") {
+TEST_CASE("a request to a member that leaves is answered, or may be sent to another", "[long]") {
     const unsigned seed = GENERATE(range(1U, 4U));
     const SendMode mode = GENERATE(SendMode::automatic, SendMode::stream);
     const int callers = GENERATE(1, 5);

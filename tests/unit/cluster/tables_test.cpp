@@ -87,7 +87,7 @@ TEST_CASE("the same seed gives the same packets of tables and their requests", "
     CHECK((packets(7) != packets(8)));
 }
 
-TEST_CASE("200 entries reach 10 nodes within 3 s at 20 % loss", "[tables]") {
+TEST_CASE("200 entries reach 10 nodes within 3 s at 20 % loss", "[tables][long]") {
     Holders all(10, GENERATE(range(1U, 21U)));
     all.network.set_quality({.loss = 0.2});
     if (GENERATE(false, true)) all.open_all();
@@ -164,7 +164,7 @@ TEST_CASE("set() takes the time to live from an entry", "[tables]") {
     CHECK(all.table(0).snapshot().size() == 1);
 }
 
-TEST_CASE("renewals of 10,000 entries add no traffic, and all end without them", "[tables]") {
+TEST_CASE("renewals of 10,000 entries add no traffic, and all end without them", "[tables][long]") {
     const auto bytes_if = [](bool renews) {
         std::size_t bytes = 0;
         Holders all(3);
@@ -184,7 +184,7 @@ TEST_CASE("renewals of 10,000 entries add no traffic, and all end without them",
     CHECK(bytes_if(true) == bytes_if(false));
 }
 
-TEST_CASE("a newcomer behind a slow link fetches each map once, and does not warn", "[tables]") {
+TEST_CASE("a newcomer behind a slow link fetches each map once, and does not warn", "[tables][long]") {
     constexpr std::size_t members = 12;
     constexpr std::size_t map_bytes = 540'000;
     const std::size_t bytes_per_second = GENERATE(1'250'000U, 250'000U);

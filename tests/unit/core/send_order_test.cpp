@@ -64,7 +64,7 @@ TEST_CASE("the send order agrees with a sorted list through random changes") {
 }
 
 // As packets do: they take out many places in a row and put them back together, after most others.
-TEST_CASE("places that are taken out and put back in a row stay in the order of a sorted list") {
+TEST_CASE("places that are taken out and put back in a row stay in the order of a sorted list", "[long]") {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
         Rng rng(seed);
         SendOrder order;

@@ -15,7 +15,7 @@ std::uint64_t heal_attempts_in(const Cluster& cluster) {
 
 }  // namespace
 
-TEST_CASE("a stranger at a lost member's address is not looked at more often by a larger cluster") {
+TEST_CASE("a stranger at a lost member's address is not looked at more often by a larger cluster", "[long]") {
     const std::string label = GENERATE("", "another label");
     Cluster cluster(Nodes{13}, Seed{1}, {}, Recording::counts_only);
     cluster.run_for(1min);

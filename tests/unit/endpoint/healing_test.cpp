@@ -136,7 +136,7 @@ TEST_CASE("a partition heals that begins after the first probes and separates no
     CHECK(heals_after_partition(cluster, {"go-2", "cpp-2"}));
 }
 
-TEST_CASE("with local timing, a burst of joins nearly always reaches every member") {
+TEST_CASE("with local timing, a burst of joins nearly always reaches every member", "[long]") {
     const auto local_timing = [](endpoint::EndpointConfig& config, core::Questions&) {
         core::use_local_timing(config.swim);
     };

@@ -38,7 +38,7 @@ TEST_CASE("a member that leaves has left, and one that stops has failed") {
     }
 }
 
-TEST_CASE("in a small cluster, nobody takes a leave for a failure, whomever gossip misses") {
+TEST_CASE("in a small cluster, nobody takes a leave for a failure, whomever gossip misses", "[long]") {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         INFO(seed);
         Network network(seed);
@@ -53,7 +53,7 @@ TEST_CASE("in a small cluster, nobody takes a leave for a failure, whomever goss
     }
 }
 
-TEST_CASE("in a small cluster that loses packets, few members take a leave for a failure") {
+TEST_CASE("in a small cluster that loses packets, few members take a leave for a failure", "[long]") {
     int mistaken = 0;
     for (std::uint64_t seed = 1; seed <= 200; ++seed) {
         Network network(seed);
