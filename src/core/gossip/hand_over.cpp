@@ -29,6 +29,7 @@ void HandOver::start(TimePoint now, OpId operation, Effects& out) {
 void HandOver::ping_heirs(TimePoint now, OpId operation, Effects& out) {
     // A stream needs two round trips. The third is for a lost segment.
     const TimePoint deadline = now + 3 * context_.config.probe_timeout;
+    may_be_heir_ = false;
     context_.timers.schedule(now + context_.config.probe_timeout,
                              {TimerKind::heirs_overdue, static_cast<std::uint64_t>(operation)});
     for (const MemberId id : pick_receivers()) {
@@ -65,9 +66,11 @@ void HandOver::on_stream_over(const StartPushPull& stream, bool is_merged, Effec
 }
 
 // An overdue heir may be on a host that has vanished. It is worth the delay of the leave only while
-// the state would otherwise be lost.
+// the state could otherwise be lost: while nobody has it, or if members that leave together have
+// merged only each other's.
 void HandOver::finish_if_settled(Effects& out) {
-    const bool needs_overdue_heir = has_heir(Phase::overdue) && !has_heir(Phase::merged);
+    const bool is_state_safe = has_heir(Phase::merged) && !may_be_heir_;
+    const bool needs_overdue_heir = has_heir(Phase::overdue) && !is_state_safe;
     if (!has_heir(Phase::pinged) && !has_heir(Phase::receiving) && !needs_overdue_heir) finish(out);
 }
 

@@ -66,6 +66,7 @@ Next Answering::answer_ping(StreamHandle& stream, const wire::Ping& ping) {
                                 {{"node", ping.node}, {"from", stream.peer()}});
         return Next::finish;
     }
+    swim_.on_stream_ping_answered();
     const wire::Ack ack{.seq_no = ping.seq_no, .payload = {}};
     stream.send([&](Bytes& out) { wire::encode(ack, out); });
     return Next::finish;

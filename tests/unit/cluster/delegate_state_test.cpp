@@ -1,4 +1,5 @@
 // The order in which an application sees members and their state, from the join to the leave.
+#include <algorithm>
 #include <list>
 #include <optional>
 
@@ -105,6 +106,8 @@ TEST_CASE("a leave waits for the more distant heir, too") {
 TEST_CASE("once one heir has the state, a leave waits one probe_timeout for a silent one") {
     Story s;
     s.join_and_write();
+    // A ping before the leave does not make the writer an heir.
+    REQUIRE(s.a->node->ping(s.writer->local_node(), 1s, {.over_stream = true}));
     s.network.partition({"b"});
     const TimePoint began = s.network.now();
     s.start_leave(no_timeout);
@@ -124,6 +127,22 @@ TEST_CASE("a leave waits for overdue heirs while none has the state") {
     s.network.run_for(5s);
     CHECK(s.a->has_seen_hand_over());
     CHECK(s.a->left_at - began <= 820ms);
+}
+
+TEST_CASE("two members that leave together do not take each other for the heir that stays") {
+    Story s;
+    Config config = named("twin");
+    config.delegate = std::make_shared<Record>();
+    Memberlist twin = s.network.create(config).value();
+    REQUIRE(twin.join("writer"));
+    s.join_and_write();
+    REQUIRE(s.b->node->leave(5s));
+    s.network.pause("a", 750ms);
+    s.start_leave(no_timeout);
+    s.network.run_for(GENERATE(0ms, 100ms));
+    twin.start_leave(no_timeout, [](std::error_code) {});
+    s.network.run_for(5s);
+    CHECK(std::ranges::count(s.a->seen, "last") == 1);
 }
 
 TEST_CASE("the heirs of a second leave get a whole probe_timeout") {
