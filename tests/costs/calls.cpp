@@ -55,23 +55,34 @@ Figures ready(Trial& trial) {
     return trial.finish();
 }
 
+// The member that leaves or crashes.
+constexpr std::size_t leaver = 1;
+
 struct Store final : Delegate {
     Bytes local_state(bool /*join*/) override { return to_bytes(text); }
-    void merge_remote_state(BytesView /*state*/, bool /*join*/) override {}
+    void merge_remote_state(BytesView state, bool /*join*/) override {
+        has_last_write = has_last_write || as_text(state).ends_with("last");
+    }
 
     std::string text;
+    bool has_last_write = false;
 };
 
-// Forms the cluster and begins. An outcome is another member's report that `name` has gone.
-void watch_for_loss(Trial& trial, const std::string& name, bool is_graceful) {
+// Forms the cluster and begins. An outcome is another member's report that the leaver has gone, if
+// `counts` accepts it.
+void watch_for_loss(Trial& trial, const std::function<bool(const NodeLeft&)>& counts,
+                    const std::shared_ptr<Store>& leavers_store = nullptr) {
     auto called = std::make_shared<TimePoint>();
     trial.form([&](Config config) {
-        if (config.name == name || trial.vanishes(config.name)) return trial.network.create(config).value();
-        config.on_event = [&trial, called, name, is_graceful](const Event& event) {
-            const auto* const left = std::get_if<NodeLeft>(&event);
-            if (left != nullptr && left->node.name == name && left->graceful == is_graceful)
-                trial.note_outcome(*called);
-        };
+        if (config.name == Trial::name_of(leaver)) {
+            config.delegate = leavers_store;
+        } else if (!trial.vanishes(config.name)) {
+            config.on_event = [&trial, called, counts](const Event& event) {
+                const auto* const left = std::get_if<NodeLeft>(&event);
+                if (left != nullptr && left->node.name == Trial::name_of(leaver) && counts(*left))
+                    trial.note_outcome(*called);
+            };
+        }
         return trial.network.create(config).value();
     });
     trial.begin();
@@ -79,33 +90,42 @@ void watch_for_loss(Trial& trial, const std::string& name, bool is_graceful) {
     *called = trial.network.now();
 }
 
-Figures leave(Trial& trial) {
-    watch_for_loss(trial, Trial::name_of(1), true);
-    trial.nodes[1].start_leave(30s, [](std::error_code /*error*/) {});
+Figures finish_with_leave(Trial& trial) {
+    trial.nodes[leaver].start_leave(30s, [](std::error_code /*error*/) {});
     trial.await_outcomes(30s);
     return trial.finish();
 }
 
+Figures leave(Trial& trial) {
+    watch_for_loss(trial, [](const NodeLeft& left) { return left.graceful; });
+    return finish_with_leave(trial);
+}
+
+// The leave counts only once a member has merged the leaver's last write.
 Figures leave_with_state(Trial& trial) {
-    auto store = std::make_shared<Store>();
-    store->text = records(trial, 1'000);
-    trial.config.delegate = store;
-    return leave(trial);
+    const auto ours = std::make_shared<Store>();
+    const auto theirs = std::make_shared<Store>();
+    ours->text = theirs->text = records(trial, 1'000);
+    trial.config.delegate = theirs;
+    watch_for_loss(
+        trial, [theirs](const NodeLeft& left) { return left.graceful && theirs->has_last_write; }, ours);
+    ours->text += "last";
+    return finish_with_leave(trial);
 }
 
 Figures leave_returns(Trial& trial) {
     trial.form();
     trial.begin();
     trial.expect(1);
-    trial.nodes[1].start_leave(30s, on_success(trial));
+    trial.nodes[leaver].start_leave(30s, on_success(trial));
     trial.await_outcomes(30s);
     return trial.finish();
 }
 
 Figures crash(Trial& trial) {
-    watch_for_loss(trial, Trial::name_of(1), false);
-    trial.network.partition({Trial::name_of(1)});
-    trial.nodes[1].shutdown();
+    watch_for_loss(trial, [](const NodeLeft& left) { return !left.graceful; });
+    trial.network.partition({Trial::name_of(leaver)});
+    trial.nodes[leaver].shutdown();
     trial.await_outcomes(2min);
     return trial.finish();
 }

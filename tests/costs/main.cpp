@@ -22,7 +22,7 @@ struct Column {
     const char* unit;
     double unnoticed;  // a user does not notice a difference up to this
 };
-constexpr std::array columns{Column{&Figures::milliseconds, "ms", 10},
+constexpr std::array columns{Column{&Figures::milliseconds, "ms", 3},
                              Column{&Figures::failed_percent, "% failed", 1},
                              Column{&Figures::kilobytes, "kB", 2}};
 
