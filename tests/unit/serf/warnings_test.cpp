@@ -129,6 +129,17 @@ TEST_CASE("a restarted node that finds one member of its snapshot does not warn,
     CHECK(logged.take("a", "re-join").empty());
 }
 
+TEST_CASE("a restarted node does not warn of a refusal while members of its snapshot are untried") {
+    Logged logged;
+    const std::string name = GENERATE("b", "c", "d");
+    for (const char* any : {"b", "c", "d"}) create(logged.network, logged.config_of(any)).serf.shutdown();
+    const Serf survivor = create(logged.network, logged.config_of(name)).serf;
+    const Serf node = logged.restart_with({"b", "c", "d"});
+    logged.network.run_for(1min);
+    CHECK(node.members().size() == 2);
+    CHECK(logged.take("a", "re-join").empty());
+}
+
 TEST_CASE("a restarted node that finds its seed does not warn of its snapshot") {
     Logged logged;
     const Serf seed = create(logged.network, logged.config_of("s")).serf;
