@@ -165,7 +165,7 @@ auto async_sync(const Table& table, Duration timeout, Token&& token) {
 // first, the event stays queued for the next reader.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_next(const EventStream& stream, Token&& token) {
-    return detail::MEMBERLIST_ASIO::initiate_next(stream, std::forward<Token>(token));
+    return detail::MEMBERLIST_ASIO::initiate_next<EventRecord>(stream, std::forward<Token>(token));
 }
 
 #ifndef DOXYGEN

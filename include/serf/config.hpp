@@ -6,12 +6,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "memberlist/callback.hpp"
 #include "memberlist/config.hpp"
 #include "serf/event.hpp"
+#include "serf/event_channel.hpp"
 
 namespace memberlist::serf {
 
@@ -36,17 +38,21 @@ struct MEMBERLIST_API Config {
     /// bytes on the wire.
     Tags tags;
     /// Receives every event, on the node's thread. Takes `const Event&`, or `Serf&` and `const
-    /// Event&`. The node waits while it runs. May call the Serf, but not its blocking functions.
-    /// Released by shutdown().
+    /// Event&`. The node answers no ping while it runs, so it must be quick; `events` is for
+    /// handlers that take time. May call the Serf, but not its blocking functions. Released by
+    /// shutdown().
     NodeCallback<Event, Serf> on_event;
 
     /// The version of Serf's protocol: 4 or 5. Consul speaks 4, Serf's agents 5. They understand
     /// each other.
     std::uint8_t protocol = 5;
     /// Whether joining the seeds (`node.seeds`) also reports user events that were sent before this
-    /// node joined. Serf::join() has a parameter for this. A node that returns with its snapshot
-    /// reports the events that it missed in any case, unless it had left and does not rejoin.
-    /// Go: -replay.
+    /// node joined. Serf::join() has a parameter for this. Go: -replay.
+    ///
+    /// Even without it, a node that returns with its snapshot catches up through its seeds or its
+    /// previous members, unless it had left and does not rejoin. It does not catch up through
+    /// Serf::join() without `replay`. It can miss events: members keep only the latest 512, and a
+    /// snapshot has only the time of the newest event that the node had.
     bool replays_events = false;
 
     /// Collects events for this long and then reports only the last one about each member, and the
@@ -115,6 +121,9 @@ struct MEMBERLIST_API Config {
     /// the file lacks the given key. Serf::create() fails if the file is empty or broken, or if it
     /// is missing and no key is given. If `save_keys` is set, too, both get each change.
     std::string keyring_file{};
+    /// Receives every event from the node's start, before `on_event` does. Keep a copy, and read it
+    /// in a loop. A channel serves one node, but stays free if Serf::create() fails. Go: EventCh.
+    std::optional<EventChannel> events{};
 
     // Checks every field. Serf::create() calls it first.
     // Errors:

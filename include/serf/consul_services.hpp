@@ -127,8 +127,9 @@ public:
     /// no limit, and `no_timeout` that it does not wait. Thread-safe. Errors:
     /// - `timed_out`: the detail says what is in the way. The registration goes on trying.
     ///
-    /// Do not call it in a node's callback. It blocks the node instead of failing with
-    /// `would_deadlock`, so the other members may declare the node failed.
+    /// Waiting stops a node that runs on the calling thread, so the other members may declare it
+    /// failed; there is no `would_deadlock`. In a node's callback, or in a coroutine on the node's
+    /// context, poll with `no_timeout` (docs/guide/serf.md).
     virtual Result<void> wait_until_synced([[maybe_unused]] Duration timeout) const { return status(); }
     /// Gives the service with this name and port new tags, metadata, weights and address. It stays
     /// listed, and keeps its health and `health_ttl`. It does not block: the last value is written

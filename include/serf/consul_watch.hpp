@@ -72,8 +72,9 @@ public:
     /// wait. Errors:
     /// - `timed_out`: the detail says what is in the way. The watch goes on trying.
     ///
-    /// Do not call it in a node's callback. It blocks the node instead of failing with
-    /// `would_deadlock`, so the other members may declare the node failed.
+    /// Waiting stops a node that runs on the calling thread, so the other members may declare it
+    /// failed; there is no `would_deadlock`. In a node's callback, or in a coroutine on the node's
+    /// context, poll with `no_timeout` (docs/guide/serf.md).
     virtual Result<ConsulInstances> wait_until_known(Duration timeout) const = 0;
 };
 

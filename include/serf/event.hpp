@@ -1,4 +1,4 @@
-// The events that a Serf node reports through serf::Config::on_event.
+// The events that a Serf node reports through serf::Config::events and serf::Config::on_event.
 #pragma once
 
 #include <cstdint>

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "memberlist/address.hpp"
+#include "memberlist/bytes.hpp"
 #include "memberlist/export.hpp"
 #include "memberlist/node.hpp"
 
@@ -15,6 +17,11 @@ namespace memberlist::serf {
 // A member's tags: names and values that all members see. Together they take at most 512 bytes on
 // the wire.
 using Tags = std::map<std::string, std::string, std::less<>>;
+
+// Returns the tags in a node's metadata (Node::meta), for example in an AdmissionPolicy, where Go's
+// merge delegate reads Member.Tags. A plain memberlist node has only the tag "role", which holds
+// its metadata. A node with malformed tags has none.
+MEMBERLIST_API Tags decode_tags(BytesView metadata);
 
 // A time on one of the cluster's logical clocks: of two events, the later one has the higher
 // number. Go: LamportTime.
@@ -42,6 +49,26 @@ struct Member {
     ProtocolVersions versions;                  ///< `delegate` is the version of Serf's protocol.
 
     friend bool operator==(const Member&, const Member&) = default;
+};
+
+// A member as the filter of Serf::find_members() sees it. The name and the values of tags are valid
+// only until the filter returns.
+class MEMBERLIST_API MemberView {
+public:
+    std::string_view name;  ///< As in Member.
+    SocketAddress address;  ///< As in Member.
+    MemberStatus status;    ///< As in Member.
+
+    // Returns the value of a tag, or nullopt if the member does not have it. Allocates nothing.
+    std::optional<std::string_view> tag(std::string_view tag_name) const;
+
+private:
+    friend class Serf;
+    MemberView(std::string_view name_, const SocketAddress& address_, MemberStatus status_,
+               BytesView metadata)
+        : name(name_), address(address_), status(status_), metadata_(metadata) {}
+
+    BytesView metadata_;
 };
 
 }  // namespace memberlist::serf

@@ -1,10 +1,10 @@
 #include "serf/serf.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "memberlist/text.hpp"
+#include "serf/collected_replies.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/running_serf.hpp"
 
@@ -103,8 +103,7 @@ Result<StartedQuery> start_key_query(const std::shared_ptr<RunningSerf>& serf, s
         if (reply.kind == QueryReply::Kind::ack) return;
         add_key_reply(reply, *report);
         const bool have_all_answered = report->answers >= report->members;
-        if (have_all_answered && running != nullptr)
-            running->with_core([&](Core& core, TimePoint) { core.cancel(id); });
+        if (have_all_answered && running != nullptr) running->cancel_query(id);
     };
     return serf->start_query(query, request, options, std::move(on_reply));
 }
@@ -115,8 +114,14 @@ Serf::Serf(std::shared_ptr<SharedSerf> impl) : impl_(std::move(impl)) {}
 
 Result<Serf> Serf::create(Config config, const Creator& creator) {
     if (auto valid = config.validate(); !valid) return valid.error();
+    ChannelClaim claim(config.events);
+    if (claim.is_refused())
+        return Error{Errc::invalid_argument,
+                     "events is the channel of another node; each node needs a new EventChannel, even after "
+                     "a restart"};
     auto running = RunningSerf::create(std::move(config), creator);
     if (!running) return running.error();
+    claim.keep();
     return Serf(std::make_shared<SharedSerf>(std::move(*running), true));
 }
 
@@ -167,22 +172,14 @@ Result<QueryReplies> Serf::query(std::string_view name, BytesView payload, const
 
 Result<QueryReplies> Serf::ask(std::string_view name, BytesView payload, const QueryOptions& options) {
     if (auto valid = check_expressions(options); !valid) return valid.error();
-    struct Collected {
-        Mutex mutex;
-        QueryReplies replies;
-    };
-    const auto collected = std::make_shared<Collected>();
+    const auto collected = std::make_shared<CollectedReplies>(0);
     const auto ended = await_query(*impl_->running, [&](const std::function<void()>& end) {
         const auto on_reply = [collected, end](QueryId, const QueryReply& reply) {
-            if (reply.kind == QueryReply::Kind::end) return end();
-            const std::lock_guard lock(collected->mutex);
-            if (reply.kind == QueryReply::Kind::ack) return collected->replies.acks.push_back(reply.from);
-            collected->replies.answers.emplace(reply.from, reply.payload);
+            if (collected->add(reply)) end();
         };
         return impl_->running->start_query(name, payload, options, on_reply);
     });
-    const std::lock_guard lock(collected->mutex);
-    QueryReplies replies = std::exchange(collected->replies, {});
+    QueryReplies replies = collected->take();
     // Without any reply, a node that has missed the deadline may not even have asked.
     const bool has_replies = !replies.acks.empty() || !replies.answers.empty();
     if (ended || (ended.error().code == Errc::timed_out && has_replies)) return replies;
@@ -213,9 +210,7 @@ Result<StartedQuery> Serf::start_query(std::string_view name, BytesView payload,
         [on_reply = std::move(on_reply)](QueryId, const QueryReply& reply) { on_reply(reply); });
 }
 
-void Serf::cancel_query(QueryId query) {
-    impl_->running->with_core([&](Core& core, TimePoint) { core.cancel(query); });
-}
+void Serf::cancel_query(QueryId query) { impl_->running->cancel_query(query); }
 
 Result<void> Serf::respond(const Query& query, BytesView payload) {
     if (auto running = impl_->running->check_running(); !running) return running;
@@ -265,16 +260,26 @@ void Serf::shutdown() { impl_->running->shutdown(); }
 
 // --- looking -------------------------------------------------------------------------------------
 
-// Copies the members in pieces, because the node needs the lock to answer pings.
-std::vector<Member> Serf::members() const {
-    constexpr std::size_t at_a_time = 500;
-    std::vector<Member> all;
-    std::vector<Member> next;
-    do {
-        next = members_after(all.empty() ? std::string_view() : all.back().name, at_a_time);
-        std::move(next.begin(), next.end(), std::back_inserter(all));
-    } while (next.size() == at_a_time);
-    return all;
+std::optional<std::string_view> MemberView::tag(std::string_view tag_name) const {
+    return find_tag(metadata_, tag_name);
+}
+
+std::vector<Member> Serf::members() const { return find_members(nullptr); }
+
+// Copies the members in pieces, because the node needs the lock to answer pings. Each piece reuses
+// the memory of the one before.
+std::vector<Member> Serf::find_members(const std::function<bool(const MemberView&)>& filter) const {
+    constexpr std::size_t at_a_time = 64;
+    std::vector<Member> accepted;
+    std::vector<KnownMember> piece(at_a_time);
+    for (std::string last;; last = piece.back().name) {
+        impl_->running->look([&](const Core& core) { core.context().members.fill_after(last, piece); });
+        for (const KnownMember& member : piece) {
+            const MemberView view(member.name, member.address, member.status, member.metadata);
+            if (!filter || filter(view)) accepted.push_back(member.with_tags());
+        }
+        if (piece.size() < at_a_time) return accepted;
+    }
 }
 
 std::vector<Member> Serf::members_after(std::string_view name, std::size_t count) const {

@@ -77,11 +77,11 @@ private:
 };
 
 // One async_next(): waits, without blocking a thread, until an event is queued, then takes it on
-// the handler's executor.
-template <class Handler, class Form>
+// the handler's executor. `Stream` is an EventStream, or has the same functions.
+template <class Handler, class Form, class Stream, class Record>
 class NextEvent {
 public:
-    static void start(EventStream events, Handler handler) {
+    static void start(Stream events, Handler handler) {
         const auto cancel = [](const std::shared_ptr<Read>& read) {
             read->is_canceled = true;
             read->events.cancel_next(read->id);
@@ -91,9 +91,9 @@ public:
 
 private:
     struct Read {
-        explicit Read(EventStream stream) : events(std::move(stream)) {}
+        explicit Read(Stream stream) : events(std::move(stream)) {}
 
-        EventStream events;
+        Stream events;
         const ReadId id = events.reserve();
         std::atomic<bool> is_canceled{false};
     };
@@ -117,7 +117,7 @@ private:
         complete(*pending, {}, std::move(*record));
     }
 
-    static void complete(Held& pending, std::error_code error, EventRecord record) {
+    static void complete(Held& pending, std::error_code error, Record record) {
         const auto parts = pending.take();
         if (parts == nullptr) return;
         io::get_associated_cancellation_slot(parts->handler).clear();
@@ -140,13 +140,14 @@ auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) 
         list, std::move(args)...);
 }
 
-template <class Token>
-auto initiate_next(const EventStream& stream, Token&& token) {
-    return initiate_with<EventRecord>(
+template <class Record, class Stream, class Token>
+auto initiate_next(const Stream& stream, Token&& token) {
+    return initiate_with<Record>(
         std::forward<Token>(token),
-        [](auto handler, auto form, EventStream events) {
+        [](auto handler, auto form, Stream events) {
             if constexpr (is_plain_handler<decltype(handler)>) warn_of_plain_handler(events);
-            NextEvent<decltype(handler), decltype(form)>::start(std::move(events), std::move(handler));
+            NextEvent<decltype(handler), decltype(form), Stream, Record>::start(std::move(events),
+                                                                                std::move(handler));
         },
         stream);
 }

@@ -99,6 +99,22 @@ Bytes encode_tags(const Tags& tags) {
     return out;
 }
 
+// Reads to the end, because the last of equal names counts, and malformed tags are none.
+std::optional<std::string_view> find_tag(BytesView metadata, std::string_view name) {
+    if (metadata.empty() || metadata.front() != tags_magic)
+        return name == "role" ? std::optional(as_text(metadata)) : std::nullopt;
+    msgpack::Reader reader(metadata.subspan(1), 0);
+    std::optional<std::string_view> found;
+    for (std::size_t left = reader.read_map_head(); left > 0 && !reader.has_failed(); --left) {
+        std::string_view key;
+        std::string_view value;
+        reader.read(key);
+        reader.read(value);
+        if (key == name) found = value;
+    }
+    return reader.has_failed() ? std::nullopt : found;
+}
+
 Tags decode_tags(BytesView metadata) {
     if (metadata.empty() || metadata.front() != tags_magic) return {{"role", std::string(as_text(metadata))}};
     msgpack::Reader reader(metadata.subspan(1), 0);

@@ -48,7 +48,7 @@ std::optional<ConsulEnvelope> decode_consul_envelope(std::string_view name, Byte
 
 // Tags as a member's metadata.
 Bytes encode_tags(const Tags& tags);
-// A member that does not speak Serf has its metadata as the tag "role". Malformed tags are none.
-Tags decode_tags(BytesView metadata);
+// Returns the value that decode_tags() would give this tag. Allocates nothing.
+std::optional<std::string_view> find_tag(BytesView metadata, std::string_view name);
 
 }  // namespace memberlist::serf

@@ -104,6 +104,13 @@ public:
             members.push_back(next->second.member);
         return members;
     }
+    // The same for as many as `members` holds. It reuses their memory.
+    void fill_after(std::string_view name, std::vector<KnownMember>& members) const {
+        auto place = members.begin();
+        for (auto next = records_.upper_bound(name); place != members.end() && next != records_.end(); ++next)
+            *place++ = next->second.member;
+        members.erase(place, members.end());
+    }
     // Those that left or failed, the earliest first.
     const std::set<std::pair<TimePoint, std::string>>& gone() const { return gone_; }
     std::size_t gone_name_bytes() const { return gone_name_bytes_; }

@@ -16,7 +16,9 @@ EventQueue::Record record(std::uint64_t sequence, std::size_t payload_bytes = 0)
 }
 
 std::shared_ptr<EventQueue> queue_of(EventStreamLimits limits = {}, bool is_nodes_thread = false) {
-    return std::make_shared<EventQueue>(limits, [is_nodes_thread] { return is_nodes_thread; });
+    auto queue = std::make_shared<EventQueue>(limits);
+    queue->set_source({.must_not_wait = [is_nodes_thread] { return is_nodes_thread; }});
+    return queue;
 }
 
 std::vector<std::uint64_t> rest(EventQueue& queue) {
