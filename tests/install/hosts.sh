@@ -5,7 +5,7 @@
 # static and once shared. Each joins an encrypted Go cluster, exchanges a request and leaves. BUILD
 # has the compiler's settings and go-peer. HOST:
 #   asio            another version of Asio, beside the node and under it
-#   boost           Boost.Asio with coroutines, and both Asios in one file
+#   boost           Boost.Asio with coroutines, also for Serf, and both Asios in one file
 #   beast           another version of Beast, beside memberlist::consul
 #   no_exceptions   -fno-exceptions -fno-rtti
 #   lto             -flto
@@ -89,7 +89,7 @@ host_asio() {
 }
 
 host_boost() {
-    modules=(memberlist-boost-asio)
+    modules=(memberlist-serf memberlist-boost-asio)
     compile on_boost -isystem "$other_boost"
     link_and_visit on_boost 1
     modules+=(memberlist-asio)

@@ -6,10 +6,12 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "memberlist/boost_asio.hpp"
+#include "serf/boost_asio.hpp"
 #include "visit.hpp"
 
 namespace io = boost::asio;
 #include "erased_handlers.hpp"
+#include "serf_calls.hpp"
 
 namespace {
 
@@ -52,4 +54,5 @@ int main() {
     context.run();
     host::require(has_finished, "the context runs until the coroutine has finished");
     host::check_erased_handlers<boost::system::error_code>();
+    host::check_serf();
 }

@@ -1,0 +1,185 @@
+// A Serf node or its context ends while the node's channel and async_ functions wait.
+#include <asio/use_future.hpp>
+#include <future>
+
+#include "serf/asio.hpp"
+#include "unit/executor/server.hpp"
+#include "unit/net/silent_listener.hpp"
+#include "unit/serf/snapshot_folder.hpp"
+
+namespace memberlist::test::serf_end_test {
+namespace {
+
+using Outcomes = std::vector<std::error_code>;
+
+// A node whose seed never answers, and whose waits are long. So its operations stay pending.
+class Stuck {
+public:
+    static constexpr std::size_t operations = 6;
+
+    serf::Config config() const {
+        serf::Config config = serf_config("a");
+        config.node.seeds = {seed_.address()};
+        config.broadcast_timeout = config.leave_propagate_delay = 1h;
+        config.node.gossip_interval = 1h;
+        config.events = events_;
+        return config;
+    }
+    // Starts one of each. Each handler owns `owned`.
+    template <class Owned>
+    void start_all(const serf::Serf& node, asio::io_context& context, Owned owned) {
+        const auto done = [&] {
+            return asio::bind_executor(context,
+                                       [outcomes = outcomes_, owned](std::error_code error, const auto&...) {
+                                           outcomes->push_back(error);
+                                       });
+        };
+        async_wait_until_ready(node, no_timeout, done());
+        async_join(node, {seed_.address()}, no_timeout, done());
+        async_query(node, "load", "", {.nodes = {"nobody"}, .tags = {}, .timeout = 1h}, 0, done());
+        async_set_tags(node, {{"role", "web"}}, done());
+        async_leave(node, no_timeout, done());
+        read_to_the_end(context, done());
+    }
+    const Outcomes& outcomes() const { return *outcomes_; }
+    bool are_handlers_destroyed() const { return outcomes_.use_count() == 1; }
+    serf::EventChannel events() const { return events_; }
+
+private:
+    template <class Done>
+    void read_to_the_end(asio::io_context& context, Done done) {
+        const std::function<void(std::error_code, serf::EventChannel::Record)> next =
+            [this, &context, done](std::error_code error, const serf::EventChannel::Record&) {
+                error ? done.get()(error) : read_to_the_end(context, done);
+            };
+        async_next(events_, asio::bind_executor(context, next));
+    }
+
+    const SilentListener seed_;
+    const serf::EventChannel events_;
+    const std::shared_ptr<Outcomes> outcomes_ = std::make_shared<Outcomes>();
+};
+
+TEST_CASE("no pending operation keeps a Serf node running, and each ends once") {
+    const bool has_own_thread = GENERATE(true, false);
+    Stuck stuck;
+    Server server;
+    {
+        const serf::Serf node =
+            has_own_thread ? serf::Serf::create(stuck.config()).value() : server.create(stuck.config());
+        stuck.start_all(node, server.context, 0);
+        server.poll();
+    }
+    server.context.restart();
+    server.context.run();
+    CHECK(stuck.outcomes().size() == Stuck::operations);
+    // Without a peer, new tags need no gossip.
+    CHECK(std::ranges::count(stuck.outcomes(), make_error_code(Errc::shutting_down)) >= 5);
+    CHECK(stuck.are_handlers_destroyed());
+}
+
+TEST_CASE("each operation of a Serf node that has stopped ends with shutting_down") {
+    Stuck stuck;
+    asio::io_context context;
+    serf::Serf node = serf::Serf::create(stuck.config()).value();
+    node.shutdown();
+    stuck.start_all(node, context, 0);
+    context.run();
+    CHECK(stuck.outcomes() == Outcomes(Stuck::operations, Errc::shutting_down));
+}
+
+TEST_CASE("a context destroys the pending handlers of a Serf node, and ends its channel") {
+    const bool has_own_thread = GENERATE(true, false);
+    const bool has_run = GENERATE(true, false);
+    const bool has_peer = GENERATE(true, false);  // with which new tags wait, and readiness does not
+    const bool is_stopped = GENERATE(true, false);
+    Stuck stuck;
+    std::uint16_t port = 0;
+    std::size_t calls = 0;
+    {
+        Server server;
+        const serf::Serf node =
+            has_own_thread ? serf::Serf::create(stuck.config()).value() : server.create(stuck.config());
+        port = node.memberlist().bound_address().port;
+        const serf::Serf peer = serf::Serf::create(serf_config("peer")).value();
+        if (has_peer) {
+            async_join(peer, {node.memberlist().bound_address().to_string()}, patience, asio::use_future);
+            REQUIRE(server.run_until([&] { return node.members().size() == 2; }));
+        }
+        stuck.start_all(node, server.context, node);
+        if (has_run) server.poll();
+        if (is_stopped) server.context.stop();
+        calls = stuck.outcomes().size();
+    }
+    CHECK(calls <= 1);
+    CHECK(stuck.outcomes().size() == calls);
+    CHECK(stuck.are_handlers_destroyed());
+    CHECK(is_port_free(port));
+    serf::EventChannel events = stuck.events();
+    while (events.try_next()) continue;
+    CHECK(events.next(patience).error().code == Errc::shutting_down);
+}
+
+TEST_CASE("a Serf node that outlives its handlers' context ends their operations without them") {
+    Stuck stuck;
+    serf::Serf node = serf::Serf::create(stuck.config()).value();
+    {
+        asio::io_context context;
+        stuck.start_all(node, context, 0);
+    }
+    CHECK(stuck.are_handlers_destroyed());
+    node.shutdown();
+    CHECK(stuck.outcomes().empty());
+}
+
+TEST_CASE("a thread can read a channel from before create() until the snapshot is whole") {
+    const serf::SnapshotFolder folder;
+    serf::EventChannel events;
+    auto snapshot_at_the_end = std::async(std::launch::async, [&] {
+        while (events.next()) continue;
+        return folder.read();
+    });
+    serf::Config config = serf_config("a");
+    config.events = events;
+    config.snapshot = folder.path();
+    serf::Serf node = serf::Serf::create(config).value();
+    for (int i = 0; i < 3; ++i) CHECK(node.user_event("deploy"));
+    node.shutdown();
+    const std::string seen = snapshot_at_the_end.get();
+    CHECK(seen == folder.read());
+    CHECK(seen.find("event-clock: 3\n") != std::string::npos);
+}
+
+TEST_CASE("a callback that would wait for its node's channel gets would_deadlock") {
+    serf::EventChannel events;
+    std::promise<std::error_code> outcome;
+    serf::Config config = serf_config("a");
+    config.events = events;
+    config.on_event = [&](const serf::Event&) {
+        events.try_next();
+        outcome.set_value(events.next(patience).error().code);
+    };
+    const serf::Serf node = serf::Serf::create(config).value();
+    CHECK(outcome.get_future().get() == Errc::would_deadlock);
+}
+
+TEST_CASE("a Serf node on an executor warns about a plain handler that reads its channel") {
+    const serf::EventChannel events;
+    bool has_warned = false;
+    serf::Config config = serf_config("a");
+    config.events = events;
+    config.node.log = [&](const LogRecord& record) {
+        has_warned = has_warned || render(record).find("bind_executor") != std::string::npos;
+    };
+    Server server;
+    const serf::Serf node =
+        serf::Serf::create(config,
+                           std::bind_front(Memberlist::create_on, Executor(server.context.get_executor())))
+            .value();
+    const auto has_read = std::make_shared<std::atomic<bool>>(false);
+    async_next(events, [has_read](const auto&...) { *has_read = true; });
+    CHECK(server.run_until([&] { return has_warned && *has_read; }));
+}
+
+}  // namespace
+}  // namespace memberlist::test::serf_end_test
