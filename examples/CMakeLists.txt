@@ -44,9 +44,11 @@ examples(status.cpp
     LINK memberlist::status NEEDS "the component status")
 examples(dskit_guest.cpp
     LINK memberlist::transports NEEDS "the component transports")
-examples(consul.cpp join_serf_cluster.cpp serf_events.cpp serf_queries.cpp serf_tags.cpp
+examples(consul.cpp join_serf_cluster.cpp scheduler.cpp serf_events.cpp serf_queries.cpp serf_tags.cpp
     LINK memberlist::serf NEEDS "the component serf")
-examples(serf_network.cpp
+examples(serf_server.cpp
+    LINK memberlist::serf memberlist::asio NEEDS "the component serf, and Asio 1.22 or later (libasio-dev)")
+examples(serf_admission.cpp serf_keys.cpp serf_network.cpp
     LINK memberlist::serf_testing NEEDS "the component serf")
 
 if(WIN32)
@@ -57,6 +59,8 @@ examples(hello_requests.cpp hello_service.cpp
     LINK memberlist::memberlist)
 examples(consul_service.cpp
     LINK memberlist::consul NEEDS "the component consul")
+examples(consul_coroutine.cpp
+    LINK memberlist::consul memberlist::asio NEEDS "the component consul, and Asio 1.22 or later (libasio-dev)")
 examples(sharded_cache/serve.cpp sharded_cache/serve_async.cpp
     LINK memberlist::status memberlist::asio PkgConfig::httplib
     NEEDS "the component status, Asio and cpp-httplib (libcpp-httplib-dev)")

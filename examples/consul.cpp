@@ -19,9 +19,8 @@ void print_event(const serf::Event& event) {
 // Other clients may list a node that the servers refuse, so this asks the servers.
 void print_recognition(serf::Serf& node) {
     serf::QueryOptions servers{.nodes = {}, .tags = {}, .is_direct = true};
-    for (serf::Member& member : node.members()) {
-        if (member.tags["role"] == "consul") servers.nodes.push_back(member.name);
-    }
+    const auto is_server = [](const serf::MemberView& member) { return member.tag("role") == "consul"; };
+    for (const serf::Member& server : node.find_members(is_server)) servers.nodes.push_back(server.name);
     const auto recognition = node.recognition(servers).value();
     for (const std::string& name : recognition.by) std::cout << name << " lists this node\n";
     for (const std::string& name : recognition.not_by) std::cout << name << " does not list this node\n";

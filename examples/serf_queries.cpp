@@ -33,12 +33,14 @@ int main() try {
     serf::Serf bob = start("bob");
     bob.join({alice.memberlist().bound_address().to_string()}, 1min).value();
 
+    // --- repeating ---
     // A query ends after 16 rounds of gossip, so a member that is busy may miss it.
     auto replies = alice.query("load").value();
     for (int tries = 1; replies.answers.size() < 2 && tries < 40; ++tries)
         replies = alice.query("load").value();
     for (const auto& [member, load] : replies.answers)
         std::cout << member << ": " << memberlist::as_text(load) << '\n';
+    // --- end ---
     if (replies.answers.size() != 2) throw std::runtime_error("a member has not answered");
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';

@@ -20,10 +20,10 @@ serf::Serf start(std::string name) {
 
 // Gossip takes a moment, so this looks again, for up to a minute.
 std::string wait_for_primary(const serf::Serf& node) {
+    const auto is_primary = [](const serf::MemberView& member) { return member.tag("role") == "primary"; };
     for (int tries = 0; tries < 1'200; ++tries) {
-        for (const serf::Member& member : node.members()) {
-            if (member.tags.at("role") == "primary") return member.name;
-        }
+        const std::vector<serf::Member> primaries = node.find_members(is_primary);
+        if (!primaries.empty()) return primaries.front().name;
         std::this_thread::sleep_for(50ms);
     }
     throw std::runtime_error("no member has become the primary");

@@ -29,6 +29,7 @@ example_test("no call of hello_service fails while the key rotates and the membe
 # They need a Consul server, which `scripts/interop consul` has.
 example(consul memberlist::serf_shared)
 example(consul_service memberlist::consul)
+example(consul_coroutine memberlist::consul memberlist_public_asio)
 
 foreach(name coroutine requests server_shutdown)
     example(${name} memberlist::shared memberlist_public_asio)
@@ -52,8 +53,10 @@ foreach(name virtual_network detection_time lossy_member shared_state cancellati
     example_test(${name} example_${name})
 endforeach()
 
-example(serf_network memberlist::serf_testing)
-example_test(serf_network example_serf_network)
+foreach(name serf_admission serf_keys serf_network)
+    example(${name} memberlist::serf_testing)
+    example_test(${name} example_${name})
+endforeach()
 
 # A small service, and its test.
 find_package(PkgConfig REQUIRED)
@@ -72,6 +75,13 @@ memberlist_test(mixed "example: join_go_cluster" ${CMAKE_CURRENT_SOURCE_DIR}/joi
 
 example(join_serf_cluster memberlist::serf_shared)
 memberlist_test(mixed "example: join_serf_cluster" ${CMAKE_CURRENT_SOURCE_DIR}/joining_example.py ${CMAKE_BINARY_DIR}/bin)
+
+example(serf_server memberlist::serf_shared memberlist_public_asio)
+example_test(serf_server ${CMAKE_CURRENT_SOURCE_DIR}/serf_server.py ${CMAKE_BINARY_DIR}/bin)
+
+# `scripts/interop scheduler` also compares it with its original.
+example(scheduler memberlist::serf_shared)
+memberlist_test(mixed "example: scheduler" ${CMAKE_CURRENT_SOURCE_DIR}/scheduler.py ${CMAKE_BINARY_DIR}/bin)
 
 memberlist_test_program(cloud_seeds_test cloud_seeds_test.cpp)
 example_test(cloud_seeds cloud_seeds_test)
