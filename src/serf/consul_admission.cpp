@@ -114,9 +114,9 @@ std::error_code ConsulAdmission::refuse_merge(const Node& peer, std::error_code 
         log_.warn(line, {{"node", peer.name}});
         return reason;
     }
-    const Tags tags = decode_tags(peer.meta);
+    const std::string_view datacenter = find_tag(peer.meta, "dc").value_or("");
     log_.warn(line + "; its datacenter is {datacenter}, ours is {ours} (--datacenter)",
-              {{"node", peer.name}, {"datacenter", value_of(tags, "dc")}, {"ours", value_of(tags_, "dc")}});
+              {{"node", peer.name}, {"datacenter", datacenter}, {"ours", value_of(tags_, "dc")}});
     return reason;
 }
 

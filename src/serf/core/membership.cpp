@@ -229,7 +229,7 @@ namespace {
 Duration retention_of(const KnownMember& member, const CoreConfig& config) {
     constexpr std::string_view tag = "rc_tm";
     if (config.is_consul_client && as_text(member.metadata).find(tag) != std::string_view::npos) {
-        const auto wanted = parse_go_duration(value_of(decode_tags(member.metadata), tag));
+        const auto wanted = parse_go_duration(find_tag(member.metadata, tag).value_or(""));
         if (wanted && *wanted != Duration::zero()) return *wanted;
     }
     return member.status == MemberStatus::failed ? config.reconnect_timeout : config.tombstone_timeout;

@@ -53,13 +53,14 @@ std::string successes(const serf::KeyReport& report) {
 // The members that have not answered and have not left either. Some may have failed; they come back
 // with the keys that they had.
 Json missing(const serf::Serf& serf, const serf::KeyReport& report) {
-    Json names = Json::array();
-    for (const serf::Member& member : serf.members()) {
+    const auto is_missing = [&](const serf::MemberView& member) {
         const bool has_answered =
             std::find(report.answered.begin(), report.answered.end(), member.name) != report.answered.end();
-        if (!has_answered && member.status != serf::MemberStatus::left)
-            names.push_back(status::name_text(member.name));
-    }
+        return !has_answered && member.status != serf::MemberStatus::left;
+    };
+    Json names = Json::array();
+    for (const serf::Member& member : serf.find_members(is_missing))
+        names.push_back(status::name_text(member.name));
     return names;
 }
 
