@@ -6,6 +6,7 @@
 #include "memberlist/text.hpp"
 #include "serf/collected_replies.hpp"
 #include "serf/core/codec.hpp"
+#include "serf/core/undecoded_members.hpp"
 #include "serf/running_serf.hpp"
 
 namespace memberlist::serf {
@@ -268,18 +269,23 @@ std::vector<Member> Serf::members() const { return find_members(nullptr); }
 
 // Copies the members in pieces, because the node needs the lock to answer pings. Each piece reuses
 // the memory of the one before.
-std::vector<Member> Serf::find_members(const std::function<bool(const MemberView&)>& filter) const {
+void visit_known_members(const Serf& node, FunctionRef<bool(const KnownMember&)> visit) {
     constexpr std::size_t at_a_time = 64;
-    std::vector<Member> accepted;
     std::vector<KnownMember> piece(at_a_time);
     for (std::string last;; last = piece.back().name) {
-        impl_->running->look([&](const Core& core) { core.context().members.fill_after(last, piece); });
-        for (const KnownMember& member : piece) {
-            const MemberView view(member.name, member.address, member.status, member.metadata);
-            if (!filter || filter(view)) accepted.push_back(member.with_tags());
-        }
-        if (piece.size() < at_a_time) return accepted;
+        RunningSerf::of(node).look([&](const Core& core) { core.context().members.fill_after(last, piece); });
+        if (!std::all_of(piece.begin(), piece.end(), visit) || piece.size() < at_a_time) return;
     }
+}
+
+std::vector<Member> Serf::find_members(const std::function<bool(const MemberView&)>& filter) const {
+    std::vector<Member> accepted;
+    visit_known_members(*this, [&](const KnownMember& member) {
+        const MemberView view(member.name, member.address, member.status, member.metadata);
+        if (!filter || filter(view)) accepted.push_back(member.with_tags());
+        return true;
+    });
+    return accepted;
 }
 
 std::vector<Member> Serf::members_after(std::string_view name, std::size_t count) const {

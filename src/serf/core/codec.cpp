@@ -1,12 +1,33 @@
 #include "serf/core/codec.hpp"
 
+#include <algorithm>
 #include <string>
+
+#include "serf/core/undecoded_members.hpp"
 
 namespace memberlist::serf {
 
 namespace {
 
 constexpr std::uint8_t tags_magic = 0xff;
+
+// Calls `visit` for each tag as it was sent, with equal names too. Returns false if the tags turn
+// out to be malformed.
+template <class Visit>
+bool read_tags(BytesView metadata, const Visit& visit) {
+    if (metadata.empty() || metadata.front() != tags_magic) {
+        visit(TagView{"role", as_text(metadata)});
+        return true;
+    }
+    msgpack::Reader reader(metadata.subspan(1), 0);
+    for (std::size_t left = reader.read_map_head(); left > 0 && !reader.has_failed(); --left) {
+        TagView tag;
+        if (!reader.read_usual(tag.name)) reader.read(tag.name);
+        if (!reader.has_failed() && !reader.read_usual(tag.value)) reader.read(tag.value);
+        visit(tag);
+    }
+    return !reader.has_failed();
+}
 
 }  // namespace
 
@@ -101,18 +122,26 @@ Bytes encode_tags(const Tags& tags) {
 
 // Reads to the end, because the last of equal names counts, and malformed tags are none.
 std::optional<std::string_view> find_tag(BytesView metadata, std::string_view name) {
-    if (metadata.empty() || metadata.front() != tags_magic)
-        return name == "role" ? std::optional(as_text(metadata)) : std::nullopt;
-    msgpack::Reader reader(metadata.subspan(1), 0);
     std::optional<std::string_view> found;
-    for (std::size_t left = reader.read_map_head(); left > 0 && !reader.has_failed(); --left) {
-        std::string_view key;
-        std::string_view value;
-        reader.read(key);
-        reader.read(value);
-        if (key == name) found = value;
-    }
-    return reader.has_failed() ? std::nullopt : found;
+    const bool is_well_formed = read_tags(metadata, [&](const TagView& tag) {
+        if (tag.name == name) found = tag.value;
+    });
+    return is_well_formed ? found : std::nullopt;
+}
+
+// Go sends tags in a random order. Inserting each in its place takes quadratic time, but metadata
+// has room for only a few hundred names.
+void list_tags(BytesView metadata, std::vector<TagView>& tags) {
+    tags.clear();
+    const bool is_well_formed = read_tags(metadata, [&](const TagView& tag) {
+        const auto place = std::ranges::lower_bound(tags, tag.name, {}, &TagView::name);
+        if (place != tags.end() && place->name == tag.name) {
+            place->value = tag.value;
+        } else {
+            tags.insert(place, tag);
+        }
+    });
+    if (!is_well_formed) tags.clear();
 }
 
 Tags decode_tags(BytesView metadata) {

@@ -3,6 +3,7 @@
 
 #include "agent/commands/exact_answer.hpp"
 #include "agent/commands/member_selection.hpp"
+#include "agent/commands/members_reply.hpp"
 #include "agent/commands/serf_commands.hpp"
 #include "agent/events/exact_bytes.hpp"
 #include "agent/node/member_filter.hpp"
@@ -41,14 +42,13 @@ using FindMembers = std::function<Result<std::vector<serf::Member>>(const serf::
 
 // Lists the members of a Serf node, ours or another. `name`: the expression for their names.
 Result<Json> serf_entries(const FindMembers& find, const std::string& name, const Json& arguments,
-                          const MemberSelection& selection = {}, const Departures& gone = {}) {
+                          const Departures& gone = {}) {
     const auto tags = parse_pairs(texts_in(arguments, "tag"), "NAME=EXPRESSION");
     if (!tags) return tags.error();
     const auto members = find({.name = name, .status = text_in(arguments, "status"), .tags = *tags});
     if (!members) return members.error();
     Json list = Json::array();
     for (const serf::Member& member : *members) {
-        if (!selection.wants(member.name, member_status_name(member.status))) continue;
         Json& fields = list.emplace_back();
         tools::add_name("name", member.name, TextForm::utf8, fields);
         fields["address"] = member.address.to_string();
@@ -58,6 +58,18 @@ Result<Json> serf_entries(const FindMembers& find, const std::string& name, cons
         if (gone.contains(member.name)) fields["changed"] = tools::iso_time(gone.at(member.name).time);
     }
     return Json{{"members", std::move(list)}};
+}
+
+Result<std::vector<serf::Member>> select_members(const serf::Serf& serf,
+                                                 const serf::MemberExpressions& expressions,
+                                                 const MemberSelection& selection) {
+    std::vector<serf::Member> members;
+    const auto visited = visit_matching_members(serf, expressions, [&](const serf::KnownMember& member) {
+        if (selection.wants(member.name, member_status_name(member.status)))
+            members.push_back(member.with_tags());
+    });
+    if (!visited) return visited.error();
+    return members;
 }
 
 Json plain_entries(const Controlled& node, const MemberSelection& selection, const Departures& gone) {
@@ -81,8 +93,10 @@ Result<Json> list_members(Controlled& node, const Json& arguments) {
     if (!selection) return selection.error();
     const std::string state = text_in(arguments, "state");
     const Departures gone = state == "failed" || state == "left" ? departures_of(node) : Departures();
-    const auto find = [&](const auto& expressions) { return find_members(serf_in(node), expressions); };
-    auto answer = node.serf ? serf_entries(find, text_in(arguments, "matching"), arguments, *selection, gone)
+    const auto find = [&](const auto& expressions) {
+        return select_members(serf_in(node), expressions, *selection);
+    };
+    auto answer = node.serf ? serf_entries(find, text_in(arguments, "matching"), arguments, gone)
                             : plain_entries(node, *selection, gone);
     if (!answer || !answer->at("members").empty() || selection->name().empty()) return answer;
     const std::string none = arguments.size() > 1 ? "no member that matches" : "no member";
@@ -118,11 +132,14 @@ Result<Json> ask_members(serf::RpcClient& agent, const Json& arguments) {
 }
 
 RpcAnswer serve_members(const RpcRequest& request) {
-    auto members = find_members(serf_in(request.node), {.name = rpc::text_of(request.body, "Name"),
-                                                        .status = rpc::text_of(request.body, "Status"),
-                                                        .tags = rpc::map_of(request.body, "Tags")});
-    if (!members) return {error_of(members), {{"Members", rpc::Value::array()}}};
-    return {{}, {{"Members", rpc::to_value(*members, request.addresses)}}};
+    const serf::MemberExpressions expressions{.name = rpc::text_of(request.body, "Name"),
+                                              .status = rpc::text_of(request.body, "Status"),
+                                              .tags = rpc::map_of(request.body, "Tags")};
+    MembersReply reply(request.addresses);
+    const auto visited = visit_matching_members(serf_in(request.node), expressions,
+                                                [&](const serf::KnownMember& member) { reply.add(member); });
+    if (!visited) return {error_of(visited), {{"Members", rpc::Value::array()}}};
+    return {{}, rpc::Value::binary(reply.finish())};  // RpcSession sends bytes as they are
 }
 
 // --- details: more about the members, for the status page and for diagnosis ----------------------
@@ -168,7 +185,8 @@ Json serf_details(const Controlled& node) {
     const Members listed = node.list.snapshot();
     const std::string own_name = node.list.local_node().name;
     Json members = Json::array();
-    visit_members(serf_in(node), [&](const serf::Member& member) {
+    serf::visit_known_members(serf_in(node), [&](const serf::KnownMember& known) {
+        const serf::Member member = known.with_tags();
         Json fields;
         if (const auto found = listed.find(member.name)) {
             const auto round_trip =

@@ -4,9 +4,9 @@
 #include <map>
 #include <set>
 
-#include "agent/node/member_filter.hpp"
 #include "agent/node/reachability_answers.hpp"
 #include "memberlist/text.hpp"
+#include "serf/core/undecoded_members.hpp"
 #include "serf/rpc/codec.hpp"
 #include "status/name_text.hpp"
 #include "text/text_table.hpp"
@@ -47,7 +47,7 @@ bool is_our_answer(std::string_view answer, const std::string& from,
 std::string warning_of_unchecked(serf::Serf& serf, const std::vector<std::string>& wanted) {
     std::map<std::string, std::string> reasons;
     for (const std::string& name : wanted) reasons[name] = "no such member";
-    visit_members(serf, [&](const serf::Member& member) {
+    serf::visit_known_members(serf, [&](const serf::KnownMember& member) {
         const bool has_failed = member.status == serf::MemberStatus::failed;
         if (member.status == serf::MemberStatus::alive) {
             reasons.erase(member.name);
@@ -75,13 +75,13 @@ public:
     // The members to ask, and to ping.
     Result<void> choose(const std::vector<std::string>& wanted) {
         std::size_t count = 0;
-        visit_members(serf_, [&](const serf::Member& member) {
+        const auto is_chosen = [&](const serf::MemberView& member) {
             const bool is_wanted =
                 wanted.empty() || std::find(wanted.begin(), wanted.end(), member.name) != wanted.end();
-            if (!is_wanted || member.status != serf::MemberStatus::alive) return true;
-            if (++count <= reachability_members_max) members_[member.name] = member;
-            return true;
-        });
+            if (!is_wanted || member.status != serf::MemberStatus::alive) return false;
+            return ++count <= reachability_members_max;
+        };
+        for (const serf::Member& member : serf_.find_members(is_chosen)) members_[member.name] = member;
         warning_ = warning_of_unchecked(serf_, wanted);
         if (members_.size() < 2)
             return Error{Errc::invalid_argument,

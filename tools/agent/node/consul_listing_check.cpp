@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "agent/node/member_filter.hpp"
 #include "agent/system/error_output.hpp"
 #include "agent/system/worker.hpp"
+#include "serf/core/undecoded_members.hpp"
 
 namespace memberlist::agent {
 
@@ -18,10 +18,8 @@ constexpr Duration unlisted_pause_max = std::chrono::minutes(10);
 std::vector<std::string> live_servers(const serf::Serf& serf) {
     constexpr std::size_t servers_max = 7;  // the most that Consul recommends; they fit a query
     std::vector<std::string> servers;
-    visit_members(serf, [&](const serf::Member& member) {
-        const auto role = member.tags.find("role");
-        if (member.status == serf::MemberStatus::alive && role != member.tags.end() &&
-            role->second == "consul")
+    serf::visit_known_members(serf, [&](const serf::KnownMember& member) {
+        if (member.status == serf::MemberStatus::alive && serf::find_tag(member.metadata, "role") == "consul")
             servers.push_back(member.name);
         return servers.size() < servers_max;
     });

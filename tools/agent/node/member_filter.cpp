@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "memberlist/text.hpp"
 
@@ -74,47 +75,37 @@ bool finds(const Expression& expression, std::string_view text) {
            re2::RE2::PartialMatch(re2::StringPiece(text.data(), text.size()), *expression);
 }
 
-bool matches(const Filters& filters, const serf::Member& member) {
-    const auto has_tag = [&](const auto& tag) {
-        const auto found = member.tags.find(tag.first);
-        return finds(tag.second, found == member.tags.end() ? "" : std::string_view(found->second));
-    };
+// `values`: those that the member has for the tags of `filters`, in their order.
+bool matches(const Filters& filters, const serf::KnownMember& member,
+             const std::vector<std::string_view>& values) {
+    const auto finds_value = [](const auto& tag, std::string_view value) { return finds(tag.second, value); };
     return finds(filters.name, member.name) && finds(filters.status, member_status_name(member.status)) &&
-           std::all_of(filters.tags.begin(), filters.tags.end(), has_tag);
+           std::equal(filters.tags.begin(), filters.tags.end(), values.begin(), finds_value);
 }
 
 }  // namespace
 
-Result<std::vector<serf::Member>> find_members(const serf::Serf& serf,
-                                               const serf::MemberExpressions& expressions) {
+Result<void> visit_matching_members(const serf::Serf& serf, const serf::MemberExpressions& expressions,
+                                    FunctionRef<void(const serf::KnownMember&)> visit) {
     const auto begin = Clock::now();
     Filters filters;
     if (auto compiled = compile_all(expressions, begin + filter_time_max, filters); !compiled)
-        return compiled.error();
+        return compiled;
     // Only the expressions count: reading very many tags takes long, too, but is nobody's mistake.
     Clock::duration spent = Clock::now() - begin;
-    std::vector<serf::Member> members;
-    visit_members(serf, [&](serf::Member& member) {
+    std::vector<std::string_view> values;
+    serf::visit_known_members(serf, [&](const serf::KnownMember& member) {
+        values.clear();
+        for (const auto& tag : filters.tags)
+            values.push_back(serf::find_tag(member.metadata, tag.first).value_or(""));
         const auto start = Clock::now();
-        const bool is_match = matches(filters, member);
+        const bool is_match = matches(filters, member, values);
         spent += Clock::now() - start;
-        if (is_match) members.push_back(std::move(member));
+        if (is_match) visit(member);
         return spent <= filter_time_max;
     });
     if (spent > filter_time_max) return too_slow();
-    return members;
-}
-
-void visit_members(const serf::Serf& serf, const std::function<bool(serf::Member&)>& visit) {
-    constexpr std::size_t at_a_time = 500;
-    std::string last;
-    do {
-        std::vector<serf::Member> members = serf.members_after(last, at_a_time);
-        last = members.size() == at_a_time ? members.back().name : std::string();
-        for (serf::Member& member : members) {
-            if (!visit(member)) return;
-        }
-    } while (!last.empty());
+    return {};
 }
 
 }  // namespace memberlist::agent

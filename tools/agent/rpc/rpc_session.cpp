@@ -17,6 +17,14 @@ constexpr std::size_t filter_entries_max = 4'096;
 
 std::size_t entries_of(const EventFilter& filter) { return std::max<std::size_t>(filter.events.size(), 1); }
 
+// All bodies of Serf's RPC are structs, so bytes stand for a body that its command has encoded.
+Bytes encode_answer(std::uint64_t id, const RpcAnswer& answer) {
+    if (!answer.body.is_binary()) return rpc::message(id, answer.error, answer.body);
+    Bytes message = rpc::message(id, answer.error, nullptr);
+    append(message, answer.body.get_binary());
+    return message;
+}
+
 // Keeps a flag set during its lifetime.
 class IsHandling {
 public:
@@ -135,7 +143,7 @@ bool RpcSession::handle(const Request& request) {
 }
 
 void RpcSession::answer(const Request& request, const RpcAnswer& answer) {
-    if (!output_->answer(rpc::message(request.id, answer.error, answer.body)) && is_accepted())
+    if (!output_->answer(encode_answer(request.id, answer)) && is_accepted())
         complain("a client of --rpc was disconnected: it has not read its answers for " +
                  std::to_string(ClientOutput::usual_patience.count()) + " s");
 }
