@@ -39,6 +39,7 @@ private:
     SocketAddress last_failed_;          // the last server to give no usable answer; tried last
     std::vector<serf::Member> servers_;  // as gossip last listed them
     TimePoint servers_listed_{};
+    std::uint64_t listed_changes_ = 0;  // count_server_changes() before that
     Rng rng_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/server_changes.hpp"
 #include "memberlist/text.hpp"
 #include "serf/collected_replies.hpp"
 #include "serf/core/codec.hpp"
@@ -303,6 +304,11 @@ std::optional<Member> Serf::find_member(std::string_view name) const {
         if (record == nullptr) return std::nullopt;
         return record->member.with_tags();
     });
+}
+
+std::uint64_t count_server_changes(const Serf& node) {
+    return RunningSerf::of(node).look(
+        [](const Core& core) { return core.context().members.server_changes(); });
 }
 
 Tags Serf::tags() const {

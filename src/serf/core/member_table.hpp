@@ -114,6 +114,8 @@ public:
     // Those that left or failed, the earliest first.
     const std::set<std::pair<TimePoint, std::string>>& gone() const { return gone_; }
     std::size_t gone_name_bytes() const { return gone_name_bytes_; }
+    // See count_server_changes().
+    std::uint64_t server_changes() const { return server_changes_; }
     std::size_t size() const { return records_.size(); }
     std::size_t count(MemberStatus status) const {
         switch (status) {
@@ -161,13 +163,18 @@ private:
         };
         return lists_.at(static_cast<std::size_t>(kind()));
     }
+    void count_if_server(const MemberRecord& record) {
+        if (find_tag(record.member.metadata, "role") == "consul") ++server_changes_;
+    }
     // Without memory for it, the record stays in no list until its next change.
     void enlist(MemberRecord& record) {
+        count_if_server(record);
         List& list = list_of(record);
         list.push_back(&record);
         record.position = list.size() - 1;
     }
     void delist(MemberRecord& record) {
+        count_if_server(record);
         if (record.position == MemberRecord::unlisted) return;
         List& list = list_of(record);
         list.back()->position = record.position;
@@ -186,6 +193,7 @@ private:
     std::array<List, 5> lists_;
     std::set<std::pair<TimePoint, std::string>> gone_;
     std::size_t gone_name_bytes_ = 0;
+    std::uint64_t server_changes_ = 0;
 };
 
 }  // namespace memberlist::serf
