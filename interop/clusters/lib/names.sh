@@ -34,6 +34,7 @@ add_targets_of() {
         transports) targets+=(memberlist-debug-{members,ping,recv}) packages=old-peers ;;
         swap) targets+=(example_ported_registry) go_targets+=(go_serf) ;;
         swap-short) targets+=(example_ported_registry) ;;
+        scheduler) targets+=(example_scheduler) go_targets+=(go_scheduler go_serf) ;;
         serf | serf-*) go_targets=(go_peer go_serf datacenter) ;;
     esac
 }

@@ -1,31 +1,10 @@
 # Go's Serf agents cannot tell that one of them is replaced by ours: events, queries and costs.
-#
-# The agents share one network namespace with only loopback. The member runs in a group of its own,
-# by which iptables marks the connections that it opens.
 
 source interop/clusters/lib/swap.sh
-scenario_hosts=1 scenario_go_program=serf scenario_go_target=go_serf
+source interop/clusters/lib/shared_loopback.sh
+scenario_go_program=serf scenario_go_target=go_serf
 look_every=1
 pairs=150   # of events and of queries, from each of two senders
-member_group=7946
-marked=(-m connmark --mark 1)
-
-in_host() { ip netns exec "$network" "${@:2}"; }
-add_host() { host_ip[$1]=127.0.0.1${1##*-}; }
-firewall() { in_host "$member" iptables -w "$@"; }
-
-make_network() {
-    remove_stale_hosts
-    add_host "$member"
-    { network_is_possible &&
-        firewall -t mangle -A OUTPUT -m owner --gid-owner $member_group -d 127.0.0.8/29 -j CONNMARK --set-mark 1; } ||
-        skip "no network namespace with iptables and its modules owner and connmark, which takes root"
-    firewall -t mangle -A OUTPUT -d "${host_ip[$member]}" -j CONNMARK --set-mark 1
-    # These two only count.
-    firewall -t mangle -A INPUT "${marked[@]}"
-    firewall -t mangle -A INPUT "${marked[@]}" ! -s "${host_ip[$member]}" -p tcp --tcp-flags SYN,ACK SYN,ACK
-    ip -n "$network" link set lo up
-}
 
 bytes_of_member() { firewall -t mangle -nvxL INPUT 1 | awk '{ print $2 }'; }
 streams_of_member() { firewall -t mangle -nvxL INPUT 2 | awk '{ print $1 }'; }
