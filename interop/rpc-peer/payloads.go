@@ -1,7 +1,7 @@
 // `rpc-peer payloads` has the arguments, input and output of tests/bench/live/payloads.cpp. Of its
 // tasks, members and push-pull use memberlist alone, guest uses Serf, and the echoes and service
 // use net/rpc. Our Go package does read and write, and two more echoes: package-echo and
-// uncompressed-echo. pool.go has the guest's counterpart.
+// uncompressed-echo. The task find is that of lookups.cpp. pool.go has the guests' counterpart.
 
 package main
 
@@ -25,6 +25,7 @@ import (
 )
 
 const (
+	openRequests = 64
 	tableEntries = 10_000
 	keyStride    = 7_919
 	valueBytes   = 32
@@ -32,6 +33,18 @@ const (
 
 // operation returns the number of bytes that it has handled.
 type operation func() int
+
+// batch does a number of operations, and returns their sum.
+type batch func(count int) int
+
+func repeated(operate operation) batch {
+	return func(count int) (size int) {
+		for range count {
+			size += operate()
+		}
+		return size
+	}
+}
 
 type setup struct {
 	key, host, port string
@@ -74,6 +87,26 @@ func rpcEcho(s setup) operation {
 		var reply []byte
 		check(client.Call("Responder.Echo", s.payload, &reply))
 		return s.verified(reply)
+	}
+}
+
+// asyncEchoes keeps several calls open, and starts the next one whenever one ends.
+func asyncEchoes(s setup) batch {
+	if !s.isCaller {
+		return repeated(rpcEcho(s))
+	}
+	client := rpc.NewClient(must(tls.Dial("tcp", s.address(), tlsConfig(s.key))))
+	done := make(chan *rpc.Call, openRequests)
+	return func(count int) (size int) {
+		for started, ended := 0, 0; ended < count; ended++ {
+			for ; started < min(count, ended+openRequests); started++ {
+				client.Go("Responder.Echo", s.payload, new([]byte), done)
+			}
+			call := <-done
+			check(call.Error)
+			size += s.verified(*call.Reply.(*[]byte))
+		}
+		return size
 	}
 }
 
@@ -152,25 +185,33 @@ var payloadTasks = map[string]func(setup) operation{
 	"plain-echo":        rpcEcho,
 	"service":           serviceMember,
 	"guest":             serfGuest,
-	"pool":              imitatePool,
+	"find":              findByRole,
+	"pool":              func(s setup) operation { return imitatePool(s, func(int) string { return "web" }) },
+	"mixed-pool":        func(s setup) operation { return imitatePool(s, mixedRole) },
 	"push-pull":         pushPull,
 	"members":           loopOverMembers,
 	"read":              func(s setup) operation { return useTable(s, false) },
 	"write":             func(s setup) operation { return useTable(s, true) },
 }
 
+func startTask(name string, s setup) batch {
+	if name == "async-echo" {
+		return asyncEchoes(s)
+	}
+	if payloadTasks[name] == nil {
+		log.Fatal("rpc-peer: unknown task")
+	}
+	return repeated(payloadTasks[name](s))
+}
+
 func runPayloads(args []string) {
-	if len(args) != 6 || payloadTasks[args[0]] == nil {
+	if len(args) != 6 {
 		log.Fatal("rpc-peer: unknown arguments")
 	}
-	operate := payloadTasks[args[0]](setup{
+	operate := startTask(args[0], setup{
 		isCaller: args[1] == "caller", key: args[2], payload: must(os.ReadFile(args[3])), host: args[4], port: args[5],
 	})
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		size := 0
-		for range must(strconv.Atoi(lines.Text())) {
-			size += operate()
-		}
-		fmt.Println(size)
+		fmt.Println(operate(must(strconv.Atoi(lines.Text()))))
 	}
 }

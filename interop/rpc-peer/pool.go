@@ -1,6 +1,7 @@
 // The task pool imitates a Serf cluster for one guest. The payload is the number of members. Each
 // has an address of its own, counting from the given one, where it answers pings and push/pulls. An
 // operation is one second of churn, and returns the number of push/pulls since the one before.
+// The task mixed-pool is the same with several roles.
 
 package main
 
@@ -61,15 +62,28 @@ type pool struct {
 	pushPulls   int
 }
 
-func imitatePool(s setup) operation {
+// mixedRole gives 5,000 members three servers of Consul, 50 caches and 500 web servers.
+func mixedRole(number int) string {
+	switch {
+	case number%2000 == 2:
+		return "consul"
+	case number%100 == 0:
+		return "cache"
+	case number%10 == 1:
+		return "web"
+	}
+	return "node"
+}
+
+func imitatePool(s setup, roleOf func(number int) string) operation {
 	block := must(aes.NewCipher(must(base64.StdEncoding.DecodeString(s.key))))
 	p := &pool{
 		sealer:      sealer{must(cipher.NewGCM(block))},
 		nextAddress: netip.MustParseAddrPort(s.address()),
 		statusTimes: map[string]uint64{},
 	}
-	for range must(strconv.Atoi(string(s.payload))) {
-		p.addMember("web")
+	for number := range must(strconv.Atoi(string(s.payload))) {
+		p.addMember(roleOf(number))
 	}
 	return p.runSecond
 }

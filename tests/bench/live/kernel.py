@@ -15,6 +15,11 @@ def cpu_seconds(pid):
     return time.clock_gettime(~pid << 3 | 2)
 
 
+def cpu_seconds_by_thread(pid: int) -> dict[int, float]:
+    return {int(thread.name): int((thread / "schedstat").read_text().split()[0]) / 1e9
+            for thread in pathlib.Path(f"/proc/{pid}/task").iterdir()}
+
+
 def shared_memory_mb(pid):
     """The memory of a process (PSS). Pages that several processes share are divided among them."""
     return memory_mb(pid, "Pss")

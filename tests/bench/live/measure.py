@@ -15,6 +15,7 @@ import clusters
 import detection
 import guest
 import kernel
+import lookups
 import lost_hosts
 import payloads
 import peers
@@ -37,7 +38,9 @@ ROWS = {
     "messages": single.measure_messages,
     "requests": calls.measure_requests,
     "payloads": payloads.measure_payloads,
+    "payloads-async": functools.partial(payloads.measure_payloads, is_async=True),
     "guest": guest.measure_guest,
+    "lookups": lookups.measure_lookups,
     "start": single.measure_start,
     "streams": streams.measure_streams,
     "tables": tables.measure_tables,

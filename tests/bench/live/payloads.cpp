@@ -3,6 +3,7 @@
 //
 //   echo         a request that returns the payload
 //   plain-echo   the same without compression
+//   async-echo   an echo, of which 64 are open at a time
 //   service      an echo of the payload's next line by the next of nine other members, whose hosts
 //                differ in the last digit; it counts as one byte
 //   guest        a loop over the members of a Serf pool; each event so far adds a byte
@@ -12,6 +13,7 @@
 #include "payloads.hpp"
 
 #include <atomic>
+#include <latch>
 #include <sstream>
 #include <thread>
 #include <tuple>
@@ -29,6 +31,7 @@ constexpr const char* responder = "responder";
 constexpr Duration timeout = 10s;
 constexpr Duration request_timeout = 1s;
 constexpr Duration retry_pause = 50ms;
+constexpr std::size_t open_requests = 64;
 constexpr std::size_t service_members = 10;
 constexpr std::size_t table_entries = 10'000;
 constexpr std::size_t key_stride = 7'919;  // a prime, so all keys are visited, and out of order
@@ -63,6 +66,49 @@ void echo(const Setup& setup) {
         const auto reply = node.request(responder, "echo", setup.payload, request_timeout);
         return has_timed_out(reply) ? 0 : setup.verified(reply.value());
     });
+}
+
+// Starts each echo when an earlier one ends.
+class AsyncEchoes {
+public:
+    AsyncEchoes(Memberlist& node, const Setup& setup, std::size_t count)
+        : node_(node), setup_(setup), unstarted_(static_cast<std::ptrdiff_t>(count)), ended_(unstarted_) {}
+
+    std::size_t run() {
+        for (std::size_t i = 0; i < open_requests; ++i) start_next();
+        ended_.wait();
+        if (has_failed_) throw std::runtime_error("a request has failed, or its payload has changed");
+        return bytes_;
+    }
+
+private:
+    void start_next() {
+        if (unstarted_-- <= 0) return;
+        node_.start_request(responder, "echo", setup_.payload, request_timeout, SendMode::automatic,
+                            [this](std::error_code error, const Bytes& reply) { on_reply(error, reply); });
+    }
+    void on_reply(std::error_code error, const Bytes& reply) {
+        if (!error && as_text(reply) == setup_.payload)
+            bytes_ += reply.size();
+        else if (error != Errc::timed_out)
+            has_failed_ = true;
+        start_next();
+        ended_.count_down();
+    }
+
+    Memberlist& node_;
+    const Setup& setup_;
+    std::atomic<std::ptrdiff_t> unstarted_;  // negative once all are started
+    std::latch ended_;
+    std::size_t bytes_ = 0;
+    bool has_failed_ = false;
+};
+
+void echo_asynchronously(const Setup& setup) {
+    Memberlist node = create_node(setup);
+    node.on_request("echo", reply_with_payload);
+    if (setup.is_caller) node.join(setup.address(), timeout).value();
+    bench::operate_on_demand([&](std::size_t count) { return AsyncEchoes(node, setup, count).run(); });
 }
 
 // Repeats a request that fails early, because the news of a restart may still be on its way.
@@ -180,6 +226,8 @@ int main(int argc, char** argv) try {
     const Setup setup = bench::parse_setup(argc, argv);
     if (setup.task == "echo" || setup.task == "plain-echo")
         echo(setup);
+    else if (setup.task == "async-echo")
+        echo_asynchronously(setup);
     else if (setup.task == "service")
         serve(setup);
     else if (setup.task == "guest")

@@ -48,12 +48,17 @@ inline Setup parse_setup(int argc, char** argv) {
             .port = static_cast<std::uint16_t>(std::stoul(argv[6]))};
 }
 
+// `operate` does all the operations of one line of input.
+inline void operate_on_demand(const std::function<std::size_t(std::size_t count)>& operate) {
+    for (std::size_t count = 0; std::cin >> count;) std::cout << operate(count) << '\n' << std::flush;
+}
+
 inline void repeat_on_demand(const Operation& operate) {
-    for (std::size_t count = 0; std::cin >> count;) {
+    operate_on_demand([&](std::size_t count) {
         std::size_t bytes = 0;
         for (; count > 0; --count) bytes += operate();
-        std::cout << bytes << '\n' << std::flush;
-    }
+        return bytes;
+    });
 }
 
 }  // namespace memberlist::bench

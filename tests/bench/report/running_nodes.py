@@ -65,6 +65,10 @@ runs with and without `EnableCompression`. The members do not change during the 
 After a warm-up, the programs take {rounds} turns. The figures are medians of the times, and of each turn's ratios. Wake-ups make up much of a
 small request's time, so those ratios depend on the machine and its load.
 """
+ASYNC = """\
+
+With 64 at a time, the caller starts a request whenever one ends, with `start_request()` or with `net/rpc`'s `Client.Go()`.
+"""
 SERVICE = """\
 
 The service is ten processes on two cores. In each turn, one of them leaves and starts again. Then all ask each other at once: each sends
@@ -103,10 +107,33 @@ GUEST_LINES = (
     ("push/pulls, including the join", "guest/push-pulls"),
     ("CPU time of a loop over `members()`", "guest/loop"),
 )
+LOOKUPS = """\
+## Finding members among 5,000
+
+`scripts/bench --live --only lookups` measures CPU time in the pool above, with several roles and without churn. **Above a ratio of 1, Go is
+better.**
+
+{table}
+
+Go's program loops over Serf's `Members()`, which shares each member's tags. `find_members()` decodes the tags of those that it finds, so its
+time grows with their number. The agents are `memberlist-agent --serf` and `serf agent`; Serf's own command asks both. Their time includes the
+gossip while that command runs. The figures are medians of {rounds} turns, and of each turn's ratios.
+
+Twenty idle [watches of Consul](consul.md) add at most {memory:.1f} MB to the RSS of a client in that pool. Their threads take {cpu} of CPU
+time per minute, and the whole process takes {process}. That is a single run of {seconds} s, without periodic push/pulls. An imitated server
+answers each watch every 25 s with the same three instances.
+"""
+LOOKUP_LINES = {
+    "find cache": "`find_members()`: the 50 living members with one role",
+    "find web": "the same for a role of 500 members",
+    "agent, tag": "the agent's time for `serf members -tag`, which lists 50",
+    "agent, all": "the agent's time for `serf members`, which lists all",
+}
 # For each work: what it is, and the peer.
 PAYLOAD_LINES = {
     **{size: (f"echo of JSON, {size}", "`net/rpc`") for size in ("100 B", "1 kB", "4 kB", "64 kB", "1 MB")},
     "64 kB, plain": ("echo of JSON, 64 kB, `compression = none`", "`net/rpc`"),
+    **{f"{size}, async": (f"echo of JSON, {size}, 64 at a time", "`net/rpc`") for size in ("100 B", "4 kB")},
     "service": ("a service: ten members, JSON of 4 to 300 kB, rolling restarts", "`net/rpc`"),
     "push-pull": ("push/pull, 1 MB of random bytes", "Go's `Join()`"),
     "members": ("loop over `snapshot()`, 1,000 members", "Go's `Members()`"),
@@ -241,7 +268,7 @@ def without_releases(results: dict) -> dict:
 
 
 def is_release(row: str, column: str) -> bool:
-    return row in ("payloads", "guest") and column.startswith("C++ ")
+    return row in ("payloads", "payloads-async", "guest") and column.startswith("C++ ")
 
 
 def summary(results: dict, shows_releases: bool = False) -> dict[str, str]:
@@ -249,8 +276,10 @@ def summary(results: dict, shows_releases: bool = False) -> dict[str, str]:
         results = without_releases(results)
     columns = by_column(results)
     parts = {"running nodes": SUMMARY.format(peers=table(columns, PEER_LINES), table=table(columns, MAIN_LINES)) + buffers(results)}
-    if "payloads" in results:
-        parts["payloads"] = payloads_section(results["payloads"]["figures"])
+    if payloads := payloads_by_column(results):
+        parts["payloads"] = payloads_section(payloads)
+    if "lookups" in results:
+        parts["lookups"] = lookups_section(columns["C++"]["lookups"], columns["Go"]["lookups"])
     if "guest" in results:
         ours = columns["C++"]["guest"]
         parts["guest"] = GUEST.format(table=table(columns | ratios(columns, "guest", "Go"), GUEST_LINES),
@@ -267,8 +296,25 @@ def buffers(results: dict) -> str:
     return BUFFERS.format(size=results[clamped[0]]["socket_bytes"], scope=scope if len(clamped) < len(results) else "")
 
 
-def payloads_section(figures: dict) -> str:
-    columns = {name: column["payloads"] for name, column in figures.items()}
+def lookups_section(ours: dict, peer: dict) -> str:
+    lines = ["| | C++ | Go | C++ / Go |", "|---|---:|---:|---:|"]
+    lines += [f"| {label} | {shown(ours, f'{work}/cpu')} | {shown(peer, f'{work}/cpu')} | {ours[work]['ratio']['median']:.2f} |"
+              for work, label in LOOKUP_LINES.items()]
+    watches = ours["watches"]
+    return LOOKUPS.format(table="\n".join(lines), rounds=ours["find cache"]["cpu"]["count"], memory=watches["memory"]["max"],
+                          cpu=shown(watches, "cpu"), process=shown(watches, "process"), seconds=watches["memory"]["count"])
+
+
+def payloads_by_column(results: dict) -> dict[str, dict]:
+    """Joins the two rows that share a table."""
+    columns: dict[str, dict] = {}
+    for row in ("payloads", "payloads-async"):
+        for name, column in results.get(row, {}).get("figures", {}).items():
+            columns.setdefault(name, {}).update(column["payloads"])
+    return columns
+
+
+def payloads_section(columns: dict[str, dict]) -> str:
     peer = columns.pop("Go")
     lines = [f"| Work | Peer | Peer's time | C++ time | {' | '.join(columns)} |", "|---|---|" + "---:|" * (2 + len(columns))]
     for work, labels in PAYLOAD_LINES.items():
@@ -279,6 +325,8 @@ def payloads_section(figures: dict) -> str:
         lines.append(f"| {' | '.join(cells)} |")
     any_work = next(iter(peer.values()))
     text = PAYLOADS.format(table="\n".join(lines), rounds=any_work["cpu"]["count"])
+    if any(work.endswith("async") for work in peer):
+        text += ASYNC
     if "service" in peer:
         text += SERVICE
     if "timeouts" in any_work:
