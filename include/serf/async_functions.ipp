@@ -55,9 +55,10 @@ auto async_set_tags(const Serf& node, Tags tags, Token&& token) {
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_query(const Serf& node, std::string name, BytesOrText payload, QueryOptions options,
                  std::size_t enough, Token&& token) {
+    detail::SerfCalls::Question question{std::move(name), to_bytes(payload.bytes), std::move(options),
+                                         enough};
     return detail::MEMBERLIST_ASIO::initiate<QueryReplies>(
-        node.memberlist(), std::forward<Token>(token), detail::SerfCalls::query, node, std::move(name),
-        to_bytes(payload.bytes), std::move(options), enough);
+        node.memberlist(), std::forward<Token>(token), detail::SerfCalls::query, node, std::move(question));
 }
 
 #ifndef DOXYGEN

@@ -37,6 +37,10 @@ public:
         settle(std::move(outcome));
         list_.cancel(id_);
     }
+    bool is_over() {
+        const std::lock_guard lock(mutex_);
+        return outcome_.has_value();
+    }
 
 private:
     // The first outcome counts.
@@ -73,26 +77,28 @@ void SerfCalls::leave(Memberlist& list, const serf::Serf& node, Duration timeout
     RunningSerf::of(node).start_leave([wait](std::error_code error) { wait->end(error); });
 }
 
-void SerfCalls::query(Memberlist& list, serf::Serf node, const std::string& name, const Bytes& payload,
-                      const serf::QueryOptions& options, std::size_t enough,
+// The query is canceled when the wait is over, because it would count as open until its deadline.
+void SerfCalls::query(Memberlist& list, serf::Serf node, const Question& question,
                       Completion<serf::QueryReplies> done, OpId id) {
     const auto running = RunningSerf::of(node).shared_from_this();
-    const auto replies = std::make_shared<serf::CollectedReplies>(enough);
+    const auto replies = std::make_shared<serf::CollectedReplies>(question.enough);
     const auto wait = std::make_shared<Wait>(list, id);
-    // Zero until the query has started, which is before the caller can cancel it.
-    const auto query = std::make_shared<std::atomic<serf::QueryId>>();
+    const auto query = std::make_shared<std::atomic<serf::QueryId>>();  // zero until it has started
     wait->begin(no_timeout, [running, replies, query, done = std::move(done)](const Error& outcome) mutable {
         done.call_with_detail(outcome, replies->take());
         running->cancel_query(*query);
     });
-    const auto started = node.start_query(name, payload, options, [=](const serf::QueryReply& reply) {
+    const auto on_reply = [running, replies, wait](const serf::QueryReply& reply) {
         if (!replies->add(reply)) return;
         // A shutdown ends a query with the same reply as its deadline does.
         const Result<void> is_running = running->check_running();
         wait->end(is_running ? Error(Errc::ok) : is_running.error());
-    });
+    };
+    const auto started = node.start_query(question.name, question.payload, question.options, on_reply);
     if (!started) return wait->end(started.error());
     *query = started->id;
+    // The node's thread may have had enough answers before it could know the id.
+    if (wait->is_over()) running->cancel_query(started->id);
 }
 
 }  // namespace memberlist::detail

@@ -32,13 +32,20 @@ private:
 // Each function is a `start` for initiate(). It begins the operation `id` of `list`, which is the
 // Memberlist of `node`, and keeps no copy of `node`.
 struct MEMBERLIST_API SerfCalls {
+    // The arguments of async_query().
+    struct Question {
+        std::string name;
+        Bytes payload;
+        serf::QueryOptions options;
+        std::size_t enough = 0;
+    };
+
     static void join(Memberlist& list, const serf::Serf& node, std::vector<std::string> seeds,
                      Duration timeout, Completion<JoinSummary> done, OpId id);
     static void leave(Memberlist& list, const serf::Serf& node, Duration timeout, Completion<> done, OpId id);
     static void set_tags(Memberlist& list, const serf::Serf& node, serf::Tags tags, Completion<> done,
                          OpId id);
-    static void query(Memberlist& list, serf::Serf node, const std::string& name, const Bytes& payload,
-                      const serf::QueryOptions& options, std::size_t enough,
+    static void query(Memberlist& list, serf::Serf node, const Question& question,
                       Completion<serf::QueryReplies> done, OpId id);
 };
 

@@ -3,6 +3,7 @@
 #include <future>
 
 #include "serf/asio.hpp"
+#include "serf/core/config.hpp"
 #include "unit/executor/server.hpp"
 #include "unit/net/silent_listener.hpp"
 #include "unit/serf/snapshot_folder.hpp"
@@ -148,6 +149,22 @@ TEST_CASE("a thread can read a channel from before create() until the snapshot i
     const std::string seen = snapshot_at_the_end.get();
     CHECK(seen == folder.read());
     CHECK(seen.find("event-clock: 3\n") != std::string::npos);
+}
+
+TEST_CASE("a query does not stay open if its answer comes before async_query() has returned") {
+    serf::Config config = serf_config("a");
+    config.on_event = [](serf::Serf& node, const serf::Event& event) {
+        const auto* query = std::get_if<serf::Query>(&event);
+        if (query != nullptr && query->name == "quick") std::ignore = node.respond(*query, {});
+    };
+    serf::Serf node = serf::Serf::create(config).value();
+    const serf::QueryOptions options{.nodes = {"nobody"}, .tags = {}, .timeout = 1h, .is_direct = true};
+    // One query may still be open while the next one starts.
+    for (std::size_t open = 2; open < serf::CoreLimits::open_queries; ++open)
+        REQUIRE(node.start_query("unanswered", {}, options, [](const serf::QueryReply&) {}));
+    const serf::QueryOptions to_itself{.nodes = {"a"}, .tags = {}, .timeout = 1h, .is_direct = true};
+    for (int i = 0; i < 3'000; ++i)
+        REQUIRE_NOTHROW(async_query(node, "quick", "", to_itself, 1, asio::use_future).get());
 }
 
 TEST_CASE("a callback that would wait for its node's channel gets would_deadlock") {
