@@ -45,6 +45,7 @@ examples(status.cpp
 examples(dskit_guest.cpp
     LINK memberlist::transports NEEDS "the component transports")
 examples(consul.cpp join_serf_cluster.cpp scheduler.cpp serf_events.cpp serf_queries.cpp serf_tags.cpp
+    serf_ticker.cpp
     LINK memberlist::serf NEEDS "the component serf")
 examples(serf_server.cpp
     LINK memberlist::serf memberlist::asio NEEDS "the component serf, and Asio 1.22 or later (libasio-dev)")

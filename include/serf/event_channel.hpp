@@ -49,7 +49,9 @@ public:
     EventChannel& operator=(const EventChannel& other) = default;
 
     // Takes the oldest queued event, or waits for the next one, for at most `timeout` on the
-    // system's clock. A channel that no node has taken yet waits, too. Errors:
+    // system's clock; zero is `no_timeout`. A channel that no node has taken yet waits, too. On a
+    // thread that runs the context of a node from create_on(), use async_next(): waiting would stop
+    // that node. Errors:
     // - `shutting_down`: the node has stopped, and all events have been read.
     // - `would_deadlock`: the queue is empty, and the caller is a callback of any node of this
     //   process, or the node is in a testing::Network.

@@ -42,7 +42,7 @@ example_test(status QUICK example_status)
 example(dskit_guest memberlist::transports)
 example_test(dskit_guest QUICK example_dskit_guest)
 
-foreach(name serf_events serf_queries serf_tags)
+foreach(name serf_events serf_queries serf_tags serf_ticker)
     example(${name} memberlist::serf_shared)
     example_test(${name} example_${name})
 endforeach()
