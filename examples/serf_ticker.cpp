@@ -1,5 +1,5 @@
 // An event loop that also does something every five seconds, as Go's `select` with a ticker does.
-// The program stops its node at once, so the loop reports once, reads what is queued, and ends.
+// The program stops its node at once, so the loop only reads what is queued, and ends.
 #include <serf/serf.hpp>
 
 #include <algorithm>
@@ -15,18 +15,24 @@ void handle(const serf::Event& event) {
 }
 
 void print_status(const serf::Serf& node) {
-    for (const serf::Member& member : node.members())
-        std::cout << member.name << " is " << serf::member_status_name(member.status) << '\n';
+    // --- reading a member ---
+    for (const serf::Member& member : node.members()) {
+        const auto role = member.tags.find("role");
+        std::cout << member.name << " at " << member.address.to_string() << " is "
+                  << serf::member_status_name(member.status) << ", with the role "
+                  << (role != member.tags.end() ? role->second : "none") << '\n';
+    }
+    // --- end ---
 }
 
 // --- the loop ---
 void handle_events(const serf::Serf& node, serf::EventChannel& events) {
     using Clock = std::chrono::steady_clock;
-    Clock::time_point next_tick = Clock::now();
+    Clock::time_point next_tick = Clock::now() + 5s;
     while (true) {
         if (Clock::now() >= next_tick) {
             print_status(node);
-            next_tick = Clock::now() + 5s;
+            while (next_tick <= Clock::now()) next_tick += 5s;  // skips the ticks that were missed
         }
         const auto record = events.next(std::max<Clock::duration>(next_tick - Clock::now(), 1ms));
         if (record) {
