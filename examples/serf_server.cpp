@@ -1,6 +1,6 @@
-// A server on Asio that is a member of a Serf cluster. The node and all coroutines share one thread.
-// A client that connects gets a line for each ready server: its name, and how many clients it has
-// had. After SIGTERM or Ctrl-C, the server leaves the cluster and stops.
+// A server on Asio that is a member of a Serf cluster. The node and all coroutines share one
+// thread. A client that connects gets a line for each ready server: its name, and how many clients
+// it has had. After SIGTERM or Ctrl-C, the server leaves the cluster and stops.
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>

@@ -1,6 +1,6 @@
 // Command scheduler is a small job scheduler on Serf, written as Go programs usually are. It is the
-// original of examples/scheduler.cpp, which describes its commands. `scripts/interop scheduler` runs
-// both in one cluster.
+// original of examples/scheduler.cpp, which describes its commands. `scripts/interop scheduler`
+// runs both in one cluster.
 package main
 
 import (

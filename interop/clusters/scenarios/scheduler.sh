@@ -34,8 +34,8 @@ start_process() {
     wait_until "$process lists itself" saw "$process" join "$process"
 }
 
-# read_events: replaces the one in events.sh. The rows have no times. Those of the agent come from its
-# log, because it coalesces the events for its handlers.
+# read_events: replaces the one in events.sh. The rows have no times. Those of the agent come from
+# its log, because it coalesces the events for its handlers.
 read_events() {
     awk -v OFS='\t' '
         FNR == 1 { seer = FILENAME; gsub(/.*\/|\.events$/, "", seer); members = 0; split("", listed) }
@@ -56,7 +56,8 @@ give_jobs() {
     jobs_of_member+=("$@")
 }
 
-# await_jobs JOB...: a job that has not run after a minute, and so after a push/pull, counts as lost.
+# await_jobs JOB...: a job that has not run after a minute, and so after a push/pull, counts as
+# lost.
 await_jobs() { wait_until "these jobs have run, or are lost: $*" have_run_or_has_come $((EPOCHSECONDS + 60)) "$@"; }
 
 have_run_or_has_come() {
@@ -67,7 +68,8 @@ have_run_or_has_come() {
 
 agent_sees_tag() { [[ -n "$(ask members -name "$member" -tag "$1")" ]]; }
 
-# member_assigns JOB: the query is repeated, under a new name for the job, if gossip has missed the member.
+# member_assigns JOB: the query is repeated, under a new name for the job, if gossip has missed the
+# member.
 member_assigns() {
     assigned=$1-$((++submissions))
     [[ "$(ask query -timeout 3s -node "$member" submit "$assigned")" == *"Response from '$member': "* ]]

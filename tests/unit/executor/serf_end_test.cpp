@@ -92,7 +92,7 @@ TEST_CASE("each operation of a Serf node that has stopped ends with shutting_dow
 TEST_CASE("a context destroys the pending handlers of a Serf node, and ends its channel") {
     const bool has_own_thread = GENERATE(true, false);
     const bool has_run = GENERATE(true, false);
-    const bool has_peer = GENERATE(true, false);  // with which new tags wait, and readiness does not
+    const bool has_peer = GENERATE(true, false);  // new tags wait only with a peer
     const bool is_stopped = GENERATE(true, false);
     Stuck stuck;
     std::uint16_t port = 0;

@@ -9,8 +9,8 @@
 
 namespace memberlist::agent {
 
-// Calls `visit` for each member that matches. Decodes no member's tags. After an error, some members
-// may have been visited.
+// Calls `visit` for each member that matches. Decodes no member's tags. After an error, some
+// members may have been visited.
 // Errors:
 // - `invalid_argument`: an expression is malformed, is longer than 8 KiB or needs more than 1 MiB
 //   of memory, or more than 16 tags have one.
