@@ -44,7 +44,7 @@ void handle_events(const serf::Serf& node, serf::EventChannel& events) {
 }
 // --- end ---
 
-int main() {
+int main() try {
     serf::EventChannel events;
     serf::Config config = serf::Config::local();
     config.node.name = "alice";
@@ -54,4 +54,7 @@ int main() {
     serf::Serf node = serf::Serf::create(config).value();
     node.shutdown();
     handle_events(node, events);
+} catch (const std::exception& error) {
+    std::cerr << error.what() << '\n';
+    return 1;
 }

@@ -27,8 +27,7 @@ public:
         return config;
     }
     // Starts one of each. Each handler owns `owned`.
-    template <class Owned>
-    void start_all(const serf::Serf& node, asio::io_context& context, Owned owned) {
+    void start_all(const serf::Serf& node, asio::io_context& context, std::optional<serf::Serf> owned = {}) {
         const auto done = [&] {
             return asio::bind_executor(context,
                                        [outcomes = outcomes_, owned](std::error_code error, const auto&...) {
@@ -68,7 +67,7 @@ TEST_CASE("no pending operation keeps a Serf node running, and each ends once") 
     {
         const serf::Serf node =
             has_own_thread ? serf::Serf::create(stuck.config()).value() : server.create(stuck.config());
-        stuck.start_all(node, server.context, 0);
+        stuck.start_all(node, server.context);
         server.poll();
     }
     server.context.restart();
@@ -84,7 +83,7 @@ TEST_CASE("each operation of a Serf node that has stopped ends with shutting_dow
     asio::io_context context;
     serf::Serf node = serf::Serf::create(stuck.config()).value();
     node.shutdown();
-    stuck.start_all(node, context, 0);
+    stuck.start_all(node, context);
     context.run();
     CHECK(stuck.outcomes() == Outcomes(Stuck::operations, Errc::shutting_down));
 }
@@ -126,7 +125,7 @@ TEST_CASE("a Serf node that outlives its handlers' context ends their operations
     serf::Serf node = serf::Serf::create(stuck.config()).value();
     {
         asio::io_context context;
-        stuck.start_all(node, context, 0);
+        stuck.start_all(node, context);
     }
     CHECK(stuck.are_handlers_destroyed());
     node.shutdown();
