@@ -103,7 +103,7 @@ TEST_CASE("async_wait_until_ready() of Serf waits for the seeds") {
 }
 
 TEST_CASE("after async_leave(), the others list the node as left") {
-    const Duration timeout = GENERATE(no_timeout, Duration(1min), Duration::max());
+    const Duration timeout = GENERATE(Duration(no_timeout), Duration(1min), Duration::max());
     Cluster all(3);
     std::optional<Result<void>> left;
     async_leave(all.first(), timeout, all.into(left));
