@@ -138,9 +138,10 @@ void RecordQueue<Value>::abandon() {
     is_ended_ = true;
     changed_.notify_all();
     while (!readers_.empty()) {
-        std::optional<Reader> reader = take_reader(readers_.begin());
-        lock.unlock();
-        reader.reset();
+        {
+            const Reader destroyed_without_lock = take_reader(readers_.begin());
+            lock.unlock();
+        }
         lock.lock();
     }
 }
