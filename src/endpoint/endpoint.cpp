@@ -341,7 +341,7 @@ void Endpoint::begin_push_pull(TimePoint now, const core::StartPushPull& request
                       std::make_unique<PushPullExchange>(swim_, effects_, request), out);
     };
     run_or_give_up(dial,
-                   [&] { swim_.on_push_pull_over(now, request, core::LookVerdict::no_answer, effects_); });
+                   [&] { swim_.on_push_pull_over(now, request, core::ClusterMatch::no_answer, effects_); });
 }
 
 void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {

@@ -21,7 +21,7 @@ struct StreamLimits {
     Duration accepted_grace = std::chrono::seconds(1);
     /// How long a kept stream may be silent. At any limit, it is closed without `accepted_grace`.
     Duration kept_timeout() const { return std::chrono::minutes(1) + 2 * timeout; }
-    /// Accepted streams of one source (StreamPlaces::source_of). At the limit, the busiest address
+    /// Accepted streams of one source (StreamSlots::source_of). At the limit, the busiest address
     /// of that source gives way. While this is below `accepted_max`, no source can shut out the
     /// others.
     std::size_t accepted_per_source_max = 64;
@@ -38,13 +38,13 @@ struct StreamLimits {
     std::size_t connections_max = usual_connections;
     bool may_accept_more = false;  ///< Otherwise, only `dialed_max` grows.
 
-    std::size_t added_places(std::size_t members) const {
+    std::size_t added_slots(std::size_t members) const {
         return std::clamp(members, usual_connections, connections_max) - usual_connections;
     }
     std::size_t accepted_max_among(std::size_t members) const {
-        return accepted_max + (may_accept_more ? added_places(members) : 0);
+        return accepted_max + (may_accept_more ? added_slots(members) : 0);
     }
-    std::size_t dialed_max_among(std::size_t members) const { return dialed_max + added_places(members); }
+    std::size_t dialed_max_among(std::size_t members) const { return dialed_max + added_slots(members); }
 
     /// Bytes that all streams together hold: received and not yet a message, or written and not yet
     /// read by the peer. Beyond it, the largest accepted stream of the heaviest source is closed.

@@ -42,8 +42,8 @@ enum class JoinKind : std::uint8_t {
 
 struct JoinPlan {
     JoinKind kind = JoinKind::requested;
-    OpId operation{};          ///< For `requested`: whose end to report.
-    bool had_company = false;  ///< For `requested`: whether we already were in a cluster.
+    OpId operation{};        ///< For `requested`: whose end to report.
+    bool had_peers = false;  ///< For `requested`: whether we already were in a cluster.
     std::optional<TimePoint> deadline{};
     std::uint64_t turn = 0;  ///< For `seed_rejoin`: selects the address to try; vary it.
     /// After each address that was joined, it gets the summary that a timeout would give now.
@@ -112,7 +112,7 @@ public:
     // nevertheless: a node that refuses us tells us of them first. A join that the application
     // requested does not count if we had company before it.
     bool is_refused() const { return is_refused_; }
-    Reception reception() const;
+    SeedStatus seed_status() const;
     // Whether any join has dialed a seed, or has ended without one to dial.
     bool has_dialed() const;
     // Of the last `alone` join. The refusals of the current one count as soon as they are more.
@@ -183,9 +183,9 @@ private:
     std::multimap<TimePoint, JoinAttempt> paused_;
     std::map<SocketAddress, JoinId> failed_in_;  // the last `alone` join that dialed it in vain
     std::uint64_t last_id_ = 0;
-    JoinId last_delayed_{};                     // the last join with `delays_founding`
-    Reception reception_ = Reception::untried;  // of the joins that are over; never `doubted`
-    SeedRejections rejections_;                 // of the last `alone` join
+    JoinId last_delayed_{};                         // the last join with `delays_founding`
+    SeedStatus seed_status_ = SeedStatus::untried;  // of the joins that are over; never `doubted`
+    SeedRejections rejections_;                     // of the last `alone` join
     bool is_refused_ = false;
     bool was_rejoin_futile_ = false;
 };

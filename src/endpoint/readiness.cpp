@@ -45,7 +45,7 @@ void Readiness::update(TimePoint now, Actions& out) {
 void Readiness::decide(TimePoint now) {
     if (!first_dial_ && joins_.has_dialed()) first_dial_ = now;
     const ReadyFacts facts{
-        .reception = joins_.reception(),
+        .seed_status = joins_.seed_status(),
         .members = node_.members.live_count() + (node_.self_member().is_gone() ? 1 : 0),
         .has_member_list = node_.has_member_list,
         .rejections = joins_.rejections(),

@@ -12,7 +12,7 @@
 namespace memberlist::endpoint {
 
 // What the joins so far say about our place in a cluster.
-enum class Reception : std::uint8_t {
+enum class SeedStatus : std::uint8_t {
     untried,     ///< The first attempt with all seeds is not over.
     unanswered,  ///< It is over, and has reached nobody.
     founder,     ///< The same, but we are one of the seeds, and have dialed all others.
@@ -35,7 +35,7 @@ enum class OpenSeed : std::uint8_t {
 };
 
 struct ReadyFacts {
-    Reception reception = Reception::untried;
+    SeedStatus seed_status = SeedStatus::untried;
     std::size_t members = 1;       ///< The live ones that we list, including ourselves.
     bool has_member_list = false;  ///< See core::NodeContext.
     SeedRejections rejections{};

@@ -61,14 +61,15 @@ void SeedJoining::on_deadline(OperationContext& context) {
     if (!next_ || context.now < *next_) return;
     const core::NodeContext& node = context.swim.state();
     // Gossip for our last run can give us company before we have asked anybody for the member list.
-    const bool needs_first_join = !config_.seeds.empty() && context.joins.reception() == Reception::untried;
+    const bool needs_first_join =
+        !config_.seeds.empty() && context.joins.seed_status() == SeedStatus::untried;
     const bool is_outvoted = context.readiness.verdict() == ReadyVerdict::outvoted;
     if (!needs_first_join && !is_outvoted && joins_only_once() &&
         (has_reached_a_host_name_ || reconnector_.seeds().has_reached_any())) {
         next_.reset();
     } else if (node.is_leaving || !context.joins.empty()) {
         next_ = context.now + first_pause;
-    } else if (!node.has_company() || context.joins.is_refused() || needs_first_join || is_outvoted) {
+    } else if (!node.has_peers() || context.joins.is_refused() || needs_first_join || is_outvoted) {
         join_because_alone(context);
     } else {
         rejoin_seeds(context);

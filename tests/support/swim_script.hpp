@@ -131,13 +131,13 @@ public:
 
     // How one of our leave streams ended.
     void end_leave_stream(const core::StartPushPull& leave, bool arrived) {
-        swim.on_push_pull_over(now, leave, arrived ? core::LookVerdict::ours : core::LookVerdict::no_answer,
+        swim.on_push_pull_over(now, leave, arrived ? core::ClusterMatch::ours : core::ClusterMatch::no_answer,
                                effects);
         collect();
     }
 
     // How one of our looks ended.
-    void end_look(const core::StartPushPull& look, core::LookVerdict verdict) {
+    void end_look(const core::StartPushPull& look, core::ClusterMatch verdict) {
         swim.on_push_pull_over(now, look, verdict, effects);
         collect();
     }

@@ -20,7 +20,7 @@ void HandOver::start(TimePoint now, OpId operation, Effects& out) {
     operations_.push_back(operation);
     const bool is_first = heirs_.empty() && !context_.is_leaving;
     const bool is_silent = context_.own_name.belongs_to_another(now, context_.config.probe_interval);
-    const bool has_receivers = context_.config.leave_streams > 0 && context_.has_company();
+    const bool has_receivers = context_.config.leave_streams > 0 && context_.has_peers();
     if (is_first && !is_silent && has_receivers && !context_.policy.state_explains_leaves && is_owed())
         ping_heirs(now, operation, out);
     finish_if_settled(out);

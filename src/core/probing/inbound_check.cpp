@@ -56,7 +56,7 @@ void InboundCheck::warn_of_address(TimePoint now, const Member& member) {
 // way. The only sign is that nobody connects. On average, one member per interval picks us for a
 // push/pull, so twenty intervals without any are no accident.
 void InboundCheck::on_push_pull_tick() {
-    if (!is_address_proven_ || !context_.has_company() || context_.counters.streams_accepted > 0) return;
+    if (!is_address_proven_ || !context_.has_peers() || context_.counters.streams_accepted > 0) return;
     // The members' interval may be Go's default of 30 s, although ours is shorter.
     const auto ticks_needed = std::max<Duration::rep>(20, 20 * 30s / context_.config.push_pull_interval);
     if (++ticks_without_streams_ != ticks_needed) return;

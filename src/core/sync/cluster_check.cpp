@@ -5,14 +5,14 @@
 namespace memberlist::core {
 
 ClusterCheck::ClusterCheck(const NodeContext& context, std::string name, const SocketAddress& address)
-    : context_(context), name_(std::move(name)), address_(address), had_peers_(context.has_company()) {
+    : context_(context), name_(std::move(name)), address_(address), had_peers_(context.has_peers()) {
     if (had_peers_) return;
     for (const LostMember& member : context.former.all()) {
         if (!member.has_left) unlisted_failed_.insert(member.address);
     }
 }
 
-std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
+std::optional<ClusterMatch> ClusterCheck::advance(const wire::PushPull& reply) {
     const std::size_t end = std::min(reply.nodes.size(), next_ + context_.config.merge_entries_per_step);
     for (; next_ < end; ++next_) {
         const wire::PushNodeState& node = reply.nodes[next_];
@@ -23,12 +23,12 @@ std::optional<LookVerdict> ClusterCheck::advance(const wire::PushPull& reply) {
     return verdict();
 }
 
-LookVerdict ClusterCheck::verdict() const {
+ClusterMatch ClusterCheck::verdict() const {
     if (lists_our_side_ || (latest_loss_ && oldest_witness_ <= *latest_loss_) || remembers_us_)
-        return LookVerdict::ours;
-    if (!lists_known_) return LookVerdict::foreign;
-    if (had_peers_ && next_ == 1) return LookVerdict::alone;
-    return lists_strangers_ ? LookVerdict::ambiguous : LookVerdict::ours;
+        return ClusterMatch::ours;
+    if (!lists_known_) return ClusterMatch::foreign;
+    if (had_peers_ && next_ == 1) return ClusterMatch::alone;
+    return lists_strangers_ ? ClusterMatch::ambiguous : ClusterMatch::ours;
 }
 
 void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& address) {

@@ -26,14 +26,14 @@ public:
 
     // Reads at most SwimConfig::merge_entries_per_step further entries of `reply`, which has to be
     // the same message each time. Returns nullopt until it has read all.
-    std::optional<LookVerdict> advance(const wire::PushPull& reply);
+    std::optional<ClusterMatch> advance(const wire::PushPull& reply);
 
     // --- once there is a verdict ---
     bool lists_us_as_alive() const { return lists_us_as_alive_; }
     Findings findings() const;
 
 private:
-    LookVerdict verdict() const;
+    ClusterMatch verdict() const;
     void read(const wire::PushNodeState& node, const SocketAddress& address);
 
     const NodeContext& context_;

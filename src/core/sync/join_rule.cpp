@@ -9,8 +9,8 @@ namespace {
 // members, and only once we have stopped gossiping to them. Serf's members would go on dialing
 // us, so without healing, that cluster must have one of the members that failed.
 bool could_others_follow(const Findings& found, const OurSide& us) {
-    if (us.has_company || found.had_peers) return true;
-    const bool is_familiar = us.heals ? found.verdict != LookVerdict::foreign : found.lists_failed;
+    if (us.has_peers || found.had_peers) return true;
+    const bool is_familiar = us.heals ? found.verdict != ClusterMatch::foreign : found.lists_failed;
     return found.omits_failed && (!is_familiar || found.omits_recently_failed);
 }
 
@@ -18,9 +18,9 @@ bool could_others_follow(const Findings& found, const OurSide& us) {
 
 JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurSide& us, AttemptStage stage) {
     using enum AddressOrigin;
-    if (found.verdict == LookVerdict::refused || found.verdict == LookVerdict::no_answer)
+    if (found.verdict == ClusterMatch::refused || found.verdict == ClusterMatch::no_answer)
         return JoinDecision::stay_apart;
-    if (found.verdict == LookVerdict::ours || us.trust == Trust::everywhere) return JoinDecision::join;
+    if (found.verdict == ClusterMatch::ours || us.trust == Trust::everywhere) return JoinDecision::join;
     const bool has_failed = origin == failed_member || origin == failed_in_snapshot || origin == failed_seed;
     if (has_failed && us.trust == Trust::failed_members) return JoinDecision::join;
 
@@ -33,13 +33,13 @@ JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurS
     // A node without peers may have just restarted for another cluster. But if we have just
     // restarted, too, our whole cluster probably has.
     const bool is_from_snapshot = origin != failed_member;
-    if (found.verdict == LookVerdict::alone)
+    if (found.verdict == ClusterMatch::alone)
         return is_from_snapshot && stage == AttemptStage::first_look ? JoinDecision::join : once_settled;
 
     // There are strangers. Only a node that has nothing but its snapshot has an excuse: it cannot
     // know who has joined its cluster meanwhile.
-    if (!is_from_snapshot || us.has_company) return JoinDecision::stay_apart;
-    if (found.verdict == LookVerdict::ambiguous) return JoinDecision::join_in_doubt;
+    if (!is_from_snapshot || us.has_peers) return JoinDecision::stay_apart;
+    if (found.verdict == ClusterMatch::ambiguous) return JoinDecision::join_in_doubt;
     // If it has no seeds either, it takes whoever is at a member's address once, as Go always does.
     if (!us.has_seeds && origin == alive_in_snapshot && stage == AttemptStage::second_look)
         return JoinDecision::join_as_last_resort;

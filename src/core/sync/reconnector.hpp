@@ -49,7 +49,7 @@ public:
     // Begins the next attempt that needs no turn, if one is due.
     void on_urgent_due(TimePoint now, Effects& out);
     // The first push/pull of an attempt has ended.
-    void on_checked(TimePoint now, const StartPushPull& check, LookVerdict verdict, Effects& out);
+    void on_checked(TimePoint now, const StartPushPull& check, ClusterMatch verdict, Effects& out);
     // The second one has ended, in whatever way.
     void on_join_over();
     // We were alone, and have joined a seed by ourselves. If its cluster may be another one, we
@@ -77,9 +77,9 @@ private:
     bool try_member(TimePoint now, LostMember& lost, Effects& out);
     Duration pause_after(TimePoint now, const LostMember& lost);
     void join(TimePoint now, LostMember& lost, JoinDecision decision, Effects& out);
-    void stay_apart(TimePoint now, LostMember& lost, LookVerdict verdict);
-    void say_why_apart(TimePoint now, const LostMember& lost, LookVerdict verdict);
-    void warn_if_nobody_answers(LookVerdict verdict);
+    void stay_apart(TimePoint now, LostMember& lost, ClusterMatch verdict);
+    void say_why_apart(TimePoint now, const LostMember& lost, ClusterMatch verdict);
+    void warn_if_nobody_answers(ClusterMatch verdict);
     bool has_untried_previous() const;
 
     NodeContext& context_;

@@ -18,33 +18,33 @@ auto busy_since(const SessionTable& table, TimePoint since) {
 }  // namespace
 
 Admission BackPressure::admission(const IpAddress& from) const {
-    const StreamPlaces& places = table.accepted();
+    const StreamSlots& slots = table.accepted();
     const auto is_busy = busy_since(table, now - limits.accepted_grace);
     const std::size_t accepted_max = limits.accepted_max_among(members);
-    if (places.of_source(from) < limits.accepted_per_source_max && places.total() < accepted_max) {
-        // The last quarter of the places is for addresses that have few busy streams.
+    if (slots.of_source(from) < limits.accepted_per_source_max && slots.total() < accepted_max) {
+        // The last quarter of the slots is for addresses that have few busy streams.
         constexpr int few = 4;
-        const bool is_crowded = places.total() >= accepted_max - accepted_max / 4;
-        return is_crowded && std::ranges::count_if(places.of_address(from), is_busy) >= few ? Admission::busy
-                                                                                            : Admission::open;
+        const bool is_crowded = slots.total() >= accepted_max - accepted_max / 4;
+        return is_crowded && std::ranges::count_if(slots.of_address(from), is_busy) >= few ? Admission::busy
+                                                                                           : Admission::open;
     }
     const auto idle = candidate(from);
     if (!idle) return Admission::busy;
     const Session& session = table.at(idle->id);
     if (idle->at_once || session.conversation->is_kept() || now - session.opened >= limits.accepted_grace)
         return Admission::open;
-    return std::ranges::any_of(places.of_address(from), is_busy) ? Admission::busy : Admission::full;
+    return std::ranges::any_of(slots.of_address(from), is_busy) ? Admission::busy : Admission::full;
 }
 
-std::optional<StreamPlaces::Candidate> BackPressure::candidate(const IpAddress& from) const {
-    const StreamPlaces& places = table.accepted();
-    const bool is_source_full = places.of_source(from) >= limits.accepted_per_source_max;
-    const auto oldest = is_source_full ? places.oldest_of_busiest(from) : places.oldest();
+std::optional<StreamSlots::Candidate> BackPressure::candidate(const IpAddress& from) const {
+    const StreamSlots& slots = table.accepted();
+    const bool is_source_full = slots.of_source(from) >= limits.accepted_per_source_max;
+    const auto oldest = is_source_full ? slots.oldest_of_busiest(from) : slots.oldest();
     if (!oldest) return std::nullopt;
-    const auto& rivals = is_source_full ? places.of_address(table.at(oldest->id).peer.ip) : places.all();
+    const auto& rivals = is_source_full ? slots.of_address(table.at(oldest->id).peer.ip) : slots.all();
     const auto idle = std::ranges::find_if_not(rivals, busy_since(table, now - limits.accepted_grace));
     if (idle == rivals.end()) return std::nullopt;
-    return StreamPlaces::Candidate{.id = *idle, .at_once = oldest->at_once};
+    return StreamSlots::Candidate{.id = *idle, .at_once = oldest->at_once};
 }
 
 bool BackPressure::must_pause(StreamId id) const {

@@ -15,7 +15,7 @@ inline constexpr std::size_t progress_bytes = 16 * 1024;
 enum class Admission : std::uint8_t {
     open,  ///< The newcomer need not wait.
     busy,  ///< It should wait for busy streams to end.
-    full,  ///< It would be refused: the places are taken by streams that are idle, but young.
+    full,  ///< It would be refused: the slots are taken by streams that are idle, but young.
 };
 
 // A view of the table at one moment.
@@ -27,7 +27,7 @@ struct BackPressure {
 
     Admission admission(const IpAddress& from) const;
     // The stream that would make room for one from `from`: the oldest that is not busy.
-    std::optional<StreamPlaces::Candidate> candidate(const IpAddress& from) const;
+    std::optional<StreamSlots::Candidate> candidate(const IpAddress& from) const;
     // Once half of StreamLimits::held_bytes_max is used, the large messages of each address are
     // read one after the other. Otherwise they could fill the rest before any is complete.
     bool must_pause(StreamId id) const;

@@ -78,8 +78,7 @@ void JoinExchange::on_end(StreamHandle& stream) {
 
 bool JoinExchange::is_check_through_proxy() const {
     const core::NodeContext& us = swim_.state();
-    return attempt_.step == JoinStep::check && us.has_company() &&
-           us.members.find_live(attempt_.to) == nullptr;
+    return attempt_.step == JoinStep::check && us.has_peers() && us.members.find_live(attempt_.to) == nullptr;
 }
 
 void JoinExchange::on_failure(StreamHandle& stream, const Error& error) {

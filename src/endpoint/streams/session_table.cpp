@@ -47,7 +47,7 @@ void SessionTable::renew_deadline(StreamId id, TimePoint due) {
 void SessionTable::hold(Session& session, std::size_t bytes) {
     if (bytes == 0) return;
     // First, because it may fail for lack of memory.
-    if (session.is_accepted()) held_by_source_[StreamPlaces::source_of(session.peer.ip)] += bytes;
+    if (session.is_accepted()) held_by_source_[StreamSlots::source_of(session.peer.ip)] += bytes;
     session.held_bytes += bytes;
     held_bytes_ += bytes;
 }
@@ -58,7 +58,7 @@ void SessionTable::release(Session& session, std::size_t bytes) {
     session.held_bytes -= bytes;
     held_bytes_ -= bytes;
     if (!session.is_accepted()) return;
-    const auto source = held_by_source_.find(StreamPlaces::source_of(session.peer.ip));
+    const auto source = held_by_source_.find(StreamSlots::source_of(session.peer.ip));
     source->second -= bytes;
     if (source->second == 0) held_by_source_.erase(source);
 }

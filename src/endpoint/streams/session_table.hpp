@@ -14,7 +14,7 @@
 #include "core/swim.hpp"
 #include "endpoint/streams/conversation.hpp"
 #include "endpoint/streams/state_blocks.hpp"
-#include "endpoint/streams/stream_places.hpp"
+#include "endpoint/streams/stream_slots.hpp"
 #include "frame/stream_reader.hpp"
 #include "frame/stream_writer.hpp"
 #include "memberlist/address.hpp"
@@ -86,7 +86,7 @@ struct Session {
     std::size_t credited_bytes = 0;  // of the received ones, those that have put off the deadline
     bool has_spoken = false;         // the peer has sent something
     bool is_push_pull = false;       // accepted, and its peer has begun a push/pull
-    bool awaits_place = false;       // as a push/pull, until its answer is ready
+    bool awaits_slot = false;        // as a push/pull, until its answer is ready
     bool is_paused = false;          // the shell leaves it unread
     bool has_failed = false;         // the conversation has been told
 
@@ -118,13 +118,13 @@ public:
     void hold(Session& session, std::size_t bytes);
     void release(Session& session, std::size_t bytes);
 
-    const StreamPlaces& accepted() const { return accepted_; }
+    const StreamSlots& accepted() const { return accepted_; }
     // The newest accepted session with a join, even if it has ended.
     StreamId last_join() const { return last_join_; }
     void note_join(StreamId id) { last_join_ = std::max(last_join_, id); }
     std::size_t dialed() const { return sessions_.size() - accepted_.total(); }
     std::size_t held_bytes() const { return held_bytes_; }
-    const StreamPlaces& push_pulls() const { return push_pulls_; }
+    const StreamSlots& push_pulls() const { return push_pulls_; }
     // Counts the session as a push/pull for as long as it is open.
     void mark_push_pull(StreamId id);
 
@@ -138,8 +138,8 @@ public:
 private:
     std::map<StreamId, Session> sessions_;
     DeadlineIndex<StreamId> deadlines_;
-    StreamPlaces accepted_;
-    StreamPlaces push_pulls_;
+    StreamSlots accepted_;
+    StreamSlots push_pulls_;
     std::map<IpAddress, std::size_t> held_by_source_;  // of accepted sessions; no zeros
     std::size_t held_bytes_ = 0;
     std::uint64_t last_id_ = 0;

@@ -63,7 +63,7 @@ struct Context {
     MemberRecord& self() { return *members.find(config.name); }
     bool is_self(std::string_view name) const { return name == config.name; }
     // Whether anybody else would hear a broadcast.
-    bool has_company() const {
+    bool has_peers() const {
         return members.count(MemberStatus::alive) + members.count(MemberStatus::leaving) > 1;
     }
     void log(LogLevel level, std::string text) {

@@ -199,7 +199,7 @@ LamportTime Membership::send_leave(TimePoint now, const std::string& node, bool 
     const LeaveIntent intent{.time = context_.clock.tick(), .node = node, .prune = prune};
     on_leave_intent(now, intent);
     const bool is_secret = is_silent_ && context_.is_self(node);
-    if (context_.has_company() && !is_secret) {
+    if (context_.has_peers() && !is_secret) {
         Bytes message = encode_message(MessageType::leave_intent, intent);
         if (context_.is_self(node)) tell_small_cluster(message);
         context_.broadcasts.queue_intent(std::move(message), intent.time);
@@ -243,7 +243,7 @@ bool Membership::reap(TimePoint now) {
     if (recent_.size() >= CoreLimits::recent_intents) context_.limits.note(Limit::recent_intents);
     recent_.forget_older_than(now - config.recent_intent_timeout);
     end_leaves(now);
-    if (context_.has_company()) {
+    if (context_.has_peers()) {
         std::string lines = context_.previous.give_up_overdue(now, config.reconnect_timeout);
         if (!lines.empty()) context_.outputs.push_back(AppendSnapshot{std::move(lines)});
     }

@@ -5,7 +5,7 @@
 
 using namespace memberlist;
 using namespace memberlist::test;
-using core::LookVerdict;
+using core::ClusterMatch;
 
 namespace {
 
@@ -16,7 +16,7 @@ struct Listed {
 };
 
 // Judges a node at the address of "n2", which we lost, by the members that it lists.
-LookVerdict judge(const SwimScript& s, const std::vector<Listed>& table) {
+ClusterMatch judge(const SwimScript& s, const std::vector<Listed>& table) {
     static const Bytes versions{1, 5, 2, 0, 0, 0};
     wire::PushPull reply;
     for (const Listed& member : table) {
@@ -46,16 +46,16 @@ TEST_CASE("a node that lists us at our address, in any state, belongs to our clu
     const SwimScript s;
     const auto state = GENERATE(NodeState::alive, NodeState::suspect, NodeState::dead, NodeState::left);
     const Listed stranger{"web", at("10.9.9.9:7946")};
-    CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.1:7946"), state}}) == LookVerdict::ours);
-    CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.7:7946"), state}}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.1:7946"), state}}) == ClusterMatch::ours);
+    CHECK(judge(s, {home("n2"), stranger, {"self", at("10.0.0.7:7946"), state}}) == ClusterMatch::ambiguous);
 }
 
 TEST_CASE("a node that lists only itself belongs to our cluster if it has the expected name") {
     const SwimScript s;
-    CHECK(judge(s, {home("n2")}) == LookVerdict::ours);
-    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}}) == LookVerdict::foreign);
-    CHECK(judge(s, {{"n2", at("10.0.0.2:7947")}}) == LookVerdict::foreign);
-    CHECK(judge(s, {}) == LookVerdict::foreign);
+    CHECK(judge(s, {home("n2")}) == ClusterMatch::ours);
+    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}}) == ClusterMatch::foreign);
+    CHECK(judge(s, {{"n2", at("10.0.0.2:7947")}}) == ClusterMatch::foreign);
+    CHECK(judge(s, {}) == ClusterMatch::foreign);
 }
 
 TEST_CASE("a node belongs to our cluster if it lists a member of ours by name and address") {
@@ -66,14 +66,14 @@ TEST_CASE("a node belongs to our cluster if it lists a member of ours by name an
     s.run_for(90s);
     s.alive("n3", 2);
     REQUIRE_FALSE(s.knows("n4"));
-    CHECK(judge(s, {home("n2"), home("n3")}) == LookVerdict::ours);
-    CHECK(judge(s, {home("n2"), home("n4")}) == LookVerdict::ours);  // we remember it as lost
+    CHECK(judge(s, {home("n2"), home("n3")}) == ClusterMatch::ours);
+    CHECK(judge(s, {home("n2"), home("n4")}) == ClusterMatch::ours);  // we remember it as lost
     const Listed stranger{"web", at("10.9.9.9:7946")};
-    CHECK(judge(s, {home("n2"), home("n4"), stranger}) == LookVerdict::ambiguous);
-    CHECK(judge(s, {home("n2"), home("n3", NodeState::left), stranger}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n4"), stranger}) == ClusterMatch::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n3", NodeState::left), stranger}) == ClusterMatch::ambiguous);
     CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}, {"n4", at("10.9.0.4:7946")}}) ==
-          LookVerdict::ambiguous);
-    CHECK(judge(s, {{"new name", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::ours);
+          ClusterMatch::ambiguous);
+    CHECK(judge(s, {{"new name", SwimScript::address_of("n2")}, home("n3")}) == ClusterMatch::ours);
 }
 
 TEST_CASE("a member that a node lists as dead vouches for it only if it was ours before the partition") {
@@ -84,8 +84,8 @@ TEST_CASE("a member that a node lists as dead vouches for it only if it was ours
     s.run_for(10ms);
     s.alive("n4");
     const Listed stranger{"web", at("10.9.9.9:7946")};
-    CHECK(judge(s, {home("n2"), home("n3", NodeState::dead), stranger}) == LookVerdict::ours);
-    CHECK(judge(s, {home("n2"), home("n4", NodeState::dead), stranger}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n3", NodeState::dead), stranger}) == ClusterMatch::ours);
+    CHECK(judge(s, {home("n2"), home("n4", NodeState::dead), stranger}) == ClusterMatch::ambiguous);
 }
 
 TEST_CASE("a member that left us is no stranger in a node's table, and no proof either") {
@@ -96,10 +96,10 @@ TEST_CASE("a member that left us is no stranger in a node's table, and no proof 
     s.run_for(90s);
     REQUIRE_FALSE(s.knows("n3"));
     REQUIRE(s.swim.state().former.find("n3") != nullptr);
-    CHECK(judge(s, {home("n2"), home("n3")}) == LookVerdict::ours);
-    CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}}) == LookVerdict::ambiguous);
-    CHECK(judge(s, {home("n2"), home("n3"), {"web", at("10.9.9.9:7946")}}) == LookVerdict::ambiguous);
-    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}, home("n3")}) == LookVerdict::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n3")}) == ClusterMatch::ours);
+    CHECK(judge(s, {home("n2"), {"n3", at("10.9.0.3:7946")}}) == ClusterMatch::ambiguous);
+    CHECK(judge(s, {home("n2"), home("n3"), {"web", at("10.9.9.9:7946")}}) == ClusterMatch::ambiguous);
+    CHECK(judge(s, {{"web", SwimScript::address_of("n2")}, home("n3")}) == ClusterMatch::ambiguous);
 }
 
 TEST_CASE("the verdict does not depend on how many entries are read at a time") {
@@ -109,7 +109,7 @@ TEST_CASE("the verdict does not depend on how many entries are read at a time") 
     s.alive("n3");
     std::vector<Listed> table{home("n2")};
     for (int i = 0; i < 9; ++i) table.push_back({"n" + std::to_string(i), at("10.9.0.1:7946")});
-    CHECK(judge(s, table) == LookVerdict::ambiguous);
+    CHECK(judge(s, table) == ClusterMatch::ambiguous);
     table.push_back(home("n3"));
-    CHECK(judge(s, table) == LookVerdict::ours);
+    CHECK(judge(s, table) == ClusterMatch::ours);
 }

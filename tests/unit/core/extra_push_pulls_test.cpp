@@ -6,7 +6,7 @@
 namespace memberlist::test::extra_push_pulls_test {
 namespace {
 
-using core::LookVerdict;
+using core::ClusterMatch;
 
 core::SwimConfig quiet() {
     core::SwimConfig config;
@@ -27,7 +27,7 @@ struct Restarted {
         s.swim.attach_layer(s.now, serf);
     }
     // Lets time pass, and returns the number of looks. Each ends with `verdict`.
-    std::size_t look_for(Duration time, LookVerdict verdict = LookVerdict::no_answer) {
+    std::size_t look_for(Duration time, ClusterMatch verdict = ClusterMatch::no_answer) {
         std::size_t count = 0;
         for (const TimePoint end = s.now + time; s.now < end;) {
             s.run_for(1s);
@@ -159,7 +159,7 @@ TEST_CASE("Serf dials a member that was lost hours ago in every interval") {
 TEST_CASE("another cluster at a lost address is no reason for a warning while a node has peers") {
     Restarted node(1);
     node.s.alive("n9");
-    node.look_for(1min, LookVerdict::foreign);
+    node.look_for(1min, ClusterMatch::foreign);
     CHECK(node.has_logged("now belongs to a node of another cluster"));
     CHECK_FALSE(node.has_logged("[WARN]"));
 }

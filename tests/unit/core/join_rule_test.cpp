@@ -9,7 +9,7 @@ namespace {
 using enum AddressOrigin;
 using enum AttemptStage;
 using enum JoinDecision;
-using enum LookVerdict;
+using enum ClusterMatch;
 
 struct Row {
     const char* what = "";
@@ -20,11 +20,11 @@ struct Row {
     JoinDecision decision{};
 };
 
-constexpr OurSide in_company{.has_company = true, .heals = true};
+constexpr OurSide in_company{.has_peers = true, .heals = true};
 constexpr OurSide by_itself{.heals = true};
 constexpr OurSide lone_serf{};
-constexpr OurSide serf_with_key{.trust = Trust::failed_members, .has_company = true};
-constexpr OurSide own_cluster{.trust = Trust::everywhere, .has_company = true};
+constexpr OurSide serf_with_key{.trust = Trust::failed_members, .has_peers = true};
+constexpr OurSide own_cluster{.trust = Trust::everywhere, .has_peers = true};
 constexpr Findings lone_stranger{.verdict = foreign, .is_alone = true};
 constexpr Findings some_of_ours{.verdict = ambiguous, .omits_failed = true};
 

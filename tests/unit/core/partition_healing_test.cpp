@@ -5,7 +5,7 @@
 
 using namespace memberlist;
 using namespace memberlist::test;
-using core::LookVerdict;
+using core::ClusterMatch;
 
 namespace {
 
@@ -45,7 +45,7 @@ struct Script : SwimScript {
     void run_unanswered(Duration duration) {
         for (const TimePoint end = now + duration; now < end;) {
             run_for(1s);
-            while (ended_ < looks.size()) end_look(looks[ended_++], LookVerdict::no_answer);
+            while (ended_ < looks.size()) end_look(looks[ended_++], ClusterMatch::no_answer);
         }
     }
 
@@ -192,13 +192,13 @@ TEST_CASE("a lost member that belongs to our cluster is offered a join, any othe
     CHECK(s.looks[0].name == "n2");
     CHECK(s.syncs.empty());
     SECTION("ours") {
-        s.end_look(s.looks[0], LookVerdict::ours);
+        s.end_look(s.looks[0], ClusterMatch::ours);
         REQUIRE(s.syncs.size() == 1);
         CHECK(s.syncs[0].to == SwimScript::address_of("n2"));
         CHECK(s.syncs[0].purpose == core::PushPullPurpose::reconnect);
     }
     SECTION("another one") {
-        s.end_look(s.looks[0], GENERATE(LookVerdict::foreign, LookVerdict::no_answer));
+        s.end_look(s.looks[0], GENERATE(ClusterMatch::foreign, ClusterMatch::no_answer));
         CHECK(s.syncs.empty());
     }
     s.run_for(16s);
@@ -254,7 +254,7 @@ TEST_CASE("a node looks at one address at a time") {
     s.lose("n3");
     s.run_for(10min);
     REQUIRE(s.looks.size() == 1);
-    s.end_look(s.looks[0], LookVerdict::no_answer);
+    s.end_look(s.looks[0], ClusterMatch::no_answer);
     s.run_for(16s);
     CHECK(s.looks.size() == 2);
 }

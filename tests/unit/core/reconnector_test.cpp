@@ -5,7 +5,7 @@
 namespace memberlist::test::reconnector_test {
 namespace {
 
-using core::LookVerdict;
+using core::ClusterMatch;
 
 // A Serf node whose snapshot has the failed members n2 and n3, and that is looking at both.
 struct Restarted : UpperLayer {
@@ -33,13 +33,13 @@ struct Restarted : UpperLayer {
 TEST_CASE("one unasked join runs at a time, and after one in doubt, the rest of the snapshot is forgotten") {
     Restarted node(false);
     SwimScript& s = node.s;
-    const LookVerdict verdict = GENERATE(LookVerdict::ours, LookVerdict::ambiguous);
+    const ClusterMatch verdict = GENERATE(ClusterMatch::ours, ClusterMatch::ambiguous);
     s.end_look(s.looks[0], verdict);
     s.end_look(s.looks[1], verdict);
     REQUIRE(s.syncs.size() == 1);
     s.alive("n2");
-    s.end_look(s.syncs[0], LookVerdict::ours);
-    CHECK((s.swim.state().lost.find("n3") != nullptr) == (verdict == LookVerdict::ours));
+    s.end_look(s.syncs[0], ClusterMatch::ours);
+    CHECK((s.swim.state().lost.find("n3") != nullptr) == (verdict == ClusterMatch::ours));
 }
 
 TEST_CASE("Serf's key vouches for strangers at a seed only if the member there has failed") {
@@ -49,7 +49,7 @@ TEST_CASE("Serf's key vouches for strangers at a seed only if the member there h
     for (const std::string_view name : {"n2", "n9"}) {
         const SocketAddress seed = SwimScript::address_of(name);
         reconnector.seeds().add(seed);
-        CHECK(reconnector.on_seed_checked(node.s.now, seed, {LookVerdict::foreign}).has_value() ==
+        CHECK(reconnector.on_seed_checked(node.s.now, seed, {ClusterMatch::foreign}).has_value() ==
               (name == "n2"));
     }
 }

@@ -330,8 +330,8 @@ TEST_CASE("a seed that leads back to the node itself is not joined") {
         // As behind NAT: the address of the machine is not the one that it advertises.
         config.local.address = *SocketAddress::parse("192.0.2.1:7946");
     });
-    const bool has_company = GENERATE(false, true);
-    if (has_company) {
+    const bool has_peers = GENERATE(false, true);
+    if (has_peers) {
         cluster.start("b");
         cluster.join("b", {"a"});
         cluster.run_for(1s);

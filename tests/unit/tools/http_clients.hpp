@@ -35,7 +35,8 @@ struct AgentNode {
     testing::Network network;
     EventFeed feed;
     CollectedMetrics metrics;
-    Controlled node{.list = create_node(network), .keyring = nullptr, .events = &feed, .metrics = &metrics};
+    CommandContext node{
+        .list = create_node(network), .keyring = nullptr, .events = &feed, .metrics = &metrics};
     TopicMessage message{.sender = node.list.local_node(), .topic = "news", .payload = Bytes(256, 'x')};
 
 private:

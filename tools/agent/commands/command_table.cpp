@@ -30,7 +30,7 @@ bool is_texts(const Json& value) {
 }
 
 // Returns what is wrong with the argument, or null.
-const char* fault_of(const Argument& argument, const Json& arguments, const Controlled& node) {
+const char* fault_of(const Argument& argument, const Json& arguments, const CommandContext& node) {
     const auto given = arguments.find(argument.name);
     if (given == arguments.end()) return argument.is_required() ? "is missing" : nullptr;
     if (argument.needs == Needs::serf && !node.serf && *given != false)
@@ -79,7 +79,7 @@ std::string help_with(Needs needs, std::string_view help) {
            std::string(help.substr(1));
 }
 
-Result<Json> run(const Command& command, Controlled& node, const Json& arguments) {
+Result<Json> run(const Command& command, CommandContext& node, const Json& arguments) {
     if (!arguments.is_object()) return Error{Errc::invalid_argument, "the arguments must be a JSON object"};
     for (const Argument& argument : command.arguments) {
         if (const char* const fault = fault_of(argument, arguments, node))
@@ -100,7 +100,7 @@ std::vector<std::string> texts_in(const Json& arguments, const char* name) {
     return arguments.value(name, std::vector<std::string>());
 }
 
-Result<void> check_topics(const Controlled& node) {
+Result<void> check_topics(const CommandContext& node) {
     std::string reason = node.why_no_topics ? node.why_no_topics() : std::string();
     if (reason.empty()) return {};
     return Error{Errc::invalid_argument, std::move(reason)};

@@ -56,7 +56,7 @@ struct SerfClientCommand {
 };
 
 struct RpcRequest {
-    Controlled& node;  ///< With a Serf.
+    CommandContext& node;  ///< With a Serf.
     const rpc::Value& body;
     rpc::AddressForm addresses;
 };
@@ -93,9 +93,9 @@ struct Command {
     std::string_view other_path = {};  ///< Besides path(). It may end with an argument: "{name}".
     Errc not_found = Errc::ok;         ///< A further error that has the status 404.
     /// Runs on any thread and may block. Receives the arguments by name; they have been checked.
-    Result<Json> (*run)(Controlled& node, const Json& arguments) = nullptr;
+    Result<Json> (*run)(CommandContext& node, const Json& arguments) = nullptr;
     /// Instead of `run`, for a stream. The arguments are texts, and there may be unknown ones.
-    Result<NextMessages> (*follow)(Controlled& node, const Json& arguments) = nullptr;
+    Result<NextMessages> (*follow)(CommandContext& node, const Json& arguments) = nullptr;
     std::vector<RpcCommand> rpc = {};
 
     // --- on the command line ---
@@ -128,7 +128,7 @@ std::string help_with(Needs needs, std::string_view help);
 // Errors:
 // - `invalid_argument`: the detail names the argument and says what is allowed, or names --serf.
 // - Any error of the command.
-Result<Json> run(const Command& command, Controlled& node, const Json& arguments);
+Result<Json> run(const Command& command, CommandContext& node, const Json& arguments);
 
 // --- for the files of the subjects ---------------------------------------------------------------
 
@@ -147,8 +147,8 @@ std::vector<Command> diagnosis_commands();
 std::string text_in(const Json& arguments, const char* name);
 std::vector<std::string> texts_in(const Json& arguments, const char* name);
 
-// Error: `invalid_argument`, with Controlled::why_no_topics.
-Result<void> check_topics(const Controlled& node);
+// Error: `invalid_argument`, with CommandContext::why_no_topics.
+Result<void> check_topics(const CommandContext& node);
 
 // Returns the answer {`what`: true}, or the error.
 Result<Json> when_done(const Result<void>& result, const char* what);

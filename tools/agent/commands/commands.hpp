@@ -1,4 +1,4 @@
-// Controlled: what the commands of command_table.hpp work on.
+// CommandContext: what the commands of command_table.hpp work on.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,7 @@ class PeerObservations;
 using Json = nlohmann::ordered_json;
 
 // The node that the commands control, and what belongs to it.
-struct Controlled {
+struct CommandContext {
     Memberlist list;
     std::shared_ptr<Keyring> keyring;             ///< Null without encryption.
     std::optional<serf::Serf> serf = {};          ///< With --serf.

@@ -22,7 +22,7 @@ constexpr std::size_t fingerprint_digits = 16;
 using Keys = Wiped<std::vector<Bytes>>;
 using ChangeEverywhere = Result<serf::KeyReport> (serf::Serf::*)(BytesView);
 
-Result<void> check_may_change_keys(const Controlled& node) {
+Result<void> check_may_change_keys(const CommandContext& node) {
     if (node.keyring != nullptr) return check_fingerprints();
     return not_encrypting();
 }
@@ -93,7 +93,8 @@ void add_messages(const serf::KeyReport& report, Json& list) {
 
 // Returns the answer to a change of keys. Fails if the change has not reached all members, unless
 // the client accepts a partial result.
-Result<Json> reported(const Controlled& node, const Result<serf::KeyReport>& report, const Json& arguments) {
+Result<Json> reported(const CommandContext& node, const Result<serf::KeyReport>& report,
+                      const Json& arguments) {
     if (!report) return report.error();
     const bool is_partial = arguments.value("partial", false);
     if (node.is_in_consul) complain(one_pool_warning);
@@ -130,7 +131,7 @@ std::optional<Wiped<Bytes>> find_key(const serf::KeyReport& report, const std::s
 
 // The same for a key that any member has. A rotation that was interrupted may have left one at
 // others only.
-std::optional<Wiped<Bytes>> find_key(Controlled& node, const std::string& text) {
+std::optional<Wiped<Bytes>> find_key(CommandContext& node, const std::string& text) {
     if (auto ours = find_key(*node.keyring, text)) return ours;
     if (!node.serf) return std::nullopt;
     const auto report = node.serf->list_keys();
@@ -140,7 +141,7 @@ std::optional<Wiped<Bytes>> find_key(Controlled& node, const std::string& text) 
 // Calls `change` with a key that is installed. `change_everywhere`: the same for all members of a
 // Serf cluster.
 template <Result<void> (Keyring::*change)(BytesView), ChangeEverywhere change_everywhere>
-Result<Json> change_key(Controlled& node, const Json& arguments) {
+Result<Json> change_key(CommandContext& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto key = find_key(node, arguments.at("key").get_ref<const std::string&>());
     if (!key) return Error{Errc::unknown_key, "no key has this fingerprint; 'keys' lists them"};
@@ -149,7 +150,7 @@ Result<Json> change_key(Controlled& node, const Json& arguments) {
     return listed(*node.keyring);
 }
 
-Result<Json> list_keys(Controlled& node, const Json&) {
+Result<Json> list_keys(CommandContext& node, const Json&) {
     if (node.serf) {
         const auto report = node.serf->list_keys();
         if (!report) return report.error();
@@ -163,7 +164,7 @@ Result<Json> list_keys(Controlled& node, const Json&) {
     return listed(*node.keyring);
 }
 
-Result<Json> install_key(Controlled& node, const Json& arguments) {
+Result<Json> install_key(CommandContext& node, const Json& arguments) {
     if (auto checked = check_may_change_keys(node); !checked) return checked.error();
     const auto& text = arguments.at("key").get_ref<const std::string&>();
     auto parsed = parse_key(text);

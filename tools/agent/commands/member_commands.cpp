@@ -29,7 +29,7 @@ std::string_view state_of(const Node& node) {
 // The members that failed or left lately, by name.
 using Departures = std::map<std::string, PeerObservations::Departure>;
 
-Departures departures_of(const Controlled& node) {
+Departures departures_of(const CommandContext& node) {
     Departures departures;
     if (node.peers == nullptr) return departures;
     for (const auto& departure : node.peers->departures()) departures.emplace(departure.node.name, departure);
@@ -72,7 +72,7 @@ Result<std::vector<serf::Member>> select_members(const serf::Serf& serf,
     return members;
 }
 
-Json plain_entries(const Controlled& node, const MemberSelection& selection, const Departures& gone) {
+Json plain_entries(const CommandContext& node, const MemberSelection& selection, const Departures& gone) {
     Json list = Json::array();
     for (const Node& member : node.list.snapshot().copies()) {
         if (selection.wants(member.name, state_of(member))) list.push_back(status::to_json(member));
@@ -86,7 +86,7 @@ Json plain_entries(const Controlled& node, const MemberSelection& selection, con
     return {{"members", std::move(list)}};
 }
 
-Result<Json> list_members(Controlled& node, const Json& arguments) {
+Result<Json> list_members(CommandContext& node, const Json& arguments) {
     const auto selection =
         node.serf ? MemberSelection::parse(arguments, {"alive", "leaving", "left", "failed"})
                   : MemberSelection::parse(arguments, {"alive", "suspect", "unreachable", "left", "failed"});
@@ -165,7 +165,7 @@ Json fields_of(const Node& node, const std::optional<Duration>& round_trip, Json
             {"changed", std::move(changed)}};
 }
 
-Json plain_details(const Controlled& node) {
+Json plain_details(const CommandContext& node) {
     Json members = Json::array();
     const auto add = [&](const Node& member, const std::optional<Duration>& round_trip, Json changed) {
         Json fields = fields_of(member, round_trip, std::move(changed));
@@ -180,7 +180,7 @@ Json plain_details(const Controlled& node) {
 }
 
 // Serf knows who is a member, memberlist knows whom it suspects.
-Json serf_details(const Controlled& node) {
+Json serf_details(const CommandContext& node) {
     const Departures departures = departures_of(node);
     const Members listed = node.list.snapshot();
     const std::string own_name = node.list.local_node().name;
@@ -211,7 +211,7 @@ Json serf_details(const Controlled& node) {
     return members;
 }
 
-Result<Json> show_details(Controlled& node, const Json&) {
+Result<Json> show_details(CommandContext& node, const Json&) {
     const auto frame = node.peer_list != nullptr ? node.peer_list->frame() : frame::FrameConfig();
     const bool has_key = frame.keyring && !frame.keyring->empty();
     const bool is_enforced = frame.verify_incoming && frame.verify_outgoing;

@@ -51,7 +51,7 @@ bool MemberSelection::wants(const std::string& name, std::string_view state) con
            (glob_.empty() || ::fnmatch(glob_.c_str(), name.c_str(), 0) == 0);
 }
 
-Error explain_absence(const Controlled& node, const std::string& name, Error otherwise) {
+Error explain_absence(const CommandContext& node, const std::string& name, Error otherwise) {
     if (node.peers == nullptr) return otherwise;
     for (const auto& [member, time] : node.peers->departures()) {
         if (member.name != name) continue;

@@ -27,6 +27,6 @@ private:
 std::string member_name(const Json& arguments, const char* argument);
 
 // Says that the member has failed or left, and when. Returns `otherwise` if that is not known.
-Error explain_absence(const Controlled& node, const std::string& name, Error otherwise);
+Error explain_absence(const CommandContext& node, const std::string& name, Error otherwise);
 
 }  // namespace memberlist::agent

@@ -9,7 +9,7 @@ namespace memberlist::agent {
 
 namespace {
 
-Result<Json> send_to_member(Controlled& node, const Json& arguments) {
+Result<Json> send_to_member(CommandContext& node, const Json& arguments) {
     if (auto may = check_topics(node); !may) return may.error();
     const std::string name = member_name(arguments, "node");
     const auto sent = node.list.send(name, text_in(arguments, "topic"), text_in(arguments, "text"));
@@ -17,7 +17,7 @@ Result<Json> send_to_member(Controlled& node, const Json& arguments) {
     return when_done(sent, "sent");
 }
 
-Result<Json> send_to_all(Controlled& node, const Json& arguments) {
+Result<Json> send_to_all(CommandContext& node, const Json& arguments) {
     if (auto may = check_topics(node); !may) return may.error();
     const std::string key = text_in(arguments, "replaces");
     return when_done(node.list.broadcast(text_in(arguments, "topic"), text_in(arguments, "text"), key),
@@ -32,7 +32,7 @@ Result<Json> send_event_with(Sender& sender, const Json& arguments) {
     return when_done(sender.user_event(text_in(arguments, "name"), as_bytes(payload), coalesce), "sent");
 }
 
-Result<Json> send_event(Controlled& node, const Json& arguments) {
+Result<Json> send_event(CommandContext& node, const Json& arguments) {
     auto sent = send_event_with(serf_in(node), arguments);
     if (!sent) return naming_option(sent.error(), "--user-event-size");
     return sent;
@@ -46,7 +46,7 @@ RpcAnswer serve_event(const RpcRequest& request) {
 }
 
 // As follow_events(), with whole payloads.
-Result<NextMessages> follow_whole_events(Controlled& node, const std::string& kinds,
+Result<NextMessages> follow_whole_events(CommandContext& node, const std::string& kinds,
                                          std::optional<std::uint64_t> after) {
     if (kinds.empty()) return messages_for(node.events->follow(std::nullopt, after, Payloads::whole));
     if (const auto serf = serf_of(node); !serf) return serf.error();
@@ -55,7 +55,7 @@ Result<NextMessages> follow_whole_events(Controlled& node, const std::string& ki
     return messages_for(node.events->follow(*filter, after, Payloads::whole));
 }
 
-Result<NextMessages> stream_events(Controlled& node, const Json& arguments) {
+Result<NextMessages> stream_events(CommandContext& node, const Json& arguments) {
     const std::string id = text_in(arguments, "after");
     const auto after = tools::parse_number<std::uint64_t>(id);
     if (!after && !id.empty())

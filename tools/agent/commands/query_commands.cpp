@@ -53,7 +53,7 @@ Json listed_replies(const serf::QueryReplies& replies) {
     return {{"acks", std::move(acks)}, {"answers", std::move(answers)}};
 }
 
-Result<Json> send_query(Controlled& node, const Json& arguments) {
+Result<Json> send_query(CommandContext& node, const Json& arguments) {
     const auto options = query_options_in(arguments, 9);
     if (!options) return options.error();
     if (options->timeout > query_timeout_max)
@@ -87,7 +87,7 @@ std::vector<std::string> notes_on_replies(const Json& answer) {
     return {};
 }
 
-Result<Json> answer_query(Controlled& node, const Json& arguments) {
+Result<Json> answer_query(CommandContext& node, const Json& arguments) {
     const auto query = query_with_id(text_in(arguments, "id"));
     if (!query) return query.error();
     const std::string answer = text_in(arguments, "answer");

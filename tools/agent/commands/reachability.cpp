@@ -70,7 +70,7 @@ std::string warning_of_unchecked(serf::Serf& serf, const std::vector<std::string
 
 class Inquiry {
 public:
-    explicit Inquiry(Controlled& node) : serf_(*node.serf), list_(node.list) {}
+    explicit Inquiry(CommandContext& node) : serf_(*node.serf), list_(node.list) {}
 
     // The members to ask, and to ping.
     Result<void> choose(const std::vector<std::string>& wanted) {
@@ -189,7 +189,7 @@ private:
 
 }  // namespace
 
-Result<Json> find_reachability(Controlled& node, const Json& arguments) {
+Result<Json> find_reachability(CommandContext& node, const Json& arguments) {
     Inquiry inquiry(node);
     if (auto chosen = inquiry.choose(arguments.value("node", std::vector<std::string>())); !chosen)
         return chosen.error();

@@ -18,7 +18,7 @@ namespace memberlist::agent {
 //   `from` to `to` is blocked.
 // - `asked`: false if `from` did not answer the query and we pinged through it.
 // The answer has a `warning` that names the failed members, or those in `node` that are not alive.
-Result<Json> find_reachability(Controlled& node, const Json& arguments);
+Result<Json> find_reachability(CommandContext& node, const Json& arguments);
 
 struct ReachabilityText {
     std::vector<std::string> lines;

@@ -24,7 +24,7 @@ Result<Json> estimate_of(const std::optional<Duration>& time) {
     return Json{{"milliseconds", std::chrono::duration<double, std::milli>(*time).count()}};
 }
 
-Result<Json> estimate_round_trip(Controlled& node, const Json& arguments) {
+Result<Json> estimate_round_trip(CommandContext& node, const Json& arguments) {
     const std::string to = arguments.value("to", node.list.local_node().name);
     return estimate_of(serf_in(node).rtt(text_in(arguments, "from"), to));
 }
@@ -38,7 +38,7 @@ Result<Json> ask_round_trip(serf::RpcClient& agent, const Json& arguments) {
     return estimate_of(start && end ? std::optional(start->distance_to(*end)) : std::nullopt);
 }
 
-Result<Json> show_coordinate(Controlled& node, const Json& arguments) {
+Result<Json> show_coordinate(CommandContext& node, const Json& arguments) {
     const std::string name = arguments.value("name", node.list.local_node().name);
     const auto coordinate = serf_in(node).coordinate(name);
     if (!coordinate)
@@ -56,7 +56,7 @@ RpcAnswer serve_coordinate(const RpcRequest& request) {
 // A microsecond is more exact than any coordinate, and takes less room than all digits.
 double rounded(double seconds) { return std::round(seconds * 1e6) / 1e6; }
 
-Result<Json> list_coordinates(Controlled& node, const Json&) {
+Result<Json> list_coordinates(CommandContext& node, const Json&) {
     Json coordinates = Json::array();
     for (const Node& member : node.list.snapshot().copies()) {
         const auto coordinate = serf_in(node).coordinate(member.name);
@@ -125,7 +125,7 @@ Section handlers_of(const std::vector<EventHandler>& handlers) {
     return all;
 }
 
-std::map<std::string, Section> agent_info(const Controlled& node) {
+std::map<std::string, Section> agent_info(const CommandContext& node) {
     const serf::Tags tags = serf_in(node).tags();
     Section agent{{"name", node.list.local_node().name}};
     if (node.is_in_consul) agent["consul"] = "true";
@@ -149,7 +149,7 @@ Json with_both_spellings(const std::map<std::string, Section>& sections) {
     return info;
 }
 
-Result<Json> show_info(Controlled& node, const Json&) { return with_both_spellings(agent_info(node)); }
+Result<Json> show_info(CommandContext& node, const Json&) { return with_both_spellings(agent_info(node)); }
 
 Result<Json> ask_info(serf::RpcClient& agent, const Json&) {
     return agent.info().transform(with_both_spellings);
@@ -170,7 +170,7 @@ RpcAnswer serve_own_command(const RpcRequest& request) {
 
 }  // namespace
 
-Result<serf::Serf*> serf_of(Controlled& node) {
+Result<serf::Serf*> serf_of(CommandContext& node) {
     if (node.serf) return &*node.serf;
     return Error{Errc::invalid_argument, "only an agent that runs with --serf has this command"};
 }

@@ -8,7 +8,7 @@
 namespace memberlist::agent {
 
 // Returns the node, or `invalid_argument` without --serf.
-Result<serf::Serf*> serf_of(Controlled& node);
+Result<serf::Serf*> serf_of(CommandContext& node);
 // The same, where `node` is known to have one.
 template <class Node>
 auto& serf_in(Node& node) {
@@ -22,7 +22,7 @@ Result<std::map<std::string, std::string>> parse_pairs(const std::vector<std::st
 
 // Removes tags by name, sets others, announces the result and writes it to --tags-file.
 // Thread-safe: no change is lost if several clients change tags at once.
-Result<Json> change_tags(Controlled& node, const std::vector<std::string>& removed,
+Result<Json> change_tags(CommandContext& node, const std::vector<std::string>& removed,
                          const std::map<std::string, std::string>& set_tags);
 
 // Serf's words for an exceeded size, which its RPC has to keep, do not say how to raise the limit.

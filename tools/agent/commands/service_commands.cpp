@@ -11,7 +11,7 @@ Error lacks_services() {
     return {Errc::invalid_argument, "only an agent that runs with --consul and --service has this command"};
 }
 
-Result<Json> list_services(Controlled& node, const Json&) {
+Result<Json> list_services(CommandContext& node, const Json&) {
     if (node.services == nullptr) return lacks_services();
     Json services = Json::array();
     for (const ServiceState& service : node.services->states()) {
@@ -24,7 +24,7 @@ Result<Json> list_services(Controlled& node, const Json&) {
     return Json{{"services", std::move(services)}};
 }
 
-Result<Json> change_maintenance(Controlled& node, const Json& arguments,
+Result<Json> change_maintenance(CommandContext& node, const Json& arguments,
                                 const std::optional<std::string>& reason) {
     constexpr std::chrono::seconds consul_timeout{30};  // enough for an election or a failover
     if (node.services == nullptr) return lacks_services();
@@ -35,11 +35,11 @@ Result<Json> change_maintenance(Controlled& node, const Json& arguments,
     return list_services(node, arguments);
 }
 
-Result<Json> enable_maintenance(Controlled& node, const Json& arguments) {
+Result<Json> enable_maintenance(CommandContext& node, const Json& arguments) {
     return change_maintenance(node, arguments, text_in(arguments, "reason"));
 }
 
-Result<Json> disable_maintenance(Controlled& node, const Json& arguments) {
+Result<Json> disable_maintenance(CommandContext& node, const Json& arguments) {
     return change_maintenance(node, arguments, std::nullopt);
 }
 

@@ -65,7 +65,7 @@ NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower) {
     return [reader = EventReader(std::move(follower))]() mutable { return reader.next(); };
 }
 
-Result<NextMessages> follow_events(Controlled& node, const std::string& kinds,
+Result<NextMessages> follow_events(CommandContext& node, const std::string& kinds,
                                    std::optional<std::uint64_t> after) {
     std::optional<EventFilter> filter;
     if (!kinds.empty()) {
@@ -77,7 +77,7 @@ Result<NextMessages> follow_events(Controlled& node, const std::string& kinds,
     return messages_for(node.events->follow(std::move(filter), after));
 }
 
-Result<NextMessages> follow_log(Controlled& node, const std::string& level) {
+Result<NextMessages> follow_log(CommandContext& node, const std::string& level) {
     if (const auto serf = serf_of(node); !serf) return serf.error();
     const auto reader = LogReader::create(*node.log, level);
     if (!reader) return reader.error();

@@ -21,10 +21,10 @@ NextMessages messages_for(std::shared_ptr<EventFeed::Follower> follower);
 // Follows the agent's events. `kinds` selects some of them, such as "member-join,query:load", and
 // requires --serf; empty means all. A reader that is too slow loses events; the event `dropped`
 // says how many. `after`: see EventFeed::follow(). Error: `invalid_argument`.
-Result<NextMessages> follow_events(Controlled& node, const std::string& kinds,
+Result<NextMessages> follow_events(CommandContext& node, const std::string& kinds,
                                    std::optional<std::uint64_t> after = std::nullopt);
 // Follows the log, beginning with its latest lines. `level` is the lowest level to include, such as
 // "info". Error: `invalid_argument` for an unknown level, or without --serf.
-Result<NextMessages> follow_log(Controlled& node, const std::string& level);
+Result<NextMessages> follow_log(CommandContext& node, const std::string& level);
 
 }  // namespace memberlist::agent

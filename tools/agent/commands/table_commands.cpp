@@ -12,14 +12,14 @@ namespace {
 
 Error serf_has_no_tables() { return {Errc::invalid_argument, "an agent with --serf has no tables"}; }
 
-Result<AgentTables::Lease> open_table(Controlled& node, const Json& arguments) {
+Result<AgentTables::Lease> open_table(CommandContext& node, const Json& arguments) {
     if (node.tables == nullptr) return serf_has_no_tables();
     if (!arguments.contains("table")) return Error{Errc::invalid_argument, "argument 'table' is missing"};
     if (auto may = check_topics(node); !may) return may.error();
     return node.tables->open(node.list, text_in(arguments, "table"));
 }
 
-Result<Json> search_tables(Controlled& node, const Json& arguments) {
+Result<Json> search_tables(CommandContext& node, const Json& arguments) {
     if (node.tables == nullptr) return serf_has_no_tables();
     return describe_tables(node, arguments);
 }
@@ -59,7 +59,7 @@ Result<std::optional<Duration>> entry_ttl_in(const Json& arguments) {
         "argument 'ttl' must be a duration from 1ms to 8760h, such as 15s or 1m30s" + tools::but_not(text)};
 }
 
-Result<Json> set_entry(Controlled& node, const Json& arguments) {
+Result<Json> set_entry(CommandContext& node, const Json& arguments) {
     // These come first, so that a mistake in them opens no table.
     const auto value = entry_value_in(arguments);
     if (!value) return value.error();
@@ -77,19 +77,19 @@ Result<Json> set_entry(Controlled& node, const Json& arguments) {
     return when_done(set, "set");
 }
 
-Result<Json> erase_entry(Controlled& node, const Json& arguments) {
+Result<Json> erase_entry(CommandContext& node, const Json& arguments) {
     const auto table = open_table(node, arguments);
     if (!table) return table.error();
     return when_done((*table)->erase(text_in(arguments, "key")), "erased");
 }
 
-Result<void> prepare_read(Controlled& node, Table& table, const Json& arguments) {
+Result<void> prepare_read(CommandContext& node, Table& table, const Json& arguments) {
     constexpr std::chrono::seconds timeout{10};
     if (!arguments.contains("sync")) return node.tables->await_catch_up(table, timeout);
     return arguments.value("sync", false) ? table.sync(timeout) : Result<void>();
 }
 
-Result<Json> read_entries(Controlled& node, const Json& arguments) {
+Result<Json> read_entries(CommandContext& node, const Json& arguments) {
     auto table = open_table(node, arguments);
     if (!table) return table.error();
     if (const auto synced = prepare_read(node, **table, arguments); !synced)
@@ -114,7 +114,7 @@ std::vector<std::string> note_cut_values(const Json& answer) {
     return {};
 }
 
-Result<NextMessages> follow_table(Controlled& node, const Json& arguments) {
+Result<NextMessages> follow_table(CommandContext& node, const Json& arguments) {
     // Nothing has checked the arguments of a stream.
     const Json mark = arguments.value("mark", Json(false));
     if (!mark.is_boolean()) return Error{Errc::invalid_argument, "argument 'mark' must be true or false"};

@@ -67,7 +67,7 @@ Json overview_of(const std::string& name, const Table& table, const std::string&
 
 }  // namespace
 
-Result<Json> describe_tables(Controlled& node, const Json& arguments) {
+Result<Json> describe_tables(CommandContext& node, const Json& arguments) {
     Json answer{{"tables", Json::array()}};
     if (node.tables == nullptr) return answer;
     const std::string filter = text_in(arguments, "filter");

@@ -16,10 +16,10 @@ Json tags_answer(const serf::Tags& tags) {
     return answer;
 }
 
-Result<Json> list_tags(Controlled& node, const Json&) { return tags_answer(serf_in(node).tags()); }
+Result<Json> list_tags(CommandContext& node, const Json&) { return tags_answer(serf_in(node).tags()); }
 
 // For both commands: `tag` has the tags to set, and `name` those to remove.
-Result<Json> edit_tags(Controlled& node, const Json& arguments) {
+Result<Json> edit_tags(CommandContext& node, const Json& arguments) {
     const auto changed = parse_pairs(texts_in(arguments, "tag"));
     if (!changed) return changed.error();
     return change_tags(node, texts_in(arguments, "name"), *changed);
@@ -46,7 +46,7 @@ RpcAnswer serve_tags(const RpcRequest& request) {
 }  // namespace
 
 // The new tags apply even if some members could not be told in time.
-Result<Json> change_tags(Controlled& node, const std::vector<std::string>& removed,
+Result<Json> change_tags(CommandContext& node, const std::vector<std::string>& removed,
                          const std::map<std::string, std::string>& set_tags) {
     static std::mutex one_at_a_time;
     const std::lock_guard lock(one_at_a_time);

@@ -41,7 +41,7 @@ Result<void> ControlServer::try_path(const std::string& path) {
     return {};
 }
 
-Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& path, Controlled node,
+Result<std::unique_ptr<ControlServer>> ControlServer::open(const std::string& path, CommandContext node,
                                                            HttpTimeouts timeouts, int clients) {
     auto socket = listen_on(path);
     if (!socket) return socket.error();

@@ -18,7 +18,7 @@ public:
     // Listens on `path`.
     // Errors:
     // - `bind_failed`: the path is too long, in use or not writable.
-    static Result<std::unique_ptr<ControlServer>> open(const std::string& path, Controlled node,
+    static Result<std::unique_ptr<ControlServer>> open(const std::string& path, CommandContext node,
                                                        HttpTimeouts timeouts = {}, int clients = 96);
     // Returns the error that open() would return.
     static Result<void> try_path(const std::string& path);

@@ -23,7 +23,7 @@ WebServer::Options answered_by(Routes& routes, WebServer::Options options) {
 
 }  // namespace
 
-Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options, Controlled node,
+Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options, CommandContext node,
                                                      HttpTimeouts timeouts) {
     asio::io_context io;
     const auto resolved = tools::resolve(io, options.address);
@@ -48,7 +48,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const HttpOptions& options,
     return server;
 }
 
-Result<std::unique_ptr<HttpServer>> HttpServer::serve(serf::rpc::Socket socket, Controlled node,
+Result<std::unique_ptr<HttpServer>> HttpServer::serve(serf::rpc::Socket socket, CommandContext node,
                                                       Routes::Options limits, WebServer::Options options) {
     try {
         return std::unique_ptr<HttpServer>(
@@ -58,7 +58,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::serve(serf::rpc::Socket socket, 
     }
 }
 
-HttpServer::HttpServer(serf::rpc::Socket socket, Controlled node, Routes::Options limits,
+HttpServer::HttpServer(serf::rpc::Socket socket, CommandContext node, Routes::Options limits,
                        WebServer::Options options)
     : events_(node.events),
       log_(node.log),

@@ -18,10 +18,10 @@ public:
     // Errors:
     // - `invalid_argument`, `resolve_failed`: the address is malformed or unknown.
     // - `bind_failed`: the address is not ours, or its port is in use.
-    static Result<std::unique_ptr<HttpServer>> open(const HttpOptions& options, Controlled node,
+    static Result<std::unique_ptr<HttpServer>> open(const HttpOptions& options, CommandContext node,
                                                     HttpTimeouts timeouts = {});
     // Serves a socket that listens. Error: `bind_failed`, for lack of descriptors or threads.
-    static Result<std::unique_ptr<HttpServer>> serve(serf::rpc::Socket socket, Controlled node,
+    static Result<std::unique_ptr<HttpServer>> serve(serf::rpc::Socket socket, CommandContext node,
                                                      Routes::Options limits, WebServer::Options options);
     // Ends all streams, and completes the answers that are under way.
     ~HttpServer();
@@ -29,7 +29,8 @@ public:
     const SocketAddress& address() const { return address_; }
 
 private:
-    HttpServer(serf::rpc::Socket socket, Controlled node, Routes::Options limits, WebServer::Options options);
+    HttpServer(serf::rpc::Socket socket, CommandContext node, Routes::Options limits,
+               WebServer::Options options);
     void watch_streams(const std::function<void()>& on_message);
 
     SocketAddress address_;

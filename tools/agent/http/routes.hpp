@@ -32,7 +32,7 @@ public:
         std::string limit_option = {};
     };
 
-    Routes(Controlled node, Options options);
+    Routes(CommandContext node, Options options);
 
     // May block, and run on several threads at once.
     HttpResponse answer(const HttpRequest& request);
@@ -55,7 +55,7 @@ private:
     void run_command(const Command& command, const Json& arguments, HttpResponse& response);
     void follow(const Result<NextMessages>& followed, HttpResponse& response);
 
-    Controlled node_;
+    CommandContext node_;
     const Options options_;
     UnusedParameters unused_parameters_;
     Handlers getters_;

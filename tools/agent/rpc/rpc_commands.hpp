@@ -12,7 +12,7 @@ namespace memberlist::agent {
 
 // The state that all clients' commands share.
 struct RpcAgent {
-    Controlled node;             ///< With a Serf.
+    CommandContext node;         ///< With a Serf.
     std::string auth_key;        ///< Empty: none.
     std::function<void()> stop;  ///< Ends the agent, which has left.
     rpc::AddressForm addresses = rpc::AddressForm::announced;

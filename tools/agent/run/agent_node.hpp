@@ -35,7 +35,7 @@ public:
         peers->on_event(event);
     }
     // Returns what the commands need of any node.
-    Controlled control(const Memberlist& list, const Options& options);
+    CommandContext control(const Memberlist& list, const Options& options);
 
     std::atomic<LogLevel> log_level;  ///< Of standard error. The node's own level may be lower.
     const std::shared_ptr<StopRequest> stop_request;
@@ -59,13 +59,13 @@ class AgentNode {
 public:
     virtual ~AgentNode() = default;
 
-    virtual Result<Controlled> start() = 0;
+    virtual Result<CommandContext> start() = 0;
     // Begins the work that only this kind of node has, and returns its threads.
-    virtual std::vector<std::jthread> serve(const Controlled& node) = 0;
+    virtual std::vector<std::jthread> serve(const CommandContext& node) = 0;
     // Rereads the files that only this kind of node has.
-    virtual void reload(const Controlled& node) = 0;
+    virtual void reload(const CommandContext& node) = 0;
     // Takes over the tags and handlers of `fresh`. After an error, nothing has changed.
-    virtual Result<void> reconfigure(const Controlled& /*node*/, const Options& /*fresh*/) { return {}; }
+    virtual Result<void> reconfigure(const CommandContext& /*node*/, const Options& /*fresh*/) { return {}; }
     virtual Result<void> leave() = 0;
     // Returns `failure` if the node had to stop.
     virtual ExitCode shut_down() = 0;

@@ -59,7 +59,7 @@ class PlainNode final : public AgentNode {
 public:
     PlainNode(const Options& options, AgentProcess& process) : options_(options), process_(process) {}
 
-    Result<Controlled> start() override {
+    Result<CommandContext> start() override {
         Config config = options_.config;
         if (auto fits = check_meta(config, options_.meta); !fits) return fits.error();
         if (auto queued = delegate_->queue_broadcasts(config.name, options_.broadcasts); !queued)
@@ -78,7 +78,7 @@ public:
         for (const std::string& name : options_.tables) {
             if (auto opened = open_table(name); !opened) return opened.error();
         }
-        Controlled node = process_.control(*list_, options_);
+        CommandContext node = process_.control(*list_, options_);
         node.tables = &tables_;
         node.seed_port = tools::default_port(options_.route.framing);
         node.why_no_topics = [this] {
@@ -91,7 +91,7 @@ public:
         return node;
     }
 
-    std::vector<std::jthread> serve(const Controlled& /*node*/) override {
+    std::vector<std::jthread> serve(const CommandContext& /*node*/) override {
         std::vector<std::jthread> workers;
         if (const auto every = options_.send_every)
             workers.push_back(start_worker([this, pause = *every](const std::stop_token& stop) {
@@ -112,7 +112,7 @@ public:
     }
 
     // If the file cannot be used, the previous metadata stays.
-    void reload(const Controlled& /*node*/) override {
+    void reload(const CommandContext& /*node*/) override {
         if (options_.meta_file.empty()) return;
         if (const auto updated = update_meta(); !updated && updated.error().code != Errc::shutting_down)
             complain("--meta-file " + options_.meta_file + ": " + updated.error().message());

@@ -72,10 +72,10 @@ void reread_keys(const Options& options, EventPrinter& events) {
     }
 }
 
-void reload_config(AgentNode& node, const Controlled& controlled, const Options& options,
+void reload_config(AgentNode& node, const CommandContext& context, const Options& options,
                    AgentProcess& process) {
     const auto fresh = reread_config(options.sources);
-    if (const auto used = fresh ? node.reconfigure(controlled, *fresh) : fresh.error(); !used)
+    if (const auto used = fresh ? node.reconfigure(context, *fresh) : fresh.error(); !used)
         return complain("SIGHUP: keeping the previous configuration: " + used.error().message(),
                         LogLevel::error);
     process.log_level = fresh->config.log_level;
@@ -91,9 +91,9 @@ void reread_certificates(const Options& options) {
     Logger(options.config.log, LogLevel::info, options.config.name).info("SIGHUP: reloaded the certificates");
 }
 
-void reload(AgentNode& node, const Controlled& controlled, const Options& options, AgentProcess& process) {
+void reload(AgentNode& node, const CommandContext& context, const Options& options, AgentProcess& process) {
     if (!options.sources.paths.empty()) {
-        reload_config(node, controlled, options, process);
+        reload_config(node, context, options, process);
     } else if (!options.serf.keyring_file.empty()) {
         complain("SIGHUP: --keyring-file is not read again; change the keys with the command keys");
     } else if (options.meta_file.empty() && options.keys_file.empty() && options.serf.tags_file.empty() &&
@@ -101,26 +101,26 @@ void reload(AgentNode& node, const Controlled& controlled, const Options& option
         complain(std::string("SIGHUP: there is nothing to read again without --config, ") +
                  (options.serf.is_on ? "--tags-file" : "--meta-file") + " or --keys-file");
     }
-    node.reload(controlled);
+    node.reload(context);
     if (!options.keys_file.empty()) reread_keys(options, process.events);
     if (options.route.tls) reread_certificates(options);
 }
 
 // Works until there is a reason to stop, then leaves the cluster.
-ExitCode serve_until_stopped(AgentNode& node, const Controlled& controlled, const Options& options,
+ExitCode serve_until_stopped(AgentNode& node, const CommandContext& context, const Options& options,
                              AgentProcess& process) {
-    const Memberlist& list = controlled.list;
+    const Memberlist& list = context.list;
     const auto print_stats = [&] { process.events.print_stats(list.stats(), *process.metrics); };
     const auto print_report = [&] {
         for (const Node& member : list.snapshot().copies()) process.events.print_member(member);
         print_stats();
     };
-    std::vector<std::jthread> workers = node.serve(controlled);
+    std::vector<std::jthread> workers = node.serve(context);
     process.events.print_listening(options.config.name, list.bound_address());
     report_ready();
     workers.push_back(start_worker([&](const std::stop_token& stop) {
         follow_user_signals(
-            stop, [&] { reload(node, controlled, options, process); }, print_report);
+            stop, [&] { reload(node, context, options, process); }, print_report);
     }));
     if (const auto every = options.stats_every)
         workers.push_back(start_worker([&, pause = *every](const std::stop_token& stop) {
@@ -168,7 +168,7 @@ bool AgentProcess::is_own_seed(const SeedsTried* tried) {
     return true;
 }
 
-Controlled AgentProcess::control(const Memberlist& list, const Options& options) {
+CommandContext AgentProcess::control(const Memberlist& list, const Options& options) {
     return {.list = list,
             .keyring = options.config.keyring,
             .events = &feed,
@@ -184,20 +184,20 @@ ExitCode run_agent(Options options) {
     if (const auto usable = check_servers(options); !usable) return refuse(usable.error(), options);
     const auto node =
         options.serf.is_on ? make_serf_node(options, process) : make_plain_node(options, process);
-    auto controlled = node->start();
-    if (!controlled) return refuse(controlled.error(), options);
-    process.readiness.require([list = controlled->list] {
+    auto context = node->start();
+    if (!context) return refuse(context.error(), options);
+    process.readiness.require([list = context->list] {
         return std::string(list.is_ready() ? "" : "the node has not joined its seeds yet; its log says why");
     });
-    const auto control = open_control(options, *controlled);
-    const auto http = control ? open_http(options, *controlled) : control.error();
+    const auto control = open_control(options, *context);
+    const auto http = control ? open_http(options, *context) : control.error();
     if (!http) {
         // A client of the control socket may already wait for the node.
-        controlled->list.shutdown();
+        context->list.shutdown();
         return refuse(http.error(), options);
     }
     warn_of_shared_name(options, Logger(options.config.log, options.config.log_level, options.config.name));
-    const ExitCode code = serve_until_stopped(*node, *controlled, options, process);
+    const ExitCode code = serve_until_stopped(*node, *context, options, process);
     if (const auto unwritten = process.events.finish(output_timeout); unwritten > 0)
         complain("standard output has stalled or failed; the last " + std::to_string(unwritten) +
                  " events were lost");

@@ -25,7 +25,7 @@ Error http_refused(const Options& options, const Error& why) {
 
 }  // namespace
 
-Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node) {
+Result<std::unique_ptr<ControlServer>> open_control(const Options& options, CommandContext node) {
     const std::string path =
         options.control ? *options.control : usual_control_path(node.list.bound_address());
     if (path.empty()) {
@@ -54,7 +54,7 @@ Result<void> check_servers(const Options& options) {
     return socket ? Result<void>() : http_refused(options, socket.error());
 }
 
-Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node) {
+Result<std::unique_ptr<HttpServer>> open_http(const Options& options, CommandContext node) {
     if (options.http.address.empty()) return std::unique_ptr<HttpServer>();
     auto server = HttpServer::open(options.http, std::move(node));
     if (!server) return http_refused(options, server.error());

@@ -9,13 +9,13 @@ namespace memberlist::agent {
 
 // Returns null if there is to be no control socket. A usual path that cannot be used only costs the
 // socket.
-Result<std::unique_ptr<ControlServer>> open_control(const Options& options, Controlled node);
+Result<std::unique_ptr<ControlServer>> open_control(const Options& options, CommandContext node);
 
 // Tries --control and --http. The node joins as soon as it exists, so an agent that gave up only
 // afterwards would stay in the cluster as a failed member.
 Result<void> check_servers(const Options& options);
 
 // Returns null without --http.
-Result<std::unique_ptr<HttpServer>> open_http(const Options& options, Controlled node);
+Result<std::unique_ptr<HttpServer>> open_http(const Options& options, CommandContext node);
 
 }  // namespace memberlist::agent

@@ -49,7 +49,7 @@ struct BereftNode {
     testing::Network network;
     PeerObservations peers;
     EventFeed feed;
-    Controlled node{.list = start(network), .keyring = nullptr, .events = &feed, .peers = &peers};
+    CommandContext node{.list = start(network), .keyring = nullptr, .events = &feed, .peers = &peers};
 };
 
 }  // namespace
@@ -151,10 +151,10 @@ TEST_CASE("a rotation that is refused prints nothing, and asks no other member",
         config.node.log = nullptr;
         if (is_in_consul) config.node.keyring = Keyring::create(Bytes(16, 1)).value();
         const serf::Serf serf = serf::create_in(network, config).value();
-        Controlled node{.list = serf.memberlist(),
-                        .keyring = config.node.keyring,
-                        .serf = serf,
-                        .is_in_consul = is_in_consul};
+        CommandContext node{.list = serf.memberlist(),
+                            .keyring = config.node.keyring,
+                            .serf = serf,
+                            .is_in_consul = is_in_consul};
         const auto queries = serf.stats().query_time;
         PrintedLines lines;
         KeyRotation rotation(

@@ -23,7 +23,7 @@ Config config_of(const std::string& name) {
 
 struct AskedNode {
     Result<Json> run(std::string_view command, const Json& arguments = Json::object()) {
-        Controlled node{.list = list, .keyring = nullptr, .peers = &peers, .peer_list = &peer_list};
+        CommandContext node{.list = list, .keyring = nullptr, .peers = &peers, .peer_list = &peer_list};
         return agent::run(*find_command(command), node, arguments);
     }
 

@@ -36,7 +36,7 @@ struct Cluster {
     // Asks n0.
     Result<Json> call(const std::string& command, const Json& arguments) {
         if (command == before) std::exchange(then, [] {})();
-        Controlled node{nodes[0].memberlist(), keyrings[0], nodes[0]};
+        CommandContext node{nodes[0].memberlist(), keyrings[0], nodes[0]};
         node.is_in_consul = is_in_consul;
         return run(*find_command(command), node, arguments);
     }
@@ -215,7 +215,7 @@ TEST_CASE("an agent without Serf refuses to rotate", "[tools]") {
     Config config = Config::lan();
     config.name = "alone";
     config.keyring = Keyring::create(old_key).value();
-    Controlled node{network.create(config).value(), config.keyring};
+    CommandContext node{network.create(config).value(), config.keyring};
     KeyRotation rotation(
         to_base64(new_key),
         [&](const std::string& command, const Json& arguments) {

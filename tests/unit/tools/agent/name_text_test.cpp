@@ -40,7 +40,7 @@ struct OddlyNamedAgents {
 
     // Asks the first agent.
     Json call(const std::string& command, const Json& arguments = Json::object()) {
-        Controlled node{agents[0].memberlist(), keyring, agents[0]};
+        CommandContext node{agents[0].memberlist(), keyring, agents[0]};
         const auto answer = run(*find_command(command), node, arguments);
         if (!answer) FAIL(answer.error().message());
         return *answer;

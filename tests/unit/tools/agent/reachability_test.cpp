@@ -32,7 +32,7 @@ TEST_CASE("the members say whom they reach, over UDP and over TCP", "[tools]") {
     REQUIRE(b.join({"a"}));
     REQUIRE(go.join({"a"}));
     network.run_for(10s);
-    Controlled node{a.memberlist(), nullptr, a};
+    CommandContext node{a.memberlist(), nullptr, a};
     auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
     CHECK(reachability_text(answer->at("reachability")).lines ==
@@ -57,7 +57,7 @@ TEST_CASE("the output of a Go agent's handler is not taken for a result", "[tool
     serf::Serf go = create(network, "go", false, config);
     REQUIRE(go.join({"a"}));
     network.run_for(10s);
-    Controlled node{a.memberlist(), nullptr, a};
+    CommandContext node{a.memberlist(), nullptr, a};
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
     CHECK(reachability_text(answer->at("reachability")).lines.back() == "All members can reach each other.");
@@ -74,7 +74,7 @@ TEST_CASE("the table shows which direction between two members is blocked", "[to
     network.set_quality("a", "b", {.loss = 1});  // streams still work
     // Both ends and a bystander see the same.
     for (const serf::Serf& asked : nodes) {
-        Controlled node{asked.memberlist(), nullptr, asked};
+        CommandContext node{asked.memberlist(), nullptr, asked};
         const auto answer = find_reachability(node, Json::object());
         REQUIRE(answer);
         CHECK(reachability_text(answer->at("reachability")).lines ==
@@ -86,7 +86,7 @@ TEST_CASE("the table shows which direction between two members is blocked", "[to
                                        "other direction is blocked."});
     }
     network.set_quality("b", "a", {.loss = 1});
-    Controlled node{nodes[2].memberlist(), nullptr, nodes[2]};
+    CommandContext node{nodes[2].memberlist(), nullptr, nodes[2]};
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
     const auto lines = reachability_text(answer->at("reachability")).lines;
@@ -105,7 +105,7 @@ TEST_CASE("members with the timing for several data centers also answer in time"
     }
     network.run_for(10s);
     network.set_quality("a", "b", {.loss = 1});
-    Controlled node{nodes[2].memberlist(), nullptr, nodes[2]};
+    CommandContext node{nodes[2].memberlist(), nullptr, nodes[2]};
     const auto answer = find_reachability(node, Json::object());
     REQUIRE(answer);
     const auto lines = reachability_text(answer->at("reachability")).lines;
@@ -119,7 +119,7 @@ TEST_CASE("as many members can be chosen with --node as the error says", "[tools
     serf::Serf second = create(network, "member-101", true);
     REQUIRE(second.join({"member-100"}));
     network.run_for(10s);
-    Controlled node{first.memberlist(), nullptr, first};
+    CommandContext node{first.memberlist(), nullptr, first};
     std::vector<std::string> chosen;
     for (int i = 100; i < 125; ++i) chosen.push_back("member-" + std::to_string(i));
     CHECK(find_reachability(node, {{"node", chosen}}));
@@ -149,7 +149,7 @@ TEST_CASE("members whose reachability was not checked are named, and not cleared
     REQUIRE(nodes[3].leave());
     nodes[2].shutdown();
     network.run_for(2min);
-    Controlled node{nodes[0].memberlist(), nullptr, nodes[0]};
+    CommandContext node{nodes[0].memberlist(), nullptr, nodes[0]};
     const auto warning_for = [&](const std::vector<std::string>& names) {
         const Json answer = find_reachability(node, {{"node", names}}).value();
         const std::string verdict = find_command("reachability")->print(answer).back();

@@ -23,7 +23,7 @@ struct TestAgent {
         config.tags = std::move(tags);
         config.on_event = [this](const serf::Event& event) { feed.on_event(event, 1); };
         serf.emplace(serf::create_in(network, std::move(config)).value());
-        node.emplace(Controlled{
+        node.emplace(CommandContext{
             .list = serf->memberlist(), .keyring = nullptr, .serf = *serf, .log = &log, .events = &feed});
     }
     ~TestAgent() { serf->shutdown(); }
@@ -43,7 +43,7 @@ struct TestAgent {
     LogHistory log;
     EventFeed feed;
     std::optional<serf::Serf> serf;
-    std::optional<Controlled> node;
+    std::optional<CommandContext> node;
 };
 
 using Names = std::vector<std::string>;
@@ -105,7 +105,7 @@ TEST_CASE("an agent without Serf refuses the commands and filters for Serf", "[t
     Config config = Config::lan();
     config.name = "alone";
     EventFeed feed;
-    Controlled node{.list = network.create(config).value(), .keyring = nullptr, .events = &feed};
+    CommandContext node{.list = network.create(config).value(), .keyring = nullptr, .events = &feed};
     const auto refuses = [&](const std::string& command, const Json& arguments) {
         return run(*find_command(command), node, arguments).error().code == Errc::invalid_argument;
     };
@@ -125,7 +125,7 @@ TEST_CASE("clients of an agent without Serf follow its events and messages on to
     EventFeed feed;
     Config config = Config::lan();
     config.name = "alone";
-    Controlled node{.list = network.create(config).value(), .keyring = nullptr, .events = &feed};
+    CommandContext node{.list = network.create(config).value(), .keyring = nullptr, .events = &feed};
     const auto next = follow_events(node, "").value();
     feed.on_event(Event(NodeJoined{node.list.local_node()}), 1);
     feed.on_message({.sender = node.list.local_node(), .topic = "news", .payload = to_bytes("hello")});

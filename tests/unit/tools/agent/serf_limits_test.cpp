@@ -29,7 +29,7 @@ struct PairWithKeys {
     }
     // Asks a.
     Result<Json> call(const std::string& command, const Json& arguments = Json::object()) const {
-        Controlled node{a.memberlist(), ours, a};
+        CommandContext node{a.memberlist(), ours, a};
         return run(*find_command(command), node, arguments);
     }
 

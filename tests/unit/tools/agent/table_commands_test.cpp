@@ -47,10 +47,10 @@ struct TableAgent {
     Table at_seed = seed.table("t");
     EventFeed feed;
     AgentTables open_tables;
-    Controlled node{.list = start("agent", {seed.bound_address().to_string()}),
-                    .keyring = nullptr,
-                    .events = &feed,
-                    .tables = &open_tables};
+    CommandContext node{.list = start("agent", {seed.bound_address().to_string()}),
+                        .keyring = nullptr,
+                        .events = &feed,
+                        .tables = &open_tables};
 };
 
 std::string waiting_events(const NextMessages& next) {

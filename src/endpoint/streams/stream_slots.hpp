@@ -1,4 +1,4 @@
-// StreamPlaces: a bounded number of places for streams, how many each source holds, and which
+// StreamSlots: a bounded number of slots for streams, how many each source holds, and which
 // stream makes room for another.
 //
 // Go bounds its push/pulls only in total. Not thread-safe.
@@ -14,7 +14,7 @@
 
 namespace memberlist::endpoint {
 
-class StreamPlaces {
+class StreamSlots {
 public:
     using Ids = std::set<StreamId>;  // oldest first, since ids grow
 

@@ -1,4 +1,4 @@
-#include "endpoint/streams/stream_places.hpp"
+#include "endpoint/streams/stream_slots.hpp"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 
 namespace memberlist::endpoint {
 
-IpAddress StreamPlaces::source_of(const IpAddress& ip) {
+IpAddress StreamSlots::source_of(const IpAddress& ip) {
     if (ip.is_v4()) return ip;
     constexpr std::size_t network_bytes = 8;
     std::array<std::uint8_t, 16> octets{};
@@ -15,12 +15,12 @@ IpAddress StreamPlaces::source_of(const IpAddress& ip) {
     return *IpAddress::from_bytes(octets);
 }
 
-void StreamPlaces::add(const IpAddress& ip, StreamId id) {
+void StreamSlots::add(const IpAddress& ip, StreamId id) {
     all_.insert(id);
     sources_[source_of(ip)][ip].insert(id);
 }
 
-void StreamPlaces::remove(const IpAddress& ip, StreamId id) {
+void StreamSlots::remove(const IpAddress& ip, StreamId id) {
     all_.erase(id);
     const auto source = sources_.find(source_of(ip));
     if (source == sources_.end()) return;
@@ -31,31 +31,31 @@ void StreamPlaces::remove(const IpAddress& ip, StreamId id) {
     if (source->second.empty()) sources_.erase(source);
 }
 
-const std::map<IpAddress, StreamPlaces::Ids>& StreamPlaces::by_address(const IpAddress& ip) const {
+const std::map<IpAddress, StreamSlots::Ids>& StreamSlots::by_address(const IpAddress& ip) const {
     static const Lasting<std::map<IpAddress, Ids>> none;
     const auto source = sources_.find(source_of(ip));
     return source == sources_.end() ? none.value() : source->second;
 }
 
-const StreamPlaces::Ids& StreamPlaces::of_address(const IpAddress& ip) const {
+const StreamSlots::Ids& StreamSlots::of_address(const IpAddress& ip) const {
     static const Lasting<Ids> none;
     const auto& addresses = by_address(ip);
     const auto address = addresses.find(ip);
     return address == addresses.end() ? none.value() : address->second;
 }
 
-std::size_t StreamPlaces::of_source(const IpAddress& ip) const {
+std::size_t StreamSlots::of_source(const IpAddress& ip) const {
     std::size_t count = 0;
     for (const auto& address : by_address(ip)) count += address.second.size();
     return count;
 }
 
-std::optional<StreamPlaces::Candidate> StreamPlaces::oldest() const {
+std::optional<StreamSlots::Candidate> StreamSlots::oldest() const {
     if (all_.empty()) return std::nullopt;
     return Candidate{.id = *all_.begin()};
 }
 
-std::optional<StreamPlaces::Candidate> StreamPlaces::oldest_of_busiest(const IpAddress& ip) const {
+std::optional<StreamSlots::Candidate> StreamSlots::oldest_of_busiest(const IpAddress& ip) const {
     const auto& addresses = by_address(ip);
     const auto is_less_busy = [](const auto& a, const auto& b) {
         const Ids &of_a = a.second, &of_b = b.second;
