@@ -1,9 +1,9 @@
 // The error message of a failed join names the seed, the step that failed, and what to check.
-#include "endpoint/join_failure.hpp"
+#include "endpoint/join/join_failure.hpp"
 
 #include <algorithm>
 
-#include "endpoint/join_operations.hpp"
+#include "endpoint/join/join_operations.hpp"
 #include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 

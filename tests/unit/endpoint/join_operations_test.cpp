@@ -1,5 +1,5 @@
 // Which addresses a join tries, and what it makes of reports that come late or twice.
-#include "endpoint/join_operations.hpp"
+#include "endpoint/join/join_operations.hpp"
 
 #include "support/catch.hpp"
 #include "support/endpoint_bench.hpp"

@@ -1,5 +1,5 @@
 // Seeds given by name, joins with a deadline, and remembered seeds.
-#include "endpoint/join_operations.hpp"
+#include "endpoint/join/join_operations.hpp"
 #include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
 

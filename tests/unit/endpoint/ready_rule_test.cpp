@@ -1,5 +1,5 @@
 // The cases of decide_ready().
-#include "endpoint/ready_rule.hpp"
+#include "endpoint/join/ready_rule.hpp"
 
 #include "support/catch.hpp"
 

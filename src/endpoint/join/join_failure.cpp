@@ -1,4 +1,4 @@
-#include "endpoint/join_failure.hpp"
+#include "endpoint/join/join_failure.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "endpoint/readiness.hpp"
+#include "endpoint/join/readiness.hpp"
 
 #include "base/backoff.hpp"
 

@@ -21,9 +21,9 @@
 #include "core/state/member_table.hpp"
 #include "endpoint/actions.hpp"
 #include "endpoint/endpoint_config.hpp"
-#include "endpoint/join_attempt.hpp"
-#include "endpoint/join_failure.hpp"
-#include "endpoint/ready_rule.hpp"
+#include "endpoint/join/join_attempt.hpp"
+#include "endpoint/join/join_failure.hpp"
+#include "endpoint/join/ready_rule.hpp"
 
 namespace memberlist::endpoint {
 

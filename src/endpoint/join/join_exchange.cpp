@@ -1,4 +1,4 @@
-#include "endpoint/streams/join_exchange.hpp"
+#include "endpoint/join/join_exchange.hpp"
 
 #include <algorithm>
 

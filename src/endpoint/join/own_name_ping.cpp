@@ -1,4 +1,4 @@
-#include "endpoint/streams/own_name_ping.hpp"
+#include "endpoint/join/own_name_ping.hpp"
 
 #include "core/state/answer_address.hpp"
 #include "endpoint/streams/stream_handle.hpp"

@@ -1,4 +1,4 @@
-#include "endpoint/join_attempt.hpp"
+#include "endpoint/join/join_attempt.hpp"
 
 namespace memberlist::endpoint {
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "core/swim.hpp"
-#include "endpoint/join_operations.hpp"
+#include "endpoint/join/join_operations.hpp"
 #include "endpoint/streams/conversation.hpp"
 
 namespace memberlist::endpoint {

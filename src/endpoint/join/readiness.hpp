@@ -5,8 +5,8 @@
 #include <set>
 
 #include "core/state/node_context.hpp"
-#include "endpoint/join_operations.hpp"
-#include "endpoint/ready_rule.hpp"
+#include "endpoint/join/join_operations.hpp"
+#include "endpoint/join/ready_rule.hpp"
 
 namespace memberlist::endpoint {
 

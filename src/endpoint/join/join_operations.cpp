@@ -1,4 +1,4 @@
-#include "endpoint/join_operations.hpp"
+#include "endpoint/join/join_operations.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "endpoint/seed_joining.hpp"
+#include "endpoint/join/seed_joining.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "endpoint/ready_rule.hpp"
+#include "endpoint/join/ready_rule.hpp"
 
 namespace memberlist::endpoint {
 
