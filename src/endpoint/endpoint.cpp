@@ -306,9 +306,11 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
     joins_.skip_members(swim_.state().members, swim_.state().self);
     while (const auto attempt = joins_.next_attempt()) begin_attempt(now, *attempt, out);
     if (!effects_.list().empty()) perform_effects(now, out);
-    readiness_.update(now, out);  // before a join reports its success
+    // A failed join can make us the founder, and whoever hears of a successful join expects the
+    // node to be ready. So readiness is decided between the two.
+    joins_.finish_complete(out, JoinOperations::Until::first_success);
+    readiness_.update(now, out);
     joins_.finish_complete(out);
-    readiness_.update(now, out);  // the end of a join can make it the founder
     if (const auto request = readiness_.take_request_for_members(now)) begin_push_pull(now, *request, out);
     swim_.pace_gossip(now);
     if (limits_.empty()) return;

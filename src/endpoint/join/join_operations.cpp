@@ -357,12 +357,13 @@ void JoinOperations::fail_open(Join& join, const Error& error) {
     join.waiting.clear();
 }
 
-void JoinOperations::finish_complete(Actions& out) {
+void JoinOperations::finish_complete(Actions& out, Until until) {
     for (auto entry = joins_.begin(); entry != joins_.end();) {
         if (!entry->second.is_complete()) {
             ++entry;
             continue;
         }
+        if (until == Until::first_success && summary_of(entry->second).joined > 0) return;
         report(entry->first, entry->second, std::nullopt, out);
         entry = joins_.erase(entry);
     }
@@ -478,8 +479,9 @@ bool JoinOperations::has_dialed() const {
 SeedRejections JoinOperations::rejections() const {
     SeedRejections known = rejections_;
     for (const auto& [id, join] : joins_) {
-        if (join.plan.kind == JoinKind::alone)
-            known.refusals = std::max(known.refusals, rejections_of(join).refusals);
+        if (join.plan.kind != JoinKind::alone) continue;
+        if (join.is_complete()) return rejections_of(join);
+        known.refusals = std::max(known.refusals, rejections_of(join).refusals);
     }
     return known;
 }

@@ -99,7 +99,8 @@ public:
     std::optional<TimePoint> next_deadline() const;
 
     // Ends the joins that are complete, with one Finish per operation.
-    void finish_complete(Actions& out);
+    enum class Until : std::uint8_t { first_success, last };
+    void finish_complete(Actions& out, Until until = Until::last);
     // Ends one join, or all, now.
     void cancel(JoinId id, const Error& error, Actions& out);
     void cancel_all(const Error& error, Actions& out);
