@@ -8,7 +8,6 @@
 #include "endpoint/credentials.hpp"
 #include "endpoint/drop_lines.hpp"
 #include "endpoint/join/join_exchange.hpp"
-#include "endpoint/join/own_name_ping.hpp"
 #include "endpoint/node_names.hpp"
 #include "endpoint/streams/kept_stream.hpp"
 #include "endpoint/streams/push_pull_exchange.hpp"
@@ -54,21 +53,15 @@ Endpoint::Endpoint(EndpointConfig config, Rng rng, Entropy& entropy, core::Quest
       cipher_(config_.frame.keyring, entropy, &swim_.counters()),
       packet_writer_(config_.frame, cipher_),
       packet_reader_(config_.frame, cipher_),
-      joins_(config_.streams, swim_.state().log),
-      seeds_(config_.streams.seeds_remembered_max),
-      seed_joining_(config_, swim_.reconnector(), Rng(rng.next())),
+      seed_policy_(config_, swim_, Rng(rng.next())),
+      joins_(config_.streams, seed_policy_, swim_.state().log),
       streams_(config_, swim_, cipher_, effects_) {
-    joins_.set_on_proven([this](const std::string& seed, JoinKind kind) {
-        seeds_.prove(seed);
-        seed_joining_.on_reached(seed);
-        if (kind == JoinKind::alone) swim_.reconnector().on_joined_alone();
-    });
     swim_.reconnector().set_credentials([this] { return credentials_of(config_.frame); });
 }
 
 void Endpoint::start(TimePoint now, Actions& out) {
     swim_.start(now, effects_);
-    seed_joining_.start(now);
+    seed_policy_.start(now);
     complete_step(now, out);
 }
 
@@ -178,20 +171,21 @@ void Endpoint::give_up(TimePoint now, StreamId id, Actions& out) {
 
 void Endpoint::on_deadline(TimePoint now, Actions& out) {
     streams_.on_deadline(now, out);
-    joins_.resume_paused(now);
-    for (const JoinId join : joins_.expire(now)) streams_.cancel(now, join, Errc::timed_out, out);
+    for (const JoinId join : joins_.on_deadline(now)) streams_.cancel(now, join, Errc::timed_out, out);
     limits_.end_due(now, core::retry_pause, [&](OpId id) { end(now, id, Errc::timed_out, out); });
     timers_.end_due(now, core::retry_pause, [&](OpId id) { out.push(Finish{.operation = id}); });
     swim_.on_deadline(now, effects_);
     auto context = operation_context(now, out);
-    seed_joining_.on_deadline(context);
+    const SeedStatus status = joins_.ready_facts(members()).seed_status;
+    if (auto due = seed_policy_.on_deadline(now, status, !joins_.empty(), readiness_.verdict()))
+        begin_join(context, std::move(*due));
     complete_step(now, out);
 }
 
 std::optional<TimePoint> Endpoint::next_deadline() const {
     std::optional<TimePoint> next = swim_.next_deadline();
     for (const auto& other : {streams_.next_deadline(), joins_.next_deadline(), limits_.next(),
-                              timers_.next(), seed_joining_.next_deadline(), readiness_.next_deadline()}) {
+                              timers_.next(), seed_policy_.next_deadline(), readiness_.next_deadline()}) {
         if (other && (!next || *other < *next)) next = other;
     }
     return next;
@@ -206,7 +200,7 @@ OperationContext Endpoint::operation_context(TimePoint now, Actions& out) {
             .effects = effects_,
             .streams = streams_,
             .joins = joins_,
-            .seeds = seeds_,
+            .seeds = seed_policy_.memory(),
             .readiness = readiness_,
             .timers = timers_,
             .out = out};
@@ -231,13 +225,9 @@ void Endpoint::begin(TimePoint now, OpId id, Operation operation, Actions& out) 
 
 void Endpoint::on_seed_resolved(TimePoint now, const ResolveSeed& asked,
                                 const Result<std::vector<SocketAddress>>& found, Actions& out) {
-    if (!found) {
-        joins_.on_unresolved(asked.join, asked.index, found.error());
-    } else if (found->empty()) {
-        joins_.on_unresolved(asked.join, asked.index, asked.seed.resolve_error("it has no address"));
-    } else {
-        joins_.on_resolved(asked.join, asked.index, asked.seed.name, *found);
-    }
+    const bool is_empty = found && found->empty();
+    joins_.on_resolved(asked.join, asked.index, asked.seed.name,
+                       is_empty ? asked.seed.resolve_error("it has no address") : found);
     complete_step(now, out);
 }
 
@@ -303,12 +293,12 @@ void Endpoint::perform_effects(TimePoint now, Actions& out) {
 
 void Endpoint::complete_step(TimePoint now, Actions& out) {
     perform_effects(now, out);
-    joins_.skip_members(swim_.state().members, swim_.state().self);
-    while (const auto attempt = joins_.next_attempt()) begin_attempt(now, *attempt, out);
+    while (const auto attempt = joins_.next_attempt(members(), state().self))
+        begin_attempt(now, *attempt, out);
     if (!effects_.list().empty()) perform_effects(now, out);
     // A failed join can make us the founder, and whoever hears of a successful join expects the
     // node to be ready. So readiness is decided between the two.
-    joins_.finish_complete(out, JoinOperations::Until::first_success);
+    joins_.finish_complete(out, Joins::Until::first_success);
     readiness_.update(now, out);
     joins_.finish_complete(out);
     if (const auto request = readiness_.take_request_for_members(now)) begin_push_pull(now, *request, out);
@@ -320,18 +310,17 @@ void Endpoint::complete_step(TimePoint now, Actions& out) {
 }
 
 void Endpoint::begin_attempt(TimePoint now, const JoinAttempt& attempt, Actions& out) {
-    if (attempt.to == swim_.state().self_member().address())
-        return joins_.on_failure(attempt, Errc::own_address);
+    const auto fail = [&](Errc why) {
+        joins_.report(attempt, [&](AddressJoin& join) { join.on_failure(why); });
+    };
+    if (attempt.to == swim_.state().self_member().address()) return fail(Errc::own_address);
     const auto dial = [&] {
         out.make_room();
-        streams_.open(now, attempt.to, attempt.name, conversation_for(attempt), out);
+        const Keyring* keyring = config_.frame.keyring.get();
+        auto exchange = std::make_unique<JoinExchange>(swim_, effects_, joins_, keyring, attempt);
+        streams_.open(now, attempt.to, attempt.name, std::move(exchange), out);
     };
-    run_or_give_up(dial, [&] { joins_.on_failure(attempt, Errc::limit_exceeded); });
-}
-
-std::unique_ptr<Conversation> Endpoint::conversation_for(const JoinAttempt& attempt) {
-    if (attempt.step == JoinStep::ping) return std::make_unique<OwnNamePing>(swim_, joins_, attempt);
-    return std::make_unique<JoinExchange>(swim_, effects_, joins_, config_.frame.keyring.get(), attempt);
+    run_or_give_up(dial, [&] { fail(Errc::limit_exceeded); });
 }
 
 void Endpoint::begin_push_pull(TimePoint now, const core::StartPushPull& request, Actions& out) {
@@ -357,7 +346,7 @@ void Endpoint::perform(TimePoint now, core::Effect& effect, Actions& out) {
                               out);
             },
             [&](core::Announce& announce) {
-                seed_joining_.on_event(announce.event);
+                seed_policy_.on_event(announce.event);
                 out.push(Announce{std::move(announce.event), announce.may_wait});
             },
             [&](core::Finish& finish) {

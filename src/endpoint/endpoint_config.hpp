@@ -64,7 +64,7 @@ struct EndpointConfig {
     StreamLimits streams;
     /// Networks whose packets are read and whose streams are accepted. Absent: all.
     std::optional<std::vector<IpNetwork>> allowed_sources;
-    /// Joined in the background (SeedJoining).
+    /// Joined in the background (SeedPolicy).
     std::vector<std::string> seeds;
     /// How often a node that has company checks its seeds for nodes that it does not list. Zero:
     /// never.

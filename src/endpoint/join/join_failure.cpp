@@ -56,6 +56,11 @@ bool is_hang_up(const Error& error) {
            error.code == std::errc::broken_pipe;
 }
 
+bool leads_only_to_us(const JoinSummary& summary) {
+    const auto is_ours = [](const SeedFailure& failure) { return failure.error.code == Errc::own_address; };
+    return std::ranges::all_of(summary.failures(), is_ours);
+}
+
 Error explain_dial_failure(const Error& error, const SocketAddress& address) {
     if (error.code == Errc::limit_exceeded) return error;  // our own limit; nothing was dialed
     const std::string text = "cannot connect: " + error.message();
@@ -96,6 +101,29 @@ Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> a
                          error.message() + "; this node has an encryption key, the peer seems to have none");
     if (error.code == Errc::not_decryptable)
         return explained(error, error.message() + "; the peer encrypts, but this node has no key");
+    return error;
+}
+
+Error refusal_of(const std::optional<core::OwnRecord>& record) {
+    const std::string answered = "the peer answered, but ";
+    const std::string guess = ": refused by its merge delegate, its allowed networks or its versions?";
+    if (!record) return {Errc::join_refused, answered + "does not list us" + guess};
+    const std::string state(node_state_name(record->state));
+    if (!record->is_here) {
+        return {Errc::join_refused,
+                answered + "knows our name as that of a node at " + record->address.to_string() +
+                    ", which is " + state +
+                    "; if this node has restarted at a new address, that record has to expire, "
+                    "which --dead-node-reclaim-time (Config::dead_node_reclaim_time) on the other "
+                    "members speeds up; otherwise, give each node its own name"};
+    }
+    return {Errc::join_refused, answered + "lists us as " + state + guess};
+}
+
+Error with_port_advice(Error error, std::uint16_t port) {
+    const std::string advice = port_advice(port);
+    if (!advice.empty() && error.code != Errc::own_address)
+        error.detail = error.message() + " (" + advice + ")";
     return error;
 }
 

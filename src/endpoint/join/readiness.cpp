@@ -9,7 +9,7 @@ namespace {
 // During a rollout, seeds hang up or refuse us for a moment without being at fault.
 constexpr int probe_timeouts_until_warning = 20;
 
-// Empty where the failure of the join says it all.
+// Why the node is not ready, and what to do. Empty if the error of the failed join explains enough.
 std::string_view cause_and_remedy(ReadyVerdict verdict) {
     switch (verdict) {
         case ReadyVerdict::outvoted:
@@ -30,7 +30,7 @@ std::string_view cause_and_remedy(ReadyVerdict verdict) {
 
 }  // namespace
 
-Readiness::Readiness(const EndpointConfig& config, const core::NodeContext& node, const JoinOperations& joins)
+Readiness::Readiness(const EndpointConfig& config, const core::NodeContext& node, const Joins& joins)
     : node_(node),
       joins_(joins),
       verdict_(config.seeds.empty() ? ReadyVerdict::ready : ReadyVerdict::not_joined) {
@@ -43,14 +43,12 @@ void Readiness::update(TimePoint now, Actions& out) {
 }
 
 void Readiness::decide(TimePoint now) {
-    if (!first_dial_ && joins_.has_dialed()) first_dial_ = now;
-    const ReadyFacts facts{
-        .seed_status = joins_.seed_status(),
-        .members = node_.members.live_count() + (node_.self_member().is_gone() ? 1 : 0),
-        .has_member_list = node_.has_member_list,
-        .rejections = joins_.rejections(),
-        .open_seed = joins_.open_seed(node_.members),
-        .since_first_dial = first_dial_ ? std::optional(now - *first_dial_) : std::nullopt};
+    ReadyFacts facts = joins_.ready_facts(node_.members);
+    // A join that has ended without an address to dial counts as a dial.
+    if (!first_dial_ && (joins_.has_dialed() || facts.seed_status != SeedStatus::untried)) first_dial_ = now;
+    facts.members = node_.members.live_count() + (node_.self_member().is_gone() ? 1 : 0);
+    facts.has_member_list = node_.has_member_list;
+    if (first_dial_) facts.since_first_dial = now - *first_dial_;
     verdict_ = decide_ready(facts, node_.config.probe_timeout);
     awaits_seeds_until_.reset();
     if (!first_dial_) return;
@@ -64,12 +62,12 @@ void Readiness::warn_if_stuck(Duration since_first_dial) {
     if (cause.empty() || verdict_ == last_warning_ || node_.is_leaving) return;
     if (since_first_dial < probe_timeouts_until_warning * node_.config.probe_timeout) return;
     last_warning_ = verdict_;
-    // The log takes a plain text for a name, and cuts it off.
+    // The log would shorten a plain string, as it does with names, but prints an Error whole.
     const Error whole(Errc::join_failed, std::string(cause));
     node_.log.warn("this node is not ready: {cause}", {{"cause", whole}});
 }
 
-// The members are asked in turn, because gossip may name one that has failed.
+// The members are asked in turn, because gossip may have named a member that has failed since.
 std::optional<core::StartPushPull> Readiness::take_request_for_members(TimePoint now) {
     if (verdict_ != ReadyVerdict::needs_member_list || node_.is_leaving || now < next_request_for_members_)
         return std::nullopt;

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "core/state/node_context.hpp"
-#include "endpoint/join/join_operations.hpp"
+#include "endpoint/join/joins.hpp"
 #include "endpoint/join/ready_rule.hpp"
 
 namespace memberlist::endpoint {
@@ -13,7 +13,7 @@ namespace memberlist::endpoint {
 class Readiness {
 public:
     // `node` and `joins` outlive this object.
-    Readiness(const EndpointConfig& config, const core::NodeContext& node, const JoinOperations& joins);
+    Readiness(const EndpointConfig& config, const core::NodeContext& node, const Joins& joins);
 
     std::optional<TimePoint> next_deadline() const { return awaits_seeds_until_; }
     void await(OpId operation) { waiting_.insert(operation); }
@@ -21,9 +21,9 @@ public:
     // list is complete for whoever has waited.
     void update(TimePoint now, Actions& out);
     ReadyVerdict verdict() const { return verdict_; }
-    // The exchange with which to get a member list, if it is time for one.
+    // If we know members only from gossip, returns from time to time a push/pull to one of them.
     std::optional<core::StartPushPull> take_request_for_members(TimePoint now);
-    // Ignores an operation that is no wait.
+    // Ends the wait of `operation` with `reason`. An operation that does not wait here is ignored.
     void end(OpId operation, Errc reason, Actions& out);
     void end_all(Errc reason, Actions& out);
 
@@ -32,7 +32,7 @@ private:
     void warn_if_stuck(Duration since_first_dial);
 
     const core::NodeContext& node_;
-    const JoinOperations& joins_;
+    const Joins& joins_;
     ReadyVerdict verdict_;
     ReadyVerdict last_warning_ = ReadyVerdict::ready;
     std::uint32_t requests_for_members_ = 0;

@@ -1,6 +1,7 @@
-// The rule that says whether a node with seeds is ready. A node that is ready too early owns every
-// key and syncs empty tables, and a rollout would go on to replace the whole cluster. One that
-// waits for every doubt to be settled may never start. Go has no counterpart.
+// decide_ready(): whether a node with seeds is ready. A node that is ready too early sees itself as
+// the owner of every key and syncs empty tables, and a rollout would go on to replace the whole
+// cluster with such nodes. A node that waits for every doubt to be settled may never start. Go has
+// no counterpart.
 #pragma once
 
 #include <cstddef>
@@ -11,33 +12,35 @@
 
 namespace memberlist::endpoint {
 
-// What the joins so far say about our place in a cluster.
+// What the joins so far say about our place in a cluster. Where two values apply, the one further
+// down counts.
 enum class SeedStatus : std::uint8_t {
-    untried,     ///< The first attempt with all seeds is not over.
-    unanswered,  ///< It is over, and has reached nobody.
-    founder,     ///< The same, but we are one of the seeds, and have dialed all others.
-    doubted,     ///< A node has refused us, or has answered and may yet do so.
-    accepted,    ///< A node has listed us, now or earlier.
+    untried,     ///< Our first attempt to join the seeds is not over.
+    unanswered,  ///< That attempt is over, and no seed has accepted us.
+    founder,     ///< No seed has accepted us, and SeedPolicy lets us found the cluster.
+    doubted,     ///< A node has refused us, or has answered and may yet refuse us.
+    accepted,    ///< A node has listed us as a member, now or earlier.
 };
 
 // How the seeds have turned away one join.
 struct SeedRejections {
-    std::size_t refusals = 0;  ///< Answers of memberlist nodes, such as those with another key.
+    /// How many addresses have a memberlist node that refused us, for example for its other key.
+    std::size_t refusals = 0;
     bool has_hang_up = false;  ///< A seed has accepted the connection, and closed it unanswered.
     bool are_we_first_seed = false;
 };
 
-// The most promising of the seeds whose answers are outstanding.
+// The most promising of the seeds that a join in the background is still waiting for.
 enum class OpenSeed : std::uint8_t {
     none,
-    any,                 ///< It may be down, or is a member that can tell us nothing new.
-    connected_stranger,  ///< It is up, and we do not list it.
+    any,                 ///< The seed may be down, or is a member that can tell us nothing new.
+    connected_stranger,  ///< The seed has accepted the connection, and is no member that we list.
 };
 
 struct ReadyFacts {
     SeedStatus seed_status = SeedStatus::untried;
-    std::size_t members = 1;       ///< The live ones that we list, including ourselves.
-    bool has_member_list = false;  ///< See core::NodeContext.
+    std::size_t members = 1;       ///< How many live members we list, including ourselves.
+    bool has_member_list = false;  ///< We have merged the whole member list of another node.
     SeedRejections rejections{};
     OpenSeed open_seed = OpenSeed::none;
     std::optional<Duration> since_first_dial{};
@@ -48,11 +51,11 @@ enum class ReadyVerdict : std::uint8_t {
     not_joined,
     awaits_seeds,
     outvoted,           ///< At least as many seeds refuse us as we list members.
-    needs_member_list,  ///< Only gossip has named members. One of them should be asked.
-    may_not_found,      ///< A seed has hung up, so there may be a cluster.
+    needs_member_list,  ///< We know members only from gossip, and should ask one for its list.
+    may_not_found,      ///< We would found the cluster, but a seed that hung up may be in one.
 };
 
-// How long from its first dial a node waits for such a seed.
+// How long after its first dial a node delays its readiness for the answer of `seed`.
 Duration wait_for(OpenSeed seed, Duration probe_timeout);
 
 ReadyVerdict decide_ready(const ReadyFacts& facts, Duration probe_timeout);

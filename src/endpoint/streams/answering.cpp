@@ -60,7 +60,7 @@ Result<Next> Answering::resume(StreamHandle& stream, const wire::StreamMessage& 
 
 Next Answering::answer_ping(StreamHandle& stream, const wire::Ping& ping) {
     if (!ping.node.empty() && ping.node != own_name_) {
-        const bool seeks_itself = ping.node == ping.source.name;  // see OwnNamePing
+        const bool seeks_itself = ping.node == ping.source.name;  // see JoinExchange
         swim_.peer_log().refuse(Errc::unknown_node, seeks_itself ? LogLevel::debug : LogLevel::warn,
                                 "Got ping for unexpected node {node}",
                                 {{"node", ping.node}, {"from", stream.peer()}});

@@ -9,8 +9,8 @@
 #include "support/catch.hpp"
 #include "support/described.hpp"
 #include "support/failing_allocations.hpp"
+#include "support/joins_bench.hpp"
 #include "support/seeded_entropy.hpp"
-#include "support/swim_script.hpp"
 
 using namespace memberlist;
 using namespace memberlist::core;
@@ -325,17 +325,16 @@ TEST_CASE("a join of several addresses ends exactly once, wherever memory runs o
 
 TEST_CASE("a join that has no memory for its next exchange does not end as a success", "[core][memory]") {
     const std::size_t failures = fail_each_allocation([](Allocations& allocations) {
-        const endpoint::StreamLimits limits;
-        const Logger log;
-        endpoint::JoinOperations joins(limits, log);
-        const auto id = joins.start({.operation = OpId{1}, .deadline = {}}, {"seed"});
-        joins.on_resolved(id, 0, long_name(2), {at("10.0.0.2:7946")});
-        const auto attempt = joins.next_attempt();
-        if (allocations.suffice_for([&] { joins.ask_again(*attempt); })) return;
+        JoinsBench bench;
+        endpoint::Joins& joins = bench.all;
+        const auto id = joins.start({.seeds = {"seed"}, .operation = OpId{1}});
+        joins.on_resolved(id, 0, long_name(2), std::vector{at("10.0.0.2:7946")});
+        const auto attempt = bench.next_attempt();
+        if (allocations.suffice_for([&] { bench.ask_again(*attempt, TimePoint{}); })) return;
         endpoint::Actions out;
         joins.finish_complete(out);
         REQUIRE(out.list().empty());
-        joins.on_failure(*attempt, Errc::limit_exceeded);
+        bench.on_failure(*attempt, Errc::limit_exceeded);
         joins.finish_complete(out);
         REQUIRE(std::get<endpoint::Finish>(out.list().at(0)).error.code == Errc::join_failed);
     });

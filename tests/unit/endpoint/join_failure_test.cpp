@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "endpoint/join/join_operations.hpp"
 #include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
+#include "support/joins_bench.hpp"
 
 using namespace memberlist;
 using namespace memberlist::sim;
@@ -138,25 +138,26 @@ TEST_CASE("a key problem that the peer reports is explained like our own") {
 }
 
 TEST_CASE("a join that reaches its deadline says how far it has come with each seed") {
-    endpoint::StreamLimits limits;
-    limits.join_parallel = 3;
-    const Logger log;
-    endpoint::JoinOperations joins(limits, log);
+    test::JoinsBench bench;
+    bench.config.streams.join_parallel = 3;
+    endpoint::Joins& joins = bench.all;
     const TimePoint deadline = TimePoint{} + 1s;
-    const JoinId id = joins.start({.deadline = deadline}, {"slow", "talks", "silent", "gone", "last"});
+    const JoinId id =
+        joins.start({.seeds = {"slow", "talks", "silent", "gone", "last"}, .deadline = deadline});
     for (std::uint16_t seed = 1; seed <= 4; ++seed)
-        joins.on_resolved(id, seed, "", {{.ip = *IpAddress::parse("10.0.0.1"), .port = seed}});
-    const auto talks = joins.next_attempt();
+        joins.on_resolved(id, seed, "",
+                          std::vector<SocketAddress>{{.ip = *IpAddress::parse("10.0.0.1"), .port = seed}});
+    const auto talks = bench.next_attempt();
     REQUIRE(talks);
-    REQUIRE(joins.on_reply(*talks, {}, 1));
-    const auto silent = joins.next_attempt();
+    bench.on_reply(*talks);
+    const auto silent = bench.next_attempt();
     REQUIRE(silent);
-    joins.on_connected(*silent);
-    REQUIRE(joins.next_attempt());
-    REQUIRE_FALSE(joins.next_attempt());
+    bench.on_connected(*silent);
+    REQUIRE(bench.next_attempt());
+    REQUIRE_FALSE(bench.next_attempt());
 
     endpoint::Actions out;
-    CHECK(joins.expire(deadline) == std::vector{id});
+    CHECK(joins.on_deadline(deadline) == std::vector{id});
     joins.finish_complete(out);
     std::string texts;
     for (const SeedFailure& failure : std::get<endpoint::Finish>(out.list().back()).join.failures())

@@ -1,7 +1,7 @@
 // Seeds given by name, joins with a deadline, and remembered seeds.
-#include "endpoint/join/join_operations.hpp"
 #include "sim/cluster/cluster.hpp"
 #include "support/catch.hpp"
+#include "support/joins_bench.hpp"
 
 using namespace memberlist;
 using namespace memberlist::sim;
@@ -208,9 +208,8 @@ TEST_CASE("the newest seeds are remembered, each once") {
 }
 
 TEST_CASE("the one seed that belongs to no member is dialed, however many seeds do") {
-    const endpoint::StreamLimits limits;
-    const Logger log;
-    endpoint::JoinOperations joins(limits, log);
+    test::JoinsBench bench;
+    endpoint::Joins& joins = bench.all;
     std::vector<SocketAddress> seeds;
     for (std::uint16_t port = 1; port <= 100; ++port)
         seeds.push_back({.ip = *IpAddress::parse("10.0.0.1"), .port = port});
@@ -223,12 +222,10 @@ TEST_CASE("the one seed that belongs to no member is dialed, however many seeds 
         const auto id = members.insert(core::Description({.name = name, .address = seed}), rng);
         members.set_state(id, NodeState::alive, TimePoint{});
     }
-    const JoinId join =
-        joins.start({.kind = endpoint::JoinKind::seed_rejoin, .deadline = {}}, {"seeds.test"});
+    const JoinId join = joins.start({.kind = endpoint::JoinKind::seed_rejoin, .seeds = {"seeds.test"}});
     joins.on_resolved(join, 0, "", seeds);
-    joins.skip_members(members, {});
-    const auto attempt = joins.next_attempt();
+    const auto attempt = joins.next_attempt(members, {});
     REQUIRE(attempt);
     CHECK(attempt->to == stranger);
-    CHECK_FALSE(joins.next_attempt());
+    CHECK_FALSE(joins.next_attempt(members, {}));
 }

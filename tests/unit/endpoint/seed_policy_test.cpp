@@ -1,5 +1,5 @@
 // Seeds that a node joins by itself, in the background.
-#include "endpoint/join/seed_joining.hpp"
+#include "endpoint/join/seed_policy.hpp"
 
 #include <map>
 
