@@ -7,6 +7,38 @@ namespace memberlist::sim {
 using endpoint::Actions;
 using endpoint::Endpoint;
 
+namespace {
+
+void mix_address(EffectsHash& hash, const SocketAddress& address) {
+    hash.mix(address.ip.mapped_bytes());
+    hash.mix(address.port);
+}
+
+void mix_error(EffectsHash& hash, const Error& error) {
+    hash.mix(static_cast<std::uint64_t>(error.code.value()));
+    hash.mix(as_bytes(std::string_view(error.code.category().name())));
+    hash.mix(as_bytes(error.detail));
+}
+
+void mix_summary(EffectsHash& hash, const JoinSummary& summary) {
+    hash.mix(summary.joined);
+    hash.mix(summary.seeds.size());
+    for (const SeedOutcome& outcome : summary.seeds) {
+        hash.mix(as_bytes(outcome.seed));
+        for (const auto* addresses : {&outcome.tried, &outcome.joined}) {
+            hash.mix(addresses->size());
+            for (const SocketAddress& address : *addresses) mix_address(hash, address);
+        }
+        hash.mix(outcome.failures.size());
+        for (const JoinFailure& failure : outcome.failures) {
+            mix_address(hash, failure.address.value_or(SocketAddress{}));
+            mix_error(hash, failure.error);
+        }
+    }
+}
+
+}  // namespace
+
 World::World(std::uint64_t seed) : rng_(seed), entropy_(seed ^ 0x656e74726f7079ULL) {}
 
 // --- hosts and their processes -------------------------------------------------------------------
@@ -37,6 +69,9 @@ void World::boot(HostId id, endpoint::EndpointConfig config, core::Questions que
     host.process = std::make_unique<endpoint::Endpoint>(std::move(config), Rng(seed), entropy_, questions,
                                                         std::move(telemetry));
     for (Observer* observer : observers_) observer->on_boot(id, copy);
+    if (copy.first_wait_until_ready) {
+        for (Observer* observer : observers_) observer->on_operation(id, *copy.first_wait_until_ready);
+    }
     step(id, [](Endpoint& process, TimePoint now, Actions& out) { process.start(now, out); });
 }
 
@@ -259,9 +294,21 @@ void World::hash(HostId id, const endpoint::Action& action, BytesView datagram) 
                 hash_.mix(datagram);
             },
             [&](const endpoint::WriteStream& written) { hash_.mix(BytesView(written.data)); },
-            [&](const endpoint::Announce& announce) { hash_.mix(announce.event.index()); },
+            [&](const endpoint::Connect& dial) {
+                hash_.mix(static_cast<std::uint64_t>(dial.id));
+                mix_address(hash_, dial.to);
+            },
+            [&](const endpoint::Announce& announce) {
+                hash_.mix(announce.event.index());
+                if (const auto* tried = std::get_if<SeedsTried>(&announce.event)) {
+                    mix_summary(hash_, tried->summary);
+                    mix_error(hash_, tried->error);
+                }
+            },
             [&](const endpoint::Finish& finish) {
-                hash_.mix(static_cast<std::uint64_t>(finish.error.code.value()));
+                hash_.mix(static_cast<std::uint64_t>(finish.operation));
+                mix_error(hash_, finish.error);
+                mix_summary(hash_, finish.join);
             },
             [&](const endpoint::ResolveSeed& asked) {
                 hash_.mix(static_cast<std::uint64_t>(asked.join));
@@ -271,6 +318,17 @@ void World::hash(HostId id, const endpoint::Action& action, BytesView datagram) 
             [&](const auto& stream) { hash_.mix(static_cast<std::uint64_t>(stream.id)); },
         },
         action);
+}
+
+Logger World::hashing_logger(HostId id) {
+    const auto sink = [this, id](const LogRecord& record) {
+        hash_.mix(static_cast<std::uint64_t>(now_.time_since_epoch().count()));
+        hash_.mix(std::uint64_t{static_cast<std::uint32_t>(id)} << 8 |
+                  static_cast<std::uint8_t>(record.level));
+        hash_.mix(as_bytes(render(record)));
+        for (Observer* observer : observers_) observer->on_log(id, record);
+    };
+    return {sink, LogLevel::trace};
 }
 
 void World::send(HostId id, const SocketAddress& to_address, BytesView data) {

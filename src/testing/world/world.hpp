@@ -45,6 +45,8 @@ struct Observer {
     virtual void on_step(HostId) {}
     // An operation is about to start. Exactly one Finish must follow.
     virtual void on_operation(HostId, OpId) {}
+    // A process wrote to a World::hashing_logger().
+    virtual void on_log(HostId, const LogRecord&) {}
 };
 
 class World {
@@ -61,6 +63,8 @@ public:
     // Starts a process on a host where none runs. `seed` initializes the generator of the protocol.
     void boot(HostId id, endpoint::EndpointConfig config, core::Questions questions, std::uint64_t seed,
               Telemetry telemetry = Telemetry{Logger{}});
+    // A logger for boot() that adds the lines of all levels to effects_hash().
+    Logger hashing_logger(HostId id);
     // Kills the process. With `power_off` the whole machine is off: it no longer refuses dials.
     void crash(HostId id, bool power_off = false);
     // Changes the address of a host. No process may be running there, since it would not notice.

@@ -65,6 +65,7 @@ private:
 };
 
 void SeedRun::bootstrap() {
+    cluster_.hash_logs_and_readiness();
     nodes_.start(plan_.nodes);
     const auto all_agree = [&] { return disagreement(cluster_.world(), Agreement::on_members).empty(); };
     if (!cluster_.run_until(all_agree, bootstrap_limit)) {

@@ -89,7 +89,9 @@ void Cluster::boot(HostId host, const Customize& customize) {
     // Not drawn from the generator of the world, so that other events do not change a node's
     // choices.
     Rng seeds(seed_ + ++last_boot_ * 0x9e3779b97f4a7c15ULL);
-    world_.boot(host, std::move(config), questions, seeds.next(), telemetry_);
+    if (hashes_logs_and_readiness_) config.first_wait_until_ready = OpId{++last_operation_};
+    world_.boot(host, std::move(config), questions, seeds.next(),
+                hashes_logs_and_readiness_ ? Telemetry(world_.hashing_logger(host)) : telemetry_);
 }
 
 void Cluster::shutdown(const std::string& name) {

@@ -110,6 +110,10 @@ public:
     // must outlive the cluster. Must be called before any node starts.
     Auditor& audit(Findings& findings);
 
+    // Adds to the world's hash the log lines of the nodes that start from now on, and the time at
+    // which each of them becomes ready. Takes the place of set_telemetry().
+    void hash_logs_and_readiness() { hashes_logs_and_readiness_ = true; }
+
     // --- nodes ---
     // The telemetry of nodes that start from now on.
     void set_telemetry(Telemetry telemetry) { telemetry_ = std::move(telemetry); }
@@ -236,6 +240,7 @@ private:
 
     Recording recording_;
     Telemetry telemetry_{Logger{}};
+    bool hashes_logs_and_readiness_ = false;
     World world_;
     std::unique_ptr<Auditor> auditor_;  // null unless audit() was called
     std::unordered_map<std::string, HostId> by_name_;
