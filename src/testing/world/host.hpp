@@ -38,6 +38,8 @@ struct Host {
     std::map<StreamId, StreamRef> streams;                // those the process believes to be open
     TimePoint works_until{};                              // see World::spend()
     bool has_proxy = false;                               // see World::set_proxy()
+    std::vector<HostId> backends;                         // see World::set_backends()
+    Bytes greeting;                                       // see World::set_greeting()
 
     bool is_running() const { return process != nullptr; }
 };

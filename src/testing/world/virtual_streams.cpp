@@ -40,6 +40,11 @@ void VirtualStreams::dial(HostId from, StreamId id, const SocketAddress& to) {
     connection.is_pending = true;
     if (connection.ends[1].host == no_host) return void(++counters_.hanging);  // no such machine
 
+    const Host& dialed = world_.host(connection.ends[1].host);
+    if (!dialed.backends.empty()) {
+        connection.ends[1].host = dialed.backends[world_.rng().below(dialed.backends.size())];
+        connection.has_proxy = dialed.has_proxy;
+    }
     const LinkProfile& link = world_.network().profile(from, connection.ends[1].host);
     if (happens(link.dial_hangs_ppm, world_.rng())) return void(++counters_.hanging);
     if (happens(link.dial_refused_ppm, world_.rng())) {
@@ -117,7 +122,8 @@ void VirtualStreams::on_dial_arrived(std::uint64_t name, Connection& connection)
     End& dialer = connection.ends[0];
     End& acceptor = connection.ends[1];
     const Host& host = world_.host(acceptor.host);
-    if (host.has_proxy && !host.is_running()) return accept_and_close(name, connection);
+    const bool has_proxy = host.has_proxy || connection.has_proxy;
+    if (has_proxy && !host.is_running()) return accept_and_close(name, connection);
     if (host.is_powered_off) return retry(name, connection);
     const TimePoint answered = world_.now() + latency(acceptor, dialer);
     world_.queue_.push(answered, SimEventKind::dial_answered, dialer.host, name, host.is_running() ? 1 : 0);
@@ -132,7 +138,8 @@ void VirtualStreams::accept_and_close(std::uint64_t name, Connection& connection
     const Duration way_back = latency(connection.ends[1], dialer);
     world_.queue_.push(world_.now() + way_back, SimEventKind::dial_answered, dialer.host, name, 1);
     connection.is_pending = false;
-    connection.ends[1] = End{.is_open = true, .is_finishing = true};
+    const Bytes& greeting = world_.host(connection.ends[1].host).greeting;
+    connection.ends[1] = End{.is_open = true, .is_finishing = true, .unsent = greeting};
     send_more(name, connection, 1, way_back);
 }
 

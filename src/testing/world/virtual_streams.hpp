@@ -80,6 +80,7 @@ private:
     struct Connection {
         std::array<End, 2> ends;
         bool is_pending = false;  // dialed, but not yet accepted or refused
+        bool has_proxy = false;   // a proxy has forwarded the dial to the acceptor
         std::uint32_t tries = 0;
     };
 
