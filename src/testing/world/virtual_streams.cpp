@@ -200,6 +200,10 @@ void VirtualStreams::on_ready(std::uint64_t name, Connection& connection, std::u
     from.is_sending = false;
     if (!from.has_more()) return remove_if_over(name, connection);  // it was aborted
     if (!has_process(to)) connection.is_pending = false;
+    if (from.host == no_host && !has_process(to)) {  // the proxy's dialer has lost power
+        forget(from);
+        return remove_if_over(name, connection);
+    }
     const bool is_outside = from.host == no_host || to.host == no_host;
     const LinkProfile link = is_outside ? LinkProfile{} : world_.network().profile(from.host, to.host);
     const bool is_lost = !passes(from, to) || happens(link.piece_loss_ppm, world_.rng());
