@@ -92,9 +92,9 @@ public:
     // Sets the bytes that the host's proxy sends before it closes, as a server of another protocol
     // would. Default: none.
     void set_greeting(HostId id, Bytes greeting) { at(id).greeting = std::move(greeting); }
-    // Makes a host without a process forward each stream to one of `backends`, drawn at random, which
-    // may be the dialer. Packets are not forwarded. If no process runs on that backend, the dial
-    // fails as a direct one would, or, after set_proxy() for `id`, is accepted and closed.
+    // Makes a host without a process forward each stream to one of `backends`, drawn at random,
+    // which may be the dialer. Packets are not forwarded. If no process runs on that backend, the
+    // dial fails as a direct one would, or, after set_proxy() for `id`, is accepted and closed.
     void set_backends(HostId id, std::vector<HostId> backends) { at(id).backends = std::move(backends); }
 
     // One call of a process, the actions that it asks for included.
