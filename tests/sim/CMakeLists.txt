@@ -31,6 +31,8 @@ memberlist_test(sim "sim: a band of seeds with a hostile member" ${band} --hosti
 long_test("sim: more seeds with a hostile member" ${band} --hostile --seeds 11..40 --nodes 3..12)
 memberlist_test(sim "sim: twenty seeds run twice have equal effects"
     sim-run --jobs 1 --seeds 1..20 --nodes 4..16 --twice)
+memberlist_test(sim "sim: a band of join runs, each twice" ${band} --joins --seeds 1..30 --nodes 2..6 --twice)
+long_test("sim: more join runs" ${band} --joins --seeds 31..500 --nodes 2..6)
 memberlist_test(sim "sim: a verdict is recognized although the same step revives the member"
     sim-run --seed 20818328 --nodes 52 --hostile --no-minimize)
 

@@ -6,6 +6,7 @@
 #include "sim/checkers/delivery_checker.hpp"
 #include "sim/checkers/direct_answer_checker.hpp"
 #include "sim/checkers/incarnation_checker.hpp"
+#include "sim/checkers/join_checker.hpp"
 #include "sim/checkers/operation_checker.hpp"
 #include "sim/checkers/packet_budget_checker.hpp"
 #include "sim/checkers/plain_text_checker.hpp"
@@ -94,6 +95,31 @@ TEST_CASE("an operation that finishes twice, never, or without a start is report
     checker.on_start(host, OpId{5});
     checker.on_end();
     CHECK(findings.list().size() == 3);
+}
+
+TEST_CASE("a join summary that contradicts itself or its error is reported", "[sim][checker]") {
+    Findings findings;
+    JoinChecker checker(findings);
+    const JoinFailure failure{there, Errc::timed_out};
+    checker.on_summary("a", {1, {{"seed", {here, there}, {here}, {failure}}}}, Errc::ok);
+    checker.on_summary("a", {0, {{"seed", {there}, {}, {failure}}}}, Errc::join_failed);
+    CHECK(findings.empty());
+    checker.on_summary("a", {2, {{"seed", {here}, {here}, {}}}}, Errc::ok);
+    checker.on_summary("a", {1, {{"seed", {}, {here}, {}}}}, Errc::ok);
+    checker.on_summary("a", {1, {{"seed", {there}, {there}, {failure}}}}, Errc::ok);
+    checker.on_summary("a", {0, {{"seed", {there}, {}, {failure}}}}, Errc::ok);
+    CHECK(findings.list().size() == 4);
+}
+
+TEST_CASE("a join that ends late, and a cluster that is founded early, are reported", "[sim][checker]") {
+    Findings findings;
+    JoinChecker checker(findings);
+    checker.on_end("a", 0s);
+    checker.on_founding("a", 10s, 10s);
+    CHECK(findings.empty());
+    checker.on_end("a", 1ms);
+    checker.on_founding("a", 9s, 10s);
+    CHECK(findings.list().size() == 2);
 }
 
 TEST_CASE("a packet above its budget is reported, unless it carries a single message", "[sim][checker]") {

@@ -42,8 +42,9 @@ refuses "a file in no folder" "--save" "can be written" --seed 1 --save "$dir/ab
 refuses "a folder instead of a file" "--save" "can be written" --seed 1 --save "$dir"
 refuses "--save of what is not minimized" "excludes" "--save.*--no-minimize|--no-minimize.*--save" --seed 1 \
     --save "$dir/file.txt" --no-minimize
+refuses "--joins beside --hostile" "--joins.*--hostile|--hostile.*--joins" "excludes" --joins --hostile
 refuses "--rewrite of no scenario" "--rewrite" "requires --scenario" --rewrite
-for option in --seed=1 --seeds=1..2 --nodes=5 --ticks=10 --jobs=2 --hostile --twice --trace --no-minimize "--save=$dir/file.txt"; do
+for option in --seed=1 --seeds=1..2 --nodes=5 --ticks=10 --jobs=2 --hostile --joins --twice --trace --no-minimize "--save=$dir/file.txt"; do
     refuses "${option%=*} beside --scenario" "${option%=*}.*--scenario|--scenario.*${option%=*}" "excludes" \
         --scenario "$dir" "$option"
     refuses "${option%=*} beside --measure" "${option%=*}.*--measure|--measure.*${option%=*}" "excludes" \

@@ -15,6 +15,7 @@
 #include "base/start_thread.hpp"
 #include "progress.hpp"
 #include "sim/chaos/seed_run.hpp"
+#include "sim/joins/join_run.hpp"
 #include "sim/scenario/scenario.hpp"
 
 namespace memberlist::sim {
@@ -63,8 +64,12 @@ SeedOutcome run(std::uint64_t seed, const BandOptions& options) {
     SeedOutcome outcome;
     outcome.plan = RunPlan::of(seed, nodes_of(options.nodes, seed), options.ticks);
     outcome.plan.is_hostile |= options.is_hostile;
-    outcome.result = run_seed(outcome.plan);
-    if (options.runs_twice) outcome.is_repeatable = run_seed(outcome.plan).hash == outcome.result.hash;
+    const bool keeps_trace = options.shows_trace && options.seeds.first == options.seeds.last;
+    const auto run_once = [&] {
+        return options.runs_joins ? run_joins(outcome.plan, keeps_trace) : run_seed(outcome.plan);
+    };
+    outcome.result = run_once();
+    if (options.runs_twice) outcome.is_repeatable = run_once().hash == outcome.result.hash;
     return outcome;
 }
 
@@ -127,6 +132,7 @@ struct Sums {
     Share informed;
     Share refutations;
     bool is_hostile = false;  // every seed has a hostile member
+    bool runs_joins = false;  // the seeds are join runs, which have no smoke phase
 
     void add(const HostileCounters& hostile) {
         const std::pair<const char*, std::uint64_t> sent[] = {
@@ -144,6 +150,15 @@ struct Sums {
     void add(const RunResult& run) {
         ++runs;
         events += run.events;
+        calm_longest = std::max(calm_longest, run.calm_needed);
+        if (run.calm_bound > Duration::zero()) {
+            calm_share_max = std::max(calm_share_max, std::chrono::duration<double>(run.calm_needed) /
+                                                          std::chrono::duration<double>(run.calm_bound));
+        }
+        for (const auto& [name, count] : run.join_counts) counts[name] += count;
+        if (!runs_joins) add_chaos(run);
+    }
+    void add_chaos(const RunResult& run) {
         const NetworkCounters& network = run.network;
         const ProtocolCounters& protocol = run.protocol;
         const FaultCounters& faults = run.faults;
@@ -181,11 +196,6 @@ struct Sums {
         add(run.hostile);
         informed.add(run.smoke.informed, run.smoke.expected);
         refutations.add(run.smoke.refuted, run.smoke.suspected);
-        calm_longest = std::max(calm_longest, run.calm_needed);
-        if (run.calm_bound > Duration::zero()) {
-            calm_share_max = std::max(calm_share_max, std::chrono::duration<double>(run.calm_needed) /
-                                                          std::chrono::duration<double>(run.calm_bound));
-        }
     }
     // Returns the name of a count that is zero, or an empty string. In a short band, counts that
     // need a particular configuration may be zero.
@@ -205,7 +215,7 @@ struct Sums {
 // Why the smoke phase failed over the band. Empty if it did not, or if the band is too short to
 // tell.
 std::string smoke_failure(const Sums& sums) {
-    if (sums.runs < smoke_seeds_min) return {};
+    if (sums.runs_joins || sums.runs < smoke_seeds_min) return {};
     const auto too_few = [](const Share& share, int percent_min, const std::string& what) {
         return what + " in time, " + std::to_string(share.count) + " of " + std::to_string(share.expected) +
                "; at least " + std::to_string(percent_min) + " % are required";
@@ -229,10 +239,11 @@ void print_findings(const RunResult& run) {
 void report_failure(const RunPlan& plan, const RunResult& run, const BandOptions& options) {
     std::cout << "\nseed " << plan.seed << " with " << plan.nodes << " nodes broke a rule:\n";
     print_findings(run);
+    const char* const kind = options.runs_joins ? " --joins" : plan.is_hostile ? " --hostile" : "";
     std::cout << "replay: scripts/sim --seed " << plan.seed << " --nodes " << plan.nodes << " --ticks "
-              << plan.ticks << (plan.is_hostile ? " --hostile" : "") << " --trace\n"
+              << plan.ticks << kind << " --trace\n"
               << std::flush;
-    if (!options.minimizes) return;
+    if (!options.minimizes || options.runs_joins) return;
     constexpr std::size_t runs_max = 300;
     const RunPlan shortest = minimize(plan, run.findings.front().rule, runs_max);
     const std::string scenario = chaos_scenario(shortest);
@@ -250,9 +261,10 @@ void report_failure(const RunPlan& plan, const RunResult& run, const BandOptions
     std::cout << "replay: scripts/sim --scenario " << options.save_to << "\n";
 }
 
-void print_trace(const RunPlan& plan, const RunResult& run) {
-    std::cout << chaos_scenario(plan) << "hash " << std::hex << run.hash << std::dec << ", all agree after "
-              << to_seconds(run.calm_needed) << " s of " << to_seconds(run.calm_bound) << " s\n";
+void print_trace(const RunPlan& plan, const RunResult& run, const BandOptions& options) {
+    std::cout << (options.runs_joins ? run.join_trace : chaos_scenario(plan)) << "hash " << std::hex
+              << run.hash << std::dec << ", all agree after " << to_seconds(run.calm_needed) << " s of "
+              << to_seconds(run.calm_bound) << " s\n";
 }
 
 int report_sums(const Sums& sums, double elapsed, bool may_be_empty) {
@@ -261,8 +273,11 @@ int report_sums(const Sums& sums, double elapsed, bool may_be_empty) {
     for (const auto& [name, count] : sums.counts) std::cout << count << " " << name << "  ";
     std::cout << "\nall agree after " << to_seconds(sums.calm_longest) << " s at most, "
               << 100 * sums.calm_share_max << " % of the bound at most\n";
-    std::cout << "smoke phase: an update reached " << sums.informed.percent() << " % of the nodes in time, "
-              << sums.refutations.percent() << " % of the suspicions were refuted in time\n";
+    if (!sums.runs_joins) {
+        std::cout << "smoke phase: an update reached " << sums.informed.percent()
+                  << " % of the nodes in time, " << sums.refutations.percent()
+                  << " % of the suspicions were refuted in time\n";
+    }
     if (const std::string failure = smoke_failure(sums); !failure.empty()) {
         std::cout << "  smoke phase: " << failure << "\n";
         return 1;
@@ -278,11 +293,12 @@ int report_sums(const Sums& sums, double elapsed, bool may_be_empty) {
 int run_band(const BandOptions& options) {
     Sums sums;
     sums.is_hostile = options.is_hostile;
+    sums.runs_joins = options.runs_joins;
     Progress progress(std::cout, isatty(STDOUT_FILENO) != 0, options.seeds.last - options.seeds.first + 1);
     SeedRunner runner(options);
     for (std::uint64_t seed = options.seeds.first; seed <= options.seeds.last; ++seed) {
         const auto [plan, run, is_repeatable] = runner.outcome_of(seed);
-        if (options.shows_trace) print_trace(plan, run);
+        if (options.shows_trace) print_trace(plan, run, options);
         if (!run.findings.empty()) {
             progress.clear();
             runner.stop();

@@ -19,6 +19,7 @@ struct BandOptions {
     std::uint64_t ticks = 6'000;
     std::uint64_t jobs = 1;   ///< How many seeds run at the same time.
     bool is_hostile = false;  ///< Every seed has a hostile member, not only one in five.
+    bool runs_joins = false;  ///< The seeds are join runs (joins/join_run.hpp).
     bool runs_twice = false;
     bool shows_trace = false;
     bool minimizes = true;

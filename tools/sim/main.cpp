@@ -248,6 +248,10 @@ std::vector<CLI::Option*> add_seed_options(CLI::App& app, BandOptions& band) {
     of_seeds.push_back(app.add_flag(
         "--hostile", band.is_hostile,
         "add a member that sends malicious messages to every seed; without this, one in five has it"));
+    of_seeds.push_back(
+        app.add_flag("--joins", band.runs_joins,
+                     "run seeds about joining: proxies, load balancers, seeds that refuse, deadlines")
+            ->excludes("--hostile"));
     of_seeds.push_back(app.add_flag("--twice", band.runs_twice,
                                     "run each seed twice; the hashes of their effects must be equal"));
     of_seeds.push_back(app.add_flag("--trace", band.shows_trace,
@@ -258,7 +262,7 @@ std::vector<CLI::Option*> add_seed_options(CLI::App& app, BandOptions& band) {
         app, "--save", "FILE", parse_file_to_write,
         [&band](std::string file) { band.save_to = std::move(file); },
         "also write the minimized scenario of a failing seed to this file"));
-    of_seeds.back()->excludes("--no-minimize");
+    of_seeds.back()->excludes("--no-minimize")->excludes("--joins");
     return of_seeds;
 }
 

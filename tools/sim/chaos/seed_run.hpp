@@ -8,6 +8,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "sim/chaos/fault_injector.hpp"
@@ -49,6 +51,9 @@ struct RunResult {
     SmokeResult smoke;
     FaultCounters faults;
     HostileCounters hostile;
+    // Only of a join run (joins/join_run.hpp).
+    std::map<std::string, std::uint64_t> join_counts;  ///< By outcome of a join.
+    std::string join_trace;
 };
 
 RunResult run_seed(const RunPlan& plan);

@@ -66,14 +66,15 @@ void Cluster::start_many(std::size_t count, const Customize& customize) {
 
 void Cluster::start_at(const std::string& name, const SocketAddress& address, const Customize& customize) {
     if (by_name_.contains(name)) throw std::invalid_argument("node '" + name + "' already exists");
-    const HostId host = world_.add_host(name, address);
-    by_name_[name] = host;
-    records_.push_back(std::make_unique<Record>());
-    boot(host, customize);
+    add_machine(name, address);
+    boot(id(name), customize);
 }
 
 void Cluster::add_idle_machine(const SocketAddress& address) {
-    const std::string name = "idle machine at " + address.to_string();
+    add_machine("idle machine at " + address.to_string(), address);
+}
+
+void Cluster::add_machine(const std::string& name, const SocketAddress& address) {
     by_name_[name] = world_.add_host(name, address);
     records_.push_back(std::make_unique<Record>());
 }

@@ -124,6 +124,8 @@ public:
     void start_at(const std::string& name, const SocketAddress& address, const Customize& customize = {});
     // Adds a machine on which nothing runs. It refuses dials; dials to an unused address hang.
     void add_idle_machine(const SocketAddress& address);
+    // Adds the machine of a node that restart() starts later.
+    void add_machine(const std::string& name, const SocketAddress& address);
     // Starts a killed node again, with the same name and address but an empty memory.
     void restart(const std::string& name, const Customize& customize = {});
     // Gives a killed node an unused address.
