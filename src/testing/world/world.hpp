@@ -45,6 +45,8 @@ struct Observer {
     virtual void on_step(HostId) {}
     // An operation is about to start. Exactly one Finish must follow.
     virtual void on_operation(HostId, OpId) {}
+    // A process wrote to a World::hashing_logger().
+    virtual void on_log(HostId, const LogRecord&) {}
 };
 
 class World {
@@ -61,6 +63,8 @@ public:
     // Starts a process on a host where none runs. `seed` initializes the generator of the protocol.
     void boot(HostId id, endpoint::EndpointConfig config, core::Questions questions, std::uint64_t seed,
               Telemetry telemetry = Telemetry{Logger{}});
+    // A logger for boot() that adds the lines of all levels to effects_hash().
+    Logger hashing_logger(HostId id);
     // Kills the process. With `power_off` the whole machine is off: it no longer refuses dials.
     void crash(HostId id, bool power_off = false);
     // Changes the address of a host. No process may be running there, since it would not notice.
@@ -85,6 +89,13 @@ public:
     // Puts a TCP proxy in front of the host. While no process runs, it accepts dials and closes
     // them.
     void set_proxy(HostId id, bool has_proxy) { at(id).has_proxy = has_proxy; }
+    // Sets the bytes that the host's proxy sends before it closes, as a server of another protocol
+    // would. Default: none.
+    void set_greeting(HostId id, Bytes greeting) { at(id).greeting = std::move(greeting); }
+    // Makes a host without a process forward each stream to one of `backends`, drawn at random,
+    // which may be the dialer. Packets are not forwarded. If no process runs on that backend, the
+    // dial fails as a direct one would, or, after set_proxy() for `id`, is accepted and closed.
+    void set_backends(HostId id, std::vector<HostId> backends) { at(id).backends = std::move(backends); }
 
     // One call of a process, the actions that it asks for included.
     template <class Call>

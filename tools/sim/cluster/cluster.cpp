@@ -66,14 +66,15 @@ void Cluster::start_many(std::size_t count, const Customize& customize) {
 
 void Cluster::start_at(const std::string& name, const SocketAddress& address, const Customize& customize) {
     if (by_name_.contains(name)) throw std::invalid_argument("node '" + name + "' already exists");
-    const HostId host = world_.add_host(name, address);
-    by_name_[name] = host;
-    records_.push_back(std::make_unique<Record>());
-    boot(host, customize);
+    add_machine(name, address);
+    boot(id(name), customize);
 }
 
 void Cluster::add_idle_machine(const SocketAddress& address) {
-    const std::string name = "idle machine at " + address.to_string();
+    add_machine("idle machine at " + address.to_string(), address);
+}
+
+void Cluster::add_machine(const std::string& name, const SocketAddress& address) {
     by_name_[name] = world_.add_host(name, address);
     records_.push_back(std::make_unique<Record>());
 }
@@ -89,7 +90,9 @@ void Cluster::boot(HostId host, const Customize& customize) {
     // Not drawn from the generator of the world, so that other events do not change a node's
     // choices.
     Rng seeds(seed_ + ++last_boot_ * 0x9e3779b97f4a7c15ULL);
-    world_.boot(host, std::move(config), questions, seeds.next(), telemetry_);
+    if (hashes_logs_and_readiness_) config.first_wait_until_ready = OpId{++last_operation_};
+    world_.boot(host, std::move(config), questions, seeds.next(),
+                hashes_logs_and_readiness_ ? Telemetry(world_.hashing_logger(host)) : telemetry_);
 }
 
 void Cluster::shutdown(const std::string& name) {

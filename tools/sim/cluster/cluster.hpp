@@ -110,6 +110,10 @@ public:
     // must outlive the cluster. Must be called before any node starts.
     Auditor& audit(Findings& findings);
 
+    // Adds to the world's hash the log lines of the nodes that start from now on, and the time at
+    // which each of them becomes ready. Takes the place of set_telemetry().
+    void hash_logs_and_readiness() { hashes_logs_and_readiness_ = true; }
+
     // --- nodes ---
     // The telemetry of nodes that start from now on.
     void set_telemetry(Telemetry telemetry) { telemetry_ = std::move(telemetry); }
@@ -120,6 +124,8 @@ public:
     void start_at(const std::string& name, const SocketAddress& address, const Customize& customize = {});
     // Adds a machine on which nothing runs. It refuses dials; dials to an unused address hang.
     void add_idle_machine(const SocketAddress& address);
+    // Adds the machine of a node that restart() starts later.
+    void add_machine(const std::string& name, const SocketAddress& address);
     // Starts a killed node again, with the same name and address but an empty memory.
     void restart(const std::string& name, const Customize& customize = {});
     // Gives a killed node an unused address.
@@ -236,6 +242,7 @@ private:
 
     Recording recording_;
     Telemetry telemetry_{Logger{}};
+    bool hashes_logs_and_readiness_ = false;
     World world_;
     std::unique_ptr<Auditor> auditor_;  // null unless audit() was called
     std::unordered_map<std::string, HostId> by_name_;
