@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "memberlist/error.hpp"
 #include "memberlist/node.hpp"
 
 namespace memberlist {
@@ -59,6 +60,42 @@ inline std::string port_advice(std::uint16_t port) {
         case 8302: return "port 8302 is usually the WAN port of Consul's servers, and clients join 8301";
         default: return {};
     }
+}
+
+// --- parts of our own error texts ----------------------------------------------------------------
+// An Error has only a code and a text. Where advice depends on more than the code, the function
+// that makes the error and the function that gives the advice share one of these names.
+
+// How a `limit_exceeded` begins if `limits.state_bytes` is not the limit to raise. The last two
+// texts are Go's.
+inline constexpr const char* held_bytes_exceeded = "streams hold too many bytes";
+inline constexpr const char* node_count_exceeded = "number of nodes in header";
+inline constexpr const char* sealed_bytes_exceeded = "remote node state is larger than limit";
+
+// Part of a `message_too_large` if a user event or a query is above its configured size. The texts
+// are Serf's.
+inline constexpr const char* user_event_size_exceeded = "exceeds configured limit of";
+inline constexpr const char* query_size_exceeded = "query exceeds limit of";
+
+// Ends a `bind_failed` if the host has no private address. The agent appends its option.
+inline constexpr const char* advertise_advice = "set the address to advertise";
+
+// Ends the `resolve_failed` of a seed. The diagnostic tools cut this question off.
+inline constexpr const char* resolve_advice = "; is the name right, and can this host resolve it?";
+
+// An error text about one field of a struct. The agent replaces the field's name with an option.
+inline std::string about_field(std::string_view field, std::string_view complaint) {
+    return std::string(field).append(" ").append(complaint);
+}
+// The field of a text from about_field(), without an index such as "[2]".
+inline std::string field_in(const std::string& text) { return text.substr(0, text.find_first_of(" [")); }
+// The complaint of a text from about_field().
+inline std::string complaint_in(const std::string& text) { return text.substr(text.find(' ') + 1); }
+
+// Precedes a text from about_field() if the field belongs to a node's configuration.
+inline constexpr std::string_view config_error_prefix = "config: ";
+inline Error config_error(std::string_view field, std::string_view complaint) {
+    return {Errc::invalid_argument, std::string(config_error_prefix) + about_field(field, complaint)};
 }
 
 }  // namespace memberlist

@@ -11,6 +11,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/advice.hpp"
 #include "memberlist/result.hpp"
 #include "memberlist/time.hpp"
 
@@ -78,8 +79,7 @@ private:
 };
 
 inline Error wrong_setting(std::string_view field, const std::string& value, const std::string& allowed) {
-    return Error{Errc::invalid_argument,
-                 "config: " + std::string(field) + " is " + value + ", must be " + allowed};
+    return config_error(field, "is " + value + ", must be " + allowed);
 }
 
 inline std::string setting_number(std::uint64_t number) { return std::to_string(number); }

@@ -85,10 +85,10 @@ Error explain_exchange_failure(const Error& error, std::optional<std::uint8_t> a
     if (error.code == Errc::decrypt_failed ||
         (error.code == Errc::remote_error && is_about_encryption(error)))
         return explained(error, error.message() + "; " + question_about_key(keyring));
-    if (error.code == Errc::limit_exceeded && error.detail.starts_with("streams hold"))
+    if (error.code == Errc::limit_exceeded && error.detail.starts_with(held_bytes_exceeded))
         return explained(error, error.message() + "; raise limits.held_bytes");
-    if (error.code == Errc::limit_exceeded && !error.detail.starts_with("number of nodes") &&
-        !error.detail.starts_with("remote node state"))
+    if (error.code == Errc::limit_exceeded && !error.detail.starts_with(node_count_exceeded) &&
+        !error.detail.starts_with(sealed_bytes_exceeded))
         return explained(
             error, error.message() + "; if the cluster's state is that large, raise limits.state_bytes");
     if (error.code == Errc::not_encrypted)

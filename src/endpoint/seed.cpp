@@ -42,8 +42,7 @@ Result<std::optional<SocketAddress>> Seed::literal_address() const {
 }
 
 Error Seed::resolve_error(std::string_view reason) const {
-    return {Errc::resolve_failed, "name lookup failed: " + std::string(reason) +
-                                      "; is the name right, and can this host resolve it?"};
+    return {Errc::resolve_failed, "name lookup failed: " + std::string(reason) + resolve_advice};
 }
 
 void SeedMemory::remember(const std::string& text) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <string_view>
 
+#include "base/advice.hpp"
 #include "base/assert.hpp"
 #include "base/lasting.hpp"
 #include "memberlist/network.hpp"
@@ -81,10 +82,10 @@ Result<SocketAddress> choose_address(const SocketAddress& bound, std::vector<Hos
     const std::string all = to_string(addresses);
     if (bound.ip.is_v4()) std::erase_if(addresses, [](const HostAddress& any) { return !any.ip.is_v4(); });
     if (addresses.empty() && !all.empty())
-        return Error{Errc::bind_failed, "no private IPv4 address found, only " + all +
-                                            "; bind to :: or set the address to advertise"};
+        return Error{Errc::bind_failed,
+                     "no private IPv4 address found, only " + all + "; bind to :: or " + advertise_advice};
     if (addresses.empty())
-        return Error{Errc::bind_failed, "no private IP address found; set the address to advertise"};
+        return Error{Errc::bind_failed, std::string("no private IP address found; ") + advertise_advice};
     const HostAddress& chosen = best_of(addresses, routed);
     if (addresses.size() > 1)
         log.info("Advertising {address}, out of {all}", {{"address", chosen.ip.to_string()}, {"all", all}});

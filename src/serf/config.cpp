@@ -1,5 +1,6 @@
 #include "serf/config.hpp"
 
+#include "base/advice.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core_config.hpp"
 #include "serf/settings.hpp"
@@ -8,9 +9,7 @@ namespace memberlist::serf {
 
 namespace {
 
-Error wrong(std::string_view field, const std::string& text) {
-    return {Errc::invalid_argument, "config: " + std::string(field) + ' ' + text};
-}
+Error wrong(std::string_view field, const std::string& text) { return config_error(field, text); }
 
 // Serf needs these for itself.
 Result<void> check_untouched(const ::memberlist::Config& node) {

@@ -2,6 +2,7 @@
 
 #include <re2/re2.h>
 
+#include "base/advice.hpp"
 #include "memberlist/text.hpp"
 #include "serf/consul_admission.hpp"
 #include "serf/core/codec.hpp"
@@ -10,9 +11,8 @@ namespace memberlist::serf {
 
 Result<Config> consul_config(const ConsulClient& client) {
     const auto refused = [](const char* field, const std::string& value, const char* allowed) {
-        return Error{Errc::invalid_argument, std::string(field) + " '" +
-                                                 render_text(value, name_bytes_shown, TextForm::printable) +
-                                                 "' must be " + allowed};
+        const std::string shown = render_text(value, name_bytes_shown, TextForm::printable);
+        return Error{Errc::invalid_argument, about_field(field, "'" + shown + "' must be " + allowed)};
     };
     std::string version;
     if (client.datacenter.empty()) return refused("datacenter", "", "the name of a datacenter");

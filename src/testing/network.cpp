@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "api/engine_factory.hpp"
+#include "base/advice.hpp"
 #include "testing/virtual_engine.hpp"
 #include "testing/world/sim_entropy.hpp"
 
@@ -15,9 +16,7 @@ namespace {
 // Refuses capabilities that the network provides itself, since they would be ignored.
 Result<void> check_capabilities(const Config& config) {
     const auto refused = [](std::string_view field, std::string_view reason) {
-        return Error{Errc::invalid_argument,
-                     "config: " + std::string(field) +
-                         " is set, must be absent on a network in memory: " + std::string(reason)};
+        return config_error(field, "is set, must be absent on a network in memory: " + std::string(reason));
     };
     if (config.clock != nullptr) return refused("clock", "its time is run_for()");
     if (config.entropy != nullptr) return refused("entropy", "its seed decides");

@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/advice.hpp"
 #include "msgpack/struct_codec.hpp"
 #include "wire/schema.hpp"
 
@@ -28,7 +29,7 @@ Result<PushPullHeader> read_push_pull_header(msgpack::Reader& reader, const Limi
     msgpack::read_struct(reader, header);
     if (reader.has_failed()) return reader.failure();
     if (!is_within(header.nodes, limits.push_pull_nodes)) {
-        return exceeds_limit("number of nodes in header", header.nodes);
+        return exceeds_limit(node_count_exceeded, header.nodes);
     }
     if (!is_within(header.user_state_bytes, limits.user_state_bytes)) {
         return exceeds_limit("user state length", header.user_state_bytes);

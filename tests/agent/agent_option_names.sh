@@ -30,6 +30,10 @@ refuses "a long interval" "--heal-interval: " "0 to 1h" "${node[@]}" --heal-inte
 refuses "a limit of zero" "--limit: " "1 to 65535" "${node[@]}" --limit accepted_streams=0
 refuses "versions for Consul" "with --consul" "2,5,4" "${node[@]}" --consul --build 1.20.0 \
     --node-id-file "$dir/id" --delegate-versions 1,1,1
+consul=(--consul --build 1.20.0 --node-id 8a6b5e2c-0b0e-4c58-9d9d-5d3f0e5a7c11)
+refuses "a port in use, in Consul" "--bind " "in use; beside a Consul agent" "${consul[@]}" --name b \
+    --bind "${address[a]}"
+refuses "a bad id for Consul" "--node-id: '7' must" "a UUID" "${node[@]}" --consul --build 1.20.0 --node-id 7
 refuses "an id file that cannot be written" "--node-id-file: " "cannot write" "${node[@]}" --consul --build 1.20.0 \
     --node-id-file "$dir/absent/id"
 refuses "a packet too small for the name" "--udp-buffer-size: " "at least" --name "${long:100}" --bind 127.0.0.1:0 \

@@ -8,6 +8,9 @@ program=$1/memberlist-agent
 need_program "$program"
 isolate --net "$@" || skip "no namespaces; this needs root and iproute2"
 
+refuses "a host without a private address" "no private IP" "set the address to advertise with --advertise$" \
+    --name a --bind 0.0.0.0:0
+
 for host in 1 2 3; do
     ip link add "net$host" type veth peer name "peer$host"
     ip address add "10.$host.0.1/24" dev "net$host"

@@ -84,7 +84,8 @@ Result<std::vector<SocketAddress>> resolve_nodes(const std::string& text, std::u
         const auto found = net::look_up(*seed);
         if (!found) {
             const std::string why = found.error().message();
-            failure.detail = "cannot resolve '" + seed->host + "': " + why.substr(0, why.find(';'));
+            failure.detail =
+                "cannot resolve '" + seed->host + "': " + why.substr(0, why.rfind(resolve_advice));
         }
         for (const SocketAddress& address : found.value_or(std::vector<SocketAddress>())) {
             if (std::ranges::count(all, address) == 0) all.push_back(address);

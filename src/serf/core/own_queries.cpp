@@ -4,6 +4,7 @@
 #include <cmath>
 #include <iterator>
 
+#include "base/advice.hpp"
 #include "base/reserve_room.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/internal_queries.hpp"
@@ -36,7 +37,8 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
     Bytes message = encode(wire_id, timeout, name, payload, options);
     if (message.size() > context_.config.query_bytes_max)
         return Error{Errc::message_too_large,  // in Serf's words, which clients of its RPC look for
-                     "query exceeds limit of " + std::to_string(context_.config.query_bytes_max) + " bytes"};
+                     std::string(query_size_exceeded) + ' ' +
+                         std::to_string(context_.config.query_bytes_max) + " bytes"};
     // Go accepts such a query, but it never leaves the node.
     if (!options.is_direct && message.size() > context_.config.gossip_bytes_max)
         return Error{Errc::message_too_large,

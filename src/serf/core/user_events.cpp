@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/advice.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/filters.hpp"
 
@@ -12,7 +13,7 @@ namespace {
 
 // In Serf's words, which clients of its RPC look for.
 Error too_large(const char* event, std::size_t bytes_max, const char* when) {
-    return {Errc::message_too_large, std::string(event) + " exceeds configured limit of " +
+    return {Errc::message_too_large, std::string(event) + ' ' + user_event_size_exceeded + ' ' +
                                          std::to_string(bytes_max) + " bytes " + when + " encoding"};
 }
 

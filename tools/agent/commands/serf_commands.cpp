@@ -10,6 +10,7 @@
 
 #include "agent/events/exact_bytes.hpp"
 #include "agent/system/unix_flavors.hpp"
+#include "base/advice.hpp"
 #include "memberlist/version.hpp"
 #include "status/name_text.hpp"
 
@@ -188,7 +189,9 @@ Result<std::map<std::string, std::string>> parse_pairs(const std::vector<std::st
 }
 
 Error naming_option(Error error, const char* option) {
-    if (error.code == Errc::message_too_large && error.detail.find("exceeds") != std::string::npos)
+    const bool is_above_setting = error.detail.find(user_event_size_exceeded) != std::string::npos ||
+                                  error.detail.starts_with(query_size_exceeded);
+    if (error.code == Errc::message_too_large && is_above_setting)
         error.detail += std::string("; raise it with ") + option;
     return error;
 }

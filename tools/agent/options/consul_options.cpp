@@ -4,6 +4,7 @@
 #include <random>
 
 #include "agent/options/option_row.hpp"
+#include "base/advice.hpp"
 #include "consul/services.hpp"
 #include "files/saved_text.hpp"
 #include "files/small_file.hpp"
@@ -23,8 +24,7 @@ Result<std::string> parse_field(const std::string& text) {
     client.*field = text;
     const auto config = serf::consul_config(client);
     if (config) return text;
-    const std::string& detail = config.error().detail;
-    return Error{Errc::invalid_argument, detail.substr(detail.find(' ') + 1)};  // without the field
+    return Error{Errc::invalid_argument, complaint_in(config.error().detail)};
 }
 constexpr auto parse_uuid = parse_field<&serf::ConsulClient::node_id>;
 

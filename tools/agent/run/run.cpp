@@ -8,6 +8,7 @@
 #include "agent/run/servers.hpp"
 #include "agent/system/user_signals.hpp"
 #include "agent/system/worker.hpp"
+#include "base/advice.hpp"
 
 namespace memberlist::agent {
 
@@ -26,14 +27,13 @@ void warn_about_permissions(const std::string& option, const std::string& file, 
 std::string explain_refusal(const Error& error, const Options& options) {
     std::string text = error.message();
     if (error.code == Errc::bind_failed) {
-        if (text.ends_with("set the address to advertise")) return text + " with --advertise";
+        if (text.ends_with(advertise_advice)) return text + " with --advertise";
         return options.sources.origin_of("--bind", options.config.bind_host) + ": " +
                explain_bind_failure(error, options);
     }
-    constexpr std::string_view prefix = "config: ";
+    constexpr std::string_view prefix = config_error_prefix;
     if (!text.starts_with(prefix)) return text;
-    const std::string field =
-        text.substr(prefix.size(), text.find_first_of(" [", prefix.size()) - prefix.size());
+    const std::string field = field_in(text.substr(prefix.size()));
     // One such error may quote another.
     if (const std::size_t again = text.find(prefix, 1); again != text.npos) text.erase(again, prefix.size());
     return options.option_behind(field) + ": " + text.substr(prefix.size());
