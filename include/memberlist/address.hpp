@@ -97,7 +97,7 @@ struct std::hash<memberlist::IpAddress> {
         return std::hash<std::string_view>{}(memberlist::as_text(ip.mapped_bytes()));
     }
 };
-// Ignores the zone, which hardly ever differs.
+// The hash ignores the IPv6 zone, which hardly ever differs between otherwise equal addresses.
 template <>
 struct std::hash<memberlist::SocketAddress> {
     // Hashes the address and the port.

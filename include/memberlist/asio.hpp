@@ -67,7 +67,8 @@
 #include "memberlist/memberlist.hpp"
 #include "memberlist/with_detail.hpp"
 
-// Older versions have no cancellation. With them, this header offers only executors.
+// Asio before 1.19 has no cancellation. With such a version, this header offers only executors, and
+// no async_ functions.
 #if ASIO_VERSION >= 101900
 #include <asio/associated_cancellation_slot.hpp>
 #endif

@@ -1,5 +1,5 @@
 // The operations of a Memberlist for any Asio completion token. Include memberlist/asio.hpp or
-// memberlist/boost_asio.hpp to get them; the former says how they behave.
+// memberlist/boost_asio.hpp to get these functions. asio.hpp describes how they behave.
 //
 // `error_code` is std::error_code with standalone Asio, and boost::system::error_code with Boost.
 
@@ -9,7 +9,8 @@ namespace memberlist {
 #ifndef DOXYGEN
 inline namespace MEMBERLIST_ASIO {
 
-// A `start` for initiate(). A pointer to a member cannot name a function that has overloads.
+// Wraps a start_ function of Memberlist in a lambda, for the `start` parameter of initiate(). A
+// pointer to a member would not do, because it cannot name a function that has overloads.
 #define MEMBERLIST_START(function) \
     [](Memberlist& node, auto&&... given) { node.function(std::forward<decltype(given)>(given)...); }
 #endif
@@ -88,7 +89,7 @@ auto async_send(const Memberlist& list, std::string node_name, std::string topic
                                                mode, timeout);
 }
 
-// The same with text as the payload.
+// Like async_send() above, with text as the payload.
 template <class Text, detail::MEMBERLIST_ASIO::Token Token>
 requires std::convertible_to<const Text&, std::string_view>
 auto async_send(const Memberlist& list, std::string node_name, std::string topic, const Text& text,
@@ -97,7 +98,7 @@ auto async_send(const Memberlist& list, std::string node_name, std::string topic
                       std::forward<Token>(token));
 }
 
-// The same with bytes or text, and SendMode::automatic.
+// Like async_send() above, with bytes or text as the payload, and with SendMode::automatic.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_send(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
                 Duration timeout, Token&& token) {
@@ -114,7 +115,7 @@ auto async_request(const Memberlist& list, std::string node_name, std::string to
                                                     std::move(topic), std::move(payload), timeout, mode);
 }
 
-// The same with text as the payload.
+// Like async_request() above, with text as the payload.
 template <class Text, detail::MEMBERLIST_ASIO::Token Token>
 requires std::convertible_to<const Text&, std::string_view>
 auto async_request(const Memberlist& list, std::string node_name, std::string topic, const Text& text,
@@ -123,7 +124,7 @@ auto async_request(const Memberlist& list, std::string node_name, std::string to
                          mode, std::forward<Token>(token));
 }
 
-// The same with bytes or text, and SendMode::automatic.
+// Like async_request() above, with bytes or text as the payload, and with SendMode::automatic.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_request(const Memberlist& list, std::string node_name, std::string topic, BytesOrText payload,
                    Duration timeout, Token&& token) {
@@ -140,7 +141,7 @@ auto async_request_owner(const Memberlist& list, std::string key, std::string to
                                                     std::move(topic), to_bytes(payload.bytes), timeout);
 }
 
-// The same with a filter.
+// Like async_request_owner() above, but chooses the owner among the members that `filter` accepts.
 template <detail::MEMBERLIST_ASIO::Token Token>
 auto async_request_owner(const Memberlist& list, std::string key, std::string topic, BytesOrText payload,
                          Duration timeout, std::function<bool(const Node&)> filter, Token&& token) {

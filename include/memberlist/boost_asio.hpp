@@ -7,9 +7,10 @@
 // that the start_ function reports, and compares equal to its Errc. A success is the empty code,
 // so test it with `if (error)`, not against Errc::ok.
 //
-// A program may use both Asios. In a file that includes both headers, the token decides, and one
-// that belongs to neither Asio, such as a plain lambda, counts as standalone. To choose Boost for
-// it, write memberlist::boost_asio::async_join().
+// A program may use both Asios. In a file that includes both headers, the type of the completion
+// token decides which Asio a call uses. A token that belongs to neither Asio, such as a plain
+// lambda, counts as standalone. To use Boost with such a token, write
+// memberlist::boost_asio::async_join().
 #pragma once
 
 #include <boost/version.hpp>
@@ -56,7 +57,8 @@
 #include "memberlist/with_detail.hpp"
 
 #ifndef DOXYGEN
-// See tokens.hpp.
+// Argument-dependent lookup finds this function only for the types of Boost.Asio. That is how the
+// concept BoostToken (detail/tokens.hpp) recognizes Boost's completion tokens.
 namespace boost::asio {
 template <class Token>
 void memberlist_boost_token(const Token&);

@@ -6,7 +6,7 @@
 //
 // Use the second form if the function needs a handle to the node, which does not exist yet when the
 // Config is written. This handle does not keep the node running, nor do copies of it: the node
-// shuts down when the handle from create() and all copies of that one are gone.
+// shuts down when the handle that create() returned, and all copies of that handle, are gone.
 #pragma once
 
 #include <concepts>
@@ -32,7 +32,8 @@ public:
     template <class Function>
     requires std::invocable<Function&, const T&> NodeCallback(Function function) {
         if (is_null(function)) return;
-        // A NodeCallback of another type accepts both forms, and its function may need the handle.
+        // If `function` is a NodeCallback of another type, it can be called with or without a
+        // handle. The function inside it may need the handle, so keep that form, too.
         if constexpr (requires { function.with_handle_(std::declval<Handle&>(), std::declval<const T&>()); })
             with_handle_ = function.with_handle_;
         plain_ = std::move(function);
@@ -43,7 +44,8 @@ public:
         NodeCallback(Function function) {
         if (is_null(function)) return;
         with_handle_ = std::move(function);
-        // Throws std::bad_function_call, in a way that compiles without exceptions.
+        // Calling the function without a handle must throw std::bad_function_call. Calling an empty
+        // std::function does that, and also compiles without exceptions.
         plain_ = [](const T&) { std::function<void()>()(); };
     }
 
@@ -64,13 +66,13 @@ public:
         if (plain_) plain_(value);
     }
     operator Plain&() & { return plain_; }               ///< The function; empty if there is none.
-    operator const Plain&() const& { return plain_; }    ///< The same.
-    operator Plain&&() && { return std::move(plain_); }  ///< The same.
+    operator const Plain&() const& { return plain_; }    ///< The function, as a const reference.
+    operator Plain&&() && { return std::move(plain_); }  ///< The function, to be moved from.
     // Whether it holds no function.
     friend bool operator==(const NodeCallback& callback, std::nullptr_t) { return !callback; }
     // Exchanges the functions.
     void swap(NodeCallback& other) noexcept { std::swap(*this, other); }
-    // The same with a std::function.
+    // Exchanges the function with that of a std::function.
     void swap(Plain& other) noexcept {
         plain_.swap(other);
         with_handle_ = nullptr;
@@ -92,7 +94,7 @@ private:
     template <class, class>
     friend class NodeCallback;
 
-    // For function pointers and std::function.
+    // Whether `function` is a null function pointer or an empty std::function.
     template <class Function>
     static bool is_null(const Function& function) {
         if constexpr (std::is_pointer_v<Function> || requires { function.operator bool(); }) {

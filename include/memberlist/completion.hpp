@@ -43,7 +43,8 @@ public:
         if (const auto handler = std::move(handler_)) handler->call(error, std::move(args)...);
     }
 #ifndef DOXYGEN
-    // The same for a caller that knows the error's detail.
+    // Like operator(), for a caller that has a whole Error. Only a handler that derives from
+    // TakesDetail receives the detail; any other gets the code.
     void call_with_detail(const Error& error, Args... args) {
         if (const auto handler = std::move(handler_)) handler->call_with_detail(error, std::move(args)...);
     }

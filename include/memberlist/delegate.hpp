@@ -41,10 +41,10 @@ struct MEMBERLIST_API Delegate {
     // for a join, and false for the periodic exchange and for the last one at a leave
     // (Config::leave_hands_over_state). Go: LocalState.
     virtual Bytes local_state([[maybe_unused]] bool join) { return {}; }
-    // Merges the state sent by the application on the peer. Not called if that state is empty.
-    // As in Go, the members that came with it are listed, and their events have been reported. Only
-    // a state that comes with its sender's leave precedes that NodeLeft. `state` is valid only
-    // during the call. Go: MergeRemoteState.
+    // Merges the state sent by the application on the peer. Not called if that state is empty. As
+    // in Go, the members that came in the same push/pull are already in the member list, and their
+    // events have been reported. The exception is a state that comes with its sender's leave: it is
+    // merged before that NodeLeft. `state` is valid only during the call. Go: MergeRemoteState.
     virtual void merge_remote_state([[maybe_unused]] BytesView state, [[maybe_unused]] bool join) {}
     // Whether broadcasts() may return something. While it is false, an idle node sleeps through its
     // rounds of gossip instead of waking to ask. After you have queued a message, call

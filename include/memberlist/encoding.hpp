@@ -12,15 +12,15 @@ namespace memberlist {
 
 // Returns two lowercase digits for each byte.
 MEMBERLIST_API std::string to_hex(BytesView bytes);
-// Ignores white space.
+// Reads bytes from hexadecimal digits. Ignores white space.
 // Errors:
 // - `invalid_argument`: the detail gives the position of the first character that is not a digit,
 //   or says that the number of digits is odd.
 MEMBERLIST_API Result<Bytes> parse_hex(std::string_view text);
 
-// Uses the standard alphabet and padding.
+// Returns the bytes in base64, with the standard alphabet and padding.
 MEMBERLIST_API std::string to_base64(BytesView bytes);
-// Expects the standard alphabet and padding, without white space.
+// Reads base64 with the standard alphabet and padding, and without white space.
 // Errors:
 // - `invalid_argument`: the text is not valid base64. The detail does not repeat the text, which
 //   may be a key.

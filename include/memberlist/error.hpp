@@ -54,7 +54,8 @@ enum class Errc {
     join_refused,
     /// The address of the seed leads back to this node.
     own_address,
-    /// The peer did not answer a ping, or a request: it failed, left, restarted or dropped it.
+    /// The peer did not answer a ping or a request. For a request: the peer failed, left or
+    /// restarted, or it dropped the request.
     no_response,
     /// The host name has no address.
     resolve_failed,
@@ -111,9 +112,11 @@ enum class Errc {
     /// The admission policy or an address filter refused the message, or the name in the message
     /// belongs to a member at another address.
     refused_by_policy,
-    /// A message on a topic names a sender that is not a member, or its receiver does not list us.
+    /// A message on a topic names a sender that is not a member, or the receiver of our message
+    /// does not list us as a member.
     unknown_sender,
-    /// A message on a topic has no handler here, or our request has none at its receiver.
+    /// A message on a topic has no handler on this node, or the receiver of our request has no
+    /// handler for it.
     unhandled_topic,
     /// The number of a broadcast on a topic (topic.hpp) is more than a day ahead of our clock: the
     /// broadcast is forged, or one of the two clocks is wrong.
@@ -135,8 +138,9 @@ MEMBERLIST_API std::string_view errc_name(Errc code) noexcept;
 
 // Says whether repeating a request that ended with `error` could repeat its work. If it returns
 // false, no handler has seen the request, so you may ask again or ask another member. It returns
-// true for a success, and for every error that leaves doubt. docs/errors.md has the table, and one
-// rare exception: a copy of a refused request that the network has held back.
+// true for a success, and for every error that leaves doubt. docs/errors.md has a table of the
+// errors, and describes one rare exception: the network may hold back a copy of a refused request,
+// and deliver it later.
 MEMBERLIST_API bool may_have_been_handled(std::error_code error) noexcept;
 
 // A code and an optional detail, as carried by a Result.

@@ -19,7 +19,7 @@ namespace memberlist {
 /// A node became a member, for the first time or again after it was dead or had left. The first
 /// event of every node is about itself.
 struct NodeJoined {
-    Node node;  ///< Its current state.
+    Node node;  ///< The node's current state.
 };
 
 /// A node left or failed. Also reported about this node itself, after Memberlist::leave().
@@ -30,13 +30,13 @@ struct NodeLeft {
 
 /// A node's metadata changed.
 struct NodeUpdated {
-    Node node;            ///< With the new metadata.
+    Node node;            ///< The node, with its new metadata.
     Bytes previous_meta;  ///< The metadata before the change.
 };
 
 /// A node is suspected of having failed, and may still refute the suspicion. Go has no such event.
 struct NodeSuspected {
-    Node node;  ///< Still a member.
+    Node node;  ///< The suspected node, which is still a member.
     /// The name of the first node that accused it, possibly ours. Empty if a push/pull (a full
     /// state exchange) listed it as a suspect, because a push/pull does not name the accuser.
     std::string accuser;
@@ -46,18 +46,18 @@ struct NodeSuspected {
 /// refute the suspicion. The application may declare the node dead with Memberlist::confirm_dead();
 /// NodeLeft is then reported. Go has no such event.
 struct NodeUnreachable {
-    Node node;  ///< Its state is suspect, and it is unreachable.
+    Node node;  ///< The node; its state is suspect, and `is_unreachable` is true.
 };
 
 /// A suspected or unreachable node has refuted the suspicion and is alive. Go has no such event.
 struct NodeRefuted {
-    Node node;  ///< With a higher incarnation.
+    Node node;  ///< The node, with its raised incarnation.
 };
 
 /// Two nodes use the same name. The claimant is ignored. While the conflict lasts, it is reported
 /// at most once every 30 seconds for each member; Stats::name_conflicts counts every claim.
 struct NameConflict {
-    Node existing;  ///< The member.
+    Node existing;  ///< The member that has the name.
     Node claimant;  ///< The node that uses the same name at another address.
     /// False in the first event about a conflict, true in the events of the following hour, and
     /// then false again in the next one. To log each conflict at most once an hour, skip the events
@@ -72,12 +72,15 @@ struct NameConflict {
 /// false, a message that begins with the bytes 89 4d 4c 54 is not reported here, because those
 /// bytes mark messages on topics (topic.hpp).
 ///
-/// As in Go, its handler may take its time. Messages from packets wait in a queue once callbacks
-/// have held up the node for a twentieth of Config::probe_timeout, or once the handler has had most
-/// of the node's time for a whole such timeout. The node answers pings between waiting messages.
-/// They keep their order, but other events, results and messages from streams may pass them.
-/// Before a NodeLeft, waiting messages are reported for up to a fifth of Config::probe_timeout,
-/// which all leaves within one such timeout share; only a longer backlog follows that event.
+/// As in Go, the handler of this event may take its time. Messages from packets are then put in a
+/// queue, and the node answers pings between them. Queuing begins once callbacks have held up the
+/// node for a twentieth of Config::probe_timeout, or once the handler has had most of the node's
+/// time for a whole probe timeout. Queued messages keep their order, but other events, results and
+/// messages from streams may overtake them.
+///
+/// Before a NodeLeft, the node reports queued messages for up to a fifth of Config::probe_timeout.
+/// All leaves within one probe timeout share that time. Only if the backlog takes longer does the
+/// rest of it follow the NodeLeft.
 ///
 /// The queue holds 65,536 messages or 32 MiB. Further messages, and those that a shutdown finds in
 /// the queue, are dropped with a warning. Stats::drops counts them as `limit_exceeded` and

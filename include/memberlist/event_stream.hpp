@@ -32,7 +32,8 @@ class EventQueue;
 class EventStream;
 class Memberlist;
 namespace detail {
-// An async_ function has a handler without an executor. A node from create_on() logs that once.
+// Called when an async_ function is given a handler without an executor. A node from create_on()
+// logs a warning, once.
 MEMBERLIST_API void warn_of_plain_handler(const EventStream& events);
 MEMBERLIST_API void warn_of_plain_handler(const Memberlist& node);
 }  // namespace detail
@@ -78,7 +79,7 @@ public:
     // - `invalid_argument`: a read with this id is already pending.
     // - `limit_exceeded`: there was no memory for the event, which is lost.
     void start_next(ReadId id, Completion<EventRecord> done);
-    // The same for a read that is never canceled.
+    // Like start_next() above, for a read that needs no id because it is never canceled.
     void start_next(Completion<EventRecord> done);
     // Like start_next(), but only reports that an event is queued, without taking it. Take it with
     // try_next(), on any thread; it may be gone if another reader was faster.

@@ -15,7 +15,7 @@ namespace memberlist {
 #ifndef DOXYGEN
 namespace detail {
 
-// asio.hpp and boost_asio.hpp each define one of these.
+// asio.hpp and boost_asio.hpp each define the Adapter in the namespace of their Asio.
 namespace standalone_asio {
 struct Adapter;
 }
@@ -23,14 +23,16 @@ namespace boost_asio {
 struct Adapter;
 }
 
-// They also specialize this for the executors of their Asio, with the Adapter as its `Type`.
+// asio.hpp and boost_asio.hpp specialize this template for the executors of their Asio, with their
+// Adapter as `Type`.
 template <class Given>
 struct AdapterOf {};
 
 struct ExecutorState {
     std::shared_ptr<const Scheduler> scheduler;
     std::mutex mutex;
-    // For each Asio but the scheduler's own, an any_io_executor that stands for it, once needed.
+    // For each Asio other than the scheduler's own, an any_io_executor that forwards to the
+    // scheduler. Each is created when it is first needed.
     std::array<std::shared_ptr<const void>, asio_kinds> stand_ins;
 };
 

@@ -47,7 +47,8 @@ namespace memberlist::detail {
 
 MEMBERLIST_LAYOUT MEMBERLIST_API bool require_library() noexcept;
 
-// These flags are often set for some files only, which may use a node without creating one.
+// These flags are often set for only some files of a program, and such a file may use a node
+// without creating one. So each file with these flags also refers to a tagged function.
 #if defined(_GLIBCXX_DEBUG) || (defined(__GLIBCXX__) && !_GLIBCXX_USE_CXX11_ABI)
 [[maybe_unused]] static const bool has_matching_library = require_library();
 #endif

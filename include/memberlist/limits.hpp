@@ -37,8 +37,9 @@
 //   messages): 2 MiB, in 65,536 messages
 // - each `EventStream`: 16 MiB, or one larger event
 //
-// The last fifth of the room for outgoing messages, for pieces and for waiting messages is reserved
-// for peers that hold little of it, so that one peer cannot block the others.
+// Three of these bounds reserve their last fifth: those for outgoing messages, for messages that
+// arrive in pieces, and for messages that wait for handlers. Only peers that use little of the
+// bound get that fifth, so that one peer cannot block the others.
 #pragma once
 
 #include <cstddef>
@@ -62,10 +63,12 @@ struct NodeLimits {
     /// Number of queued gossip messages; 1 to 16777216. Their total size is limited to 2 MiB.
     /// When the queue is full, the message that would be sent last is dropped, but never news
     /// about this node. Broadcasts on topics have a queue of their own with the same limits.
-    /// As many of our own, but at least 1024, may wait for that queue; then broadcast() refuses.
-    /// This number also limits how many broadcast keys are remembered (the `key` of
-    /// Memberlist::broadcast()). Relayed messages (Config::relay) have a third such queue, and this
-    /// many of them are remembered; beyond that, new ones are not relayed.
+    ///
+    /// As many of this node's own broadcasts, but at least 1024, may wait to enter the queue for
+    /// topics; beyond that, Memberlist::broadcast() fails. This number also limits how many
+    /// broadcast keys are remembered (the `key` of broadcast()). Relayed messages (Config::relay)
+    /// have a third such queue, and this many of them are remembered; beyond that, new ones are not
+    /// relayed.
     std::size_t broadcasts = 65'536;
     /// Pings in flight on behalf of other members; 1 to 1048576.
     std::size_t relays = 4'096;
@@ -75,18 +78,19 @@ struct NodeLimits {
     /// at half of the soft limit on open file descriptors (RLIMIT_NOFILE) when the node is created.
     /// If that lowers it, the next two limits shrink in proportion. Go limits only push/pulls.
     ///
-    /// At the limit, a new stream replaces the oldest idle one if that has been open for a second.
-    /// Otherwise it waits unread; one that has sent nothing may be refused. One stream may wait for
-    /// each 128 KiB of `held_bytes`, as long as all incoming streams take at most half of the
-    /// descriptors. If more arrive, the address with the most waiting streams loses its newest.
+    /// At the limit, a new stream replaces the oldest idle stream if that has been open for a
+    /// second. Otherwise the new stream waits unread, or may be refused if it has sent nothing. One
+    /// stream may wait for each 128 KiB of `held_bytes`, as long as all incoming streams take at
+    /// most half of the descriptors. If more arrive, the newest stream of the address with the most
+    /// waiting streams is closed.
     ///
     /// A stream that makes progress is not closed to make room, but can still time out. A member's
     /// kept connection may be closed at any time; the member then dials again, and repeats what was
     /// not confirmed.
     std::size_t accepted_streams = 256;
-    /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or
-    /// an IPv6 /64 network. At the limit, the same rule applies among the source's streams. In a
-    /// /64 network, the address with the most streams gives up its oldest one.
+    /// Accepted streams from one source at a time; 1 to 65535. A source is an IPv4 address or an
+    /// IPv6 /64 network. At the limit, the rule for `accepted_streams` applies among the source's
+    /// streams. In a /64 network, the address with the most streams gives up its oldest one.
     ///
     /// As long as this limit is below `accepted_streams`, no single source can shut out the
     /// others. Nodes that share an address (one host, NAT) share this limit. Go: no limit.
@@ -94,16 +98,18 @@ struct NodeLimits {
     /// Accepted streams with a push/pull in progress, until the answer is written; 1 to 65535.
     /// At the limit, a new push/pull replaces the oldest one if that has been open for a
     /// second. One source may have at most a quarter of this number. Go: 128, and further ones
-    /// are refused. A small request takes its place only when its answer begins.
+    /// are refused. A small request occupies one of these slots only when its answer begins.
     std::size_t push_pulls = 128;
-    /// Bytes that all streams together have received but not processed, or written but not
-    /// sent; 1 MiB to 64 GiB. Above this limit, an accepted stream is closed. It is chosen in
+    /// Bytes that all streams together have received but not processed, or written but not sent; 1
+    /// MiB to 64 GiB. Above this limit, an accepted stream is closed. That stream is chosen in
     /// three steps: first the source that holds the most bytes, then the address of that source
-    /// that holds the most, then the largest stream of that address. An eighth as much may be used
-    /// to remember answered requests, so that their repeats are recognized. Above half of this
-    /// limit, the large messages of one address are read one after the other. Received messages on
-    /// topics may hold 1.25 times this limit while they arrive in pieces, and as much again while
-    /// they wait for their handlers.
+    /// that holds the most, then the largest stream of that address. Above half of this limit, the
+    /// large messages of one address are read one after the other.
+    ///
+    /// Other bounds derive from this limit. An eighth as much may be used to remember answered
+    /// requests, so that their repeats are recognized. Received messages on topics may hold 1.25
+    /// times this limit while they arrive in pieces, and as much again while they wait for their
+    /// handlers.
     std::size_t held_bytes = 256 * 1024 * 1024;
     /// Addresses that one join dials at a time; 1 to 256. Go: one.
     std::size_t join_parallel = 8;
@@ -120,25 +126,26 @@ struct NodeLimits {
     /// (`gossip_to_the_dead_time`).
     ///
     /// A restarted member can also be shut out until the others have forgotten its previous
-    /// run. If its incarnation is too far above the one they know, they ignore the member. If
-    /// it is too far below, the member ignores what they say about its previous run, and so
-    /// never learns which incarnation it has to exceed. incarnation_from_clock() counts
-    /// seconds, so the new incarnation is too far above the old one if the previous start was
-    /// more than `incarnation_jump` seconds ago.
+    /// process. If its incarnation is too far above the one they know, they ignore the member. If
+    /// it is too far below, the member ignores what they say about its previous process, and so
+    /// never learns which incarnation it has to exceed. incarnation_from_clock() counts seconds, so
+    /// the new incarnation is too far above the old one if the previous start was more than
+    /// `incarnation_jump` seconds ago.
     std::uint32_t incarnation_jump = 0;
     /// The largest packet that a Config::transport may deliver; 65535 to 32 MiB. A compressed
     /// packet may expand to this size, or to 256 KiB if that is more. Above 65535, Config::relay
     /// also passes on messages that fit no gossip packet, each in a packet of its own.
     std::size_t packet_bytes = 65'535;
-    /// Our requests that wait for a reply (Memberlist::request()); 1 to 1048576. As many requests,
-    /// replies and messages of Memberlist::post() may wait for streams or be on them, with at most
-    /// `held_bytes` together. Messages that fit a packet have a limit of their own, 65536 with
-    /// 16 MiB. Further calls fail with `limit_exceeded`. So that one slow member does not block the
-    /// others, messages to members with short queues may exceed these limits by a quarter.
+    /// How many of our requests may wait for a reply (Memberlist::request()); 1 to 1048576. The
+    /// same number limits the requests, replies and messages of Memberlist::post() that are queued
+    /// for streams or being sent on them; together these may hold at most `held_bytes`. Messages
+    /// that fit a packet have a limit of their own: 65536 messages and 16 MiB. Further calls fail
+    /// with `limit_exceeded`. So that one slow member does not block the others, messages to
+    /// members with short queues may exceed these limits by a quarter.
     std::size_t open_calls = 4'096;
     /// Bytes of the application's state in a push/pull that we receive; 1 MiB to 1 GiB. Keep
-    /// `held_bytes` above twice this. An encrypted push/pull has at most 20 MiB in any case. Go:
-    /// 20 MiB, but Alertmanager uses a release without a limit.
+    /// `held_bytes` above twice this value. An encrypted push/pull has at most 20 MiB in any case.
+    /// Go's limit is 20 MiB, but Alertmanager uses a release of Go's memberlist that has no limit.
     std::size_t state_bytes = 32 * 1024 * 1024;
 };
 

@@ -30,9 +30,9 @@ class MEMBERLIST_API Members {
 public:
     // A forward iterator. Members are sorted by name, compared byte by byte. Iterators, and the
     // references and pointers that they return, are valid as long as their list, or a copy of that
-    // list, exists. Members are stored in a compact form, so the first loop creates their Nodes.
-    // Later snapshots share these, which takes about 250 bytes per member until the members change.
-    // To go through a large list once, use copies().
+    // list, exists. Members are stored in a compact form, so the first loop over a list creates
+    // their Node objects. Later snapshots share these objects, which take about 250 bytes per
+    // member until the members change. To go through a large list once, use copies().
     class MEMBERLIST_API Iterator {
     public:
         // A temporary copy of a member, valid until the end of the expression; see CopyingIterator.
@@ -43,7 +43,7 @@ public:
         using iterator_concept = std::forward_iterator_tag;   ///< For the standard library.
         using iterator_category = std::forward_iterator_tag;  ///< For algorithms before C++20.
         using value_type = Node;                              ///< A member.
-        using difference_type = std::ptrdiff_t;               ///< Between two iterators.
+        using difference_type = std::ptrdiff_t;               ///< A distance between iterators.
         using pointer = const Node*;                          ///< What operator-> returns.
         using reference = const Node&;                        ///< What operator* returns.
 
@@ -70,16 +70,17 @@ public:
         std::size_t index_ = 0;  // within its chunk
     };
 
-    // An Iterator that returns a new Node on each access, so the list keeps nothing. Keep the Node,
-    // not a reference to one of its fields.
+    // An Iterator that returns a new Node on each access, so that the list need not store Node
+    // objects. The Node is a temporary: keep a copy of it, not a reference to one of its fields.
     class MEMBERLIST_API CopyingIterator : public Iterator {
     public:
         using iterator_category = std::input_iterator_tag;  ///< For algorithms before C++20.
         using pointer = Pointer;                            ///< What operator-> returns.
         using reference = Node;                             ///< What operator* returns.
 
-        CopyingIterator() = default;                           ///< Singular.
-        CopyingIterator(const Iterator& at) : Iterator(at) {}  ///< At the same position.
+        /// Singular: may only be assigned to.
+        CopyingIterator() = default;
+        CopyingIterator(const Iterator& at) : Iterator(at) {}  ///< Starts at the position of `at`.
         // Returns a copy of the member. Not allowed at the end.
         reference operator*() const;
         pointer operator->() const { return {**this}; }  ///< As operator*.
@@ -103,7 +104,8 @@ public:
 
     // Number of members, alive or suspect, including ourselves unless we left. Go: NumMembers.
     std::size_t size() const;
-    bool empty() const { return size() == 0; }  ///< Possible after Memberlist::leave().
+    /// Whether the list is empty, which is possible after Memberlist::leave().
+    bool empty() const { return size() == 0; }
     // Number of suspected members.
     std::size_t suspects() const;
 
@@ -124,7 +126,8 @@ public:
 
     Iterator begin() const&;  ///< The first member by name.
     Iterator end() const&;    ///< Past the last member.
-    // The first member of a temporary list, which a reference into the list would outlive.
+    // The first member of a temporary list. The iterator returns copies, because a reference into a
+    // temporary list would dangle.
     CopyingIterator begin() const&& { return begin(); }
     // Past the last member of a temporary list.
     CopyingIterator end() const&& { return end(); }

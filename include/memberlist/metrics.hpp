@@ -52,8 +52,9 @@
 //                                         queue, or not passed on because they are too large for
 //                                         our packets (Config::udp_buffer_size)
 //   memberlist.topics.renumbered counter  how many times this node had to raise the numbers of its
-//                                         broadcasts (topic.hpp) above those of its previous run,
-//                                         because the clock had been set back before a restart
+//                                         broadcasts (topic.hpp) above those of its previous
+//                                         process, because the clock had been set back before a
+//                                         restart
 //   memberlist.udp.dropped       counter  datagrams not sent: the system's buffer was full, they
 //                                         were too large for the path, or Config::transport
 //                                         reported one of these two errors

@@ -36,8 +36,8 @@ namespace detail {
 // Ends the program: the error of a success was read.
 [[noreturn]] MEMBERLIST_API void stop_without_error() noexcept;
 
-// A program may mix files with and without exceptions. The tag gives the two forms of value() names
-// of their own, or the linker would keep only one of them.
+// A program may mix files that are compiled with and without exceptions. This ABI tag gives the two
+// forms of value() different symbol names; otherwise the linker would keep only one of them.
 #if defined(__cpp_exceptions) || defined(_CPPUNWIND)
 #define MEMBERLIST_EXCEPTION_TAG
 [[noreturn]] inline void throw_error(const Error& error) {
@@ -140,7 +140,7 @@ public:
         if (!has_value()) return std::move(error());
         return std::forward<Next>(next)(std::move(**this));
     }
-    // The same, without moving the value.
+    // Like and_then() above, without moving the value.
     template <class Next>
     auto and_then(Next&& next) const& -> std::invoke_result_t<Next, const T&> {
         if (!has_value()) return error();
@@ -153,7 +153,7 @@ public:
         if (!has_value()) return std::move(error());
         return detail::succeed_with(std::forward<Change>(change), std::move(**this));
     }
-    // The same, without moving the value.
+    // Like transform() above, without moving the value.
     template <class Change>
     auto transform(Change&& change) const& -> Result<std::invoke_result_t<Change, const T&>> {
         if (!has_value()) return error();

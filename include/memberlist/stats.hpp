@@ -97,7 +97,8 @@ struct Stats {
 
     /// Broadcasts on topics that were not passed on, or were passed on fewer than three times,
     /// because the queue was full (Config::limits.broadcasts) or because they are too large for our
-    /// packets (Config::udp_buffer_size). Also our own that a leave or shutdown found unsent.
+    /// packets (Config::udp_buffer_size). Also counts this node's own broadcasts that were still
+    /// unsent when it left or was shut down.
     std::uint64_t topic_broadcasts_dropped = 0;
     /// User messages queued for relaying (Config::relay), each counted once.
     std::uint64_t relayed_messages = 0;
@@ -124,16 +125,18 @@ struct Stats {
     /// incoming datagrams, streams and messages, and outgoing messages that turned out to be too
     /// large or could not be encrypted.
     std::vector<DropCount> drops;
-    /// Push/pulls that asked a seed whether it has accepted us, because no packet showed that.
+    /// Push/pulls that checked after a join whether the seed has accepted us as a member, because
+    /// no packet had shown that it has.
     std::uint64_t join_checks = 0;
-    /// Replies, requests and messages of Memberlist::post() that were accepted and then given up.
-    /// They may have arrived nevertheless.
+    /// Replies, requests and messages of Memberlist::post() that this node queued for sending and
+    /// later gave up on. They may have arrived nevertheless.
     std::uint64_t posts_failed = 0;
-    std::uint64_t requests = 0;         ///< Our requests, without those that this node refused.
-    std::uint64_t requests_failed = 0;  ///< Those of them that ended without a reply.
-    /// Those of them that were repeated on a connection, because no reply came soon.
+    /// Requests that we have made, except those that this node refused to send.
+    std::uint64_t requests = 0;
+    std::uint64_t requests_failed = 0;  ///< Our requests that ended without a reply.
+    /// Our requests that were repeated on a connection, because no reply came soon.
     std::uint64_t requests_repeated = 0;
-    std::uint64_t requests_open = 0;  ///< Those of them that wait for their replies now.
+    std::uint64_t requests_open = 0;  ///< Our requests that are waiting for their replies now.
     /// Requests of others that wait for their handlers or for our answers now.
     std::uint64_t requests_unanswered = 0;
     /// Requests of others that were not handled, because this node was overloaded or leaving.
@@ -141,8 +144,8 @@ struct Stats {
     /// Requests of others whose timeouts ended before we had answered.
     std::uint64_t requests_expired = 0;
 
-    /// The open tables. At most 256 are listed by name. Those that were opened beyond that number
-    /// are added up in one entry with an empty name, which is caught up if all of them are.
+    /// The open tables. At most 256 are listed by name. Any further tables are added up in one
+    /// entry with an empty name, whose `is_caught_up` is true if all of those tables are caught up.
     std::vector<TableStats> tables{};
 
     /// Packets and messages on streams that this node has encrypted. Each uses up a random nonce,

@@ -10,7 +10,7 @@
 //   assert(alice->member_count() == 1);
 //
 // Its nodes run the production code down to the bytes of their packets and streams; everything
-// below that level is simulated. The same seed gives the same run.
+// below that level is simulated. The same seed always gives the same sequence of events.
 //
 // Not thread-safe: the network and all its nodes belong to one thread at a time. Everything happens
 // inside run_for(), run_until() and the blocking functions of a Memberlist, which let time pass
@@ -40,11 +40,12 @@ namespace memberlist::testing {
 // from 0 to 1; durations range from zero to an hour. Jitter lets packets overtake each other.
 // Streams get the delays but lose nothing.
 struct LinkQuality {
-    Duration delay = std::chrono::milliseconds(1);       ///< Delay of every packet.
-    Duration jitter{};                                   ///< Largest random extra delay.
-    double loss = 0;                                     ///< Share of packets that are lost.
-    double duplication = 0;                              ///< Share of packets that arrive twice.
-    double reordering = 0;                               ///< Share delayed by `held_back`.
+    Duration delay = std::chrono::milliseconds(1);  ///< Delay of every packet.
+    Duration jitter{};                              ///< Largest random extra delay.
+    double loss = 0;                                ///< Share of packets that are lost.
+    double duplication = 0;                         ///< Share of packets that arrive twice.
+    /// Share of packets that are delayed by `held_back`.
+    double reordering = 0;
     Duration held_back = std::chrono::milliseconds(20);  ///< Extra delay of reordered packets.
 };
 
@@ -105,9 +106,9 @@ public:
     // Ends all partitions and clears all per-link quality settings.
     void heal();
     // Stops a node for `duration`, zero to 365 days, as SIGSTOP or a stalled virtual machine would.
-    // Returns at once. The node ends its current turn, and then runs no timer, callback or call. Of
-    // overlapping pauses, the later end counts; shutdown() ends a pause. `name` must be that of a
-    // created node; nothing happens if that node has stopped.
+    // Returns at once. The node finishes what it is handling, and then runs no timer, callback or
+    // call until the pause ends. If pauses overlap, the later end counts; shutdown() ends a pause.
+    // `name` must be that of a created node; nothing happens if that node has stopped.
     void pause(const std::string& name, Duration duration);
     // Adds a host name, which must not be empty, to the name server. An empty list means that the
     // name has no address.

@@ -16,11 +16,11 @@ namespace memberlist {
 
 /// The library shows this many bytes of a name. Pass a constant such as this to render_text().
 inline constexpr std::size_t name_bytes_shown = 128;
-/// The same for a payload.
+/// The library shows this many bytes of a payload.
 inline constexpr std::size_t payload_bytes_shown = 256;
-/// The same for a peer's error text.
+/// The library shows this many bytes of a peer's error text.
 inline constexpr std::size_t error_bytes_shown = 512;
-/// The same for a whole error message, which may quote several peers.
+/// The library shows this many bytes of a whole error message, which may quote several peers.
 inline constexpr std::size_t message_bytes_shown = 4096;
 
 // How bytes that cannot be printed are shown.

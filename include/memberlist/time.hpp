@@ -13,7 +13,7 @@ namespace memberlist {
 struct LogicalClock {
     using rep = std::chrono::nanoseconds::rep;                 ///< A signed 64-bit integer.
     using period = std::chrono::nanoseconds::period;           ///< One nanosecond.
-    using duration = std::chrono::nanoseconds;                 ///< Between two points in time.
+    using duration = std::chrono::nanoseconds;                 ///< The time between two points.
     using time_point = std::chrono::time_point<LogicalClock>;  ///< Its epoch depends on the clock.
     static constexpr bool is_steady = true;                    ///< Never goes back.
 };
@@ -25,8 +25,9 @@ using Duration = LogicalClock::duration;
 // comparable.
 using TimePoint = LogicalClock::time_point;
 
-// As a timeout: no limit beyond those that the operation always has. Requests refuse it, and
-// Consul's waits then do not wait.
+// Pass this as a timeout for no limit beyond those that the operation always has. There are two
+// exceptions: Memberlist::request() and request_owner() refuse it, and the waiting functions of
+// serf/consul_services.hpp and serf/consul_watch.hpp take it to mean "do not wait".
 inline constexpr Duration no_timeout{};
 
 }  // namespace memberlist

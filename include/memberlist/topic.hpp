@@ -15,15 +15,16 @@
 // since 1970 (Clock::time_of_day()); each broadcast adds one. So the numbers are higher after a
 // restart than before, unless the clock was set back. To cover that case, the node asks the first
 // members that it meets for the highest number they have received from it. Its first broadcasts
-// wait for the answers, up to half a second after the latest question. A member whose clock is more
-// than a day behind the sender's drops the broadcast (`future_broadcast`).
+// wait for the answers, until at most half a second after it last asked. A member whose clock is
+// more than a day behind the sender's drops the broadcast (`future_broadcast`).
 //
 // A receiver that has not heard of the sender yet keeps its message for up to two seconds, until
 // gossip has announced it. Then the message is dropped and counted as `unknown_sender`. Messages
 // without a handler are counted as `unhandled_topic`; broadcasts among them are still passed on.
 // The messages of a member that has left are accepted for another 30 seconds.
 //
-// Tables use the topics that begin with `$table/`. A handler of all topics does not get these.
+// Tables use the topics that begin with `$table/`. A handler that is registered for all topics does
+// not receive the messages of tables.
 #pragma once
 
 #include <concepts>
@@ -62,10 +63,13 @@ enum class SendMode : std::uint8_t {
     /// Over a stream, up to 20 MiB. A C++ member gets all such messages on one connection, once and
     /// in order, and confirms them. Go nodes get a stream per message.
     stream,
-    /// As a packet if it fits into Config::udp_buffer_size, so that the network need not fragment
-    /// it; otherwise over a stream. Small messages take the connection, too, during a burst, behind
-    /// messages that wait for it, while many requests are open and one of them to the same member,
-    /// and while requests in packets go unanswered.
+    /// As a packet if the message fits into Config::udp_buffer_size, so that the network need not
+    /// fragment it; otherwise over a stream. A small message also goes over the member's connection
+    /// in these cases:
+    /// - during a burst of messages;
+    /// - while earlier messages wait for that connection;
+    /// - while many requests are open, and one of them is to the same member;
+    /// - while requests that were sent in packets go unanswered.
     automatic,
 };
 
@@ -73,12 +77,14 @@ enum class SendMode : std::uint8_t {
 /// nothing: anyone who can send packets to this node can claim any name and forge the source
 /// address of packets. With encryption, the sender has the key, but its name is not proven.
 enum class SenderEvidence : std::uint8_t {
-    /// It came from the IP address of that member. Ports are not compared, since those of streams
-    /// vary.
+    /// The message came from the IP address of the member that it names. Ports are not compared,
+    /// since the source ports of streams vary.
     address,
-    /// It came from another address: the member has several, or another node uses its name.
+    /// The message came from another address: the member has several, or another node uses its
+    /// name.
     name,
-    /// It is a broadcast that came from another IP address, as when a member has passed it on.
+    /// The message is a broadcast that came from another IP address, as when a member has passed it
+    /// on.
     relayed,
 };
 
@@ -109,15 +115,15 @@ struct TopicRequest : TopicMessage {
     /// `text` as its detail. Errors: `invalid_argument` after an answer, and `shutting_down`.
     Result<void> fail(std::string_view text) const { return failer(text); }
     /// Returns how much longer the caller waits. At zero, an answer succeeds but is not sent.
-    /// Returns nullopt if the caller has not said. A C++ caller says it once it has connected to
-    /// us, and the Go package does so for requests that fit a packet.
+    /// Returns nullopt if the caller has not sent its timeout. A C++ caller sends it once it has
+    /// connected to us, and the Go package sends it with requests that fit a packet.
     std::optional<Duration> time_left() const { return timer ? timer() : std::nullopt; }
 
-    /// What reply() calls. A test of a handler may set it.
+    /// The function that reply() calls. A test of a handler may set it.
     std::function<Result<void>(BytesView)> replier;
-    /// What fail() calls.
+    /// The function that fail() calls.
     std::function<Result<void>(std::string_view)> failer{};
-    /// What time_left() calls.
+    /// The function that time_left() calls.
     std::function<std::optional<Duration>()> timer{};
 };
 
@@ -125,10 +131,11 @@ struct TopicRequest : TopicMessage {
 /// the node logs the exception, and the caller gets `remote_error`.
 using RequestHandler = NodeCallback<TopicRequest>;
 
-/// Learns that a member has restarted so quickly that no NodeLeft reported it, under the rules for
-/// a MessageHandler. It covers the C++ members that this node has since sent a message or request
-/// to, other than with SendMode::packet. The node notices a restart when it next connects to the
-/// member, which it also does when the member's incarnation rises (Config::production()).
+/// Called when a member has restarted so quickly that no NodeLeft reported it. The rules for a
+/// MessageHandler apply. Restarts are noticed only for C++ members to which this node has sent a
+/// message or request since the handler was registered, other than with SendMode::packet. The node
+/// notices a restart when it next connects to the member, which it also does when the member's
+/// incarnation rises (Config::production()).
 using RestartHandler = NodeCallback<Node>;
 
 }  // namespace memberlist

@@ -50,8 +50,8 @@ public:
     virtual void finish() = 0;
 
 #ifndef DOXYGEN
-    // For our own transports, whose streams a busy node can leave unread. A read that is under way
-    // is still reported.
+    // Pauses or resumes reading. Only the library's own transports implement it, so that a busy
+    // node can leave their streams unread. A read that is already under way is still reported.
     virtual void set_paused_by_node(bool /*is_paused*/) {}
 #endif
 };
@@ -102,12 +102,13 @@ public:
     // The address that the node advertises. Absent during Transport::start(), and until the node
     // has chosen it, which is before it sends anything.
     std::optional<SocketAddress> advertised() const;
-    // Config::limits.packet_bytes.
+    // Returns the size of the largest packet that received() accepts: Config::limits.packet_bytes.
     std::size_t packet_bytes_max() const;
     // The executor of the node's own thread (executor.hpp), on which a transport may do work that
-    // never takes long. Absent for a node without a thread, or one that has ended. The thread ends
-    // only when that work has, and never runs if create() fails. So Transport::stop() must end the
-    // work, and keep no socket or timer of this executor. Asio waits for those on one more thread.
+    // never takes long. Absent for a node without a thread, or for a node that has ended. The
+    // thread ends only when the transport's work has ended, and it never runs if create() fails. So
+    // Transport::stop() must end that work, and keep no socket or timer of this executor. Asio
+    // starts one more thread to wait for such sockets and timers.
     std::optional<Executor> own_executor() const;
 
 private:

@@ -6,9 +6,9 @@
 //     config.seeds = {"loki-memberlist:7946"};
 //     auto node = Memberlist::create(std::move(config));
 //
-// Each transport has one TCP port. It shares its node's thread, unless it uses TLS or the node has
-// none; a slow callback then delays its connections, too. What it drops is counted in Stats::drops
-// and logged by its node.
+// Each transport has one TCP port. A transport runs on its node's thread, unless it uses TLS or the
+// node has no thread of its own. On a shared thread, a slow callback also delays the transport's
+// connections. What a transport drops is counted in Stats::drops and logged by its node.
 #pragma once
 
 #include <chrono>
@@ -32,11 +32,11 @@ enum class Framing : std::uint8_t {
     alertmanager,
 };
 
-/// Why a TLS connection failed. A join reports it for the address.
+/// Why a TLS connection failed. A join reports it as the error of the address that it dialed.
 enum class TlsErrc {
     /// The peer's certificate has expired, or is not valid yet.
     expired_certificate = 1,
-    /// The peer's certificate does not lead to one of TlsOptions::ca_file.
+    /// The peer's certificate chain does not lead to an authority in TlsOptions::ca_file.
     unknown_ca,
     /// The peer's certificate is not for the address that we dialed, or TlsOptions::server_name.
     wrong_name,
@@ -55,13 +55,14 @@ enum class TlsErrc {
 /// Makes a TlsErrc comparable with a std::error_code.
 std::error_code make_error_code(TlsErrc code) noexcept;
 
-/// Files in PEM format, and whom to trust.
+/// The TLS settings: the certificate and key files, in PEM format, and which peers to trust.
 struct TlsOptions {
     /// This node's certificate, followed by any intermediate ones.
     std::string certificate_file;
-    /// Its private key, without a passphrase.
+    /// The private key for `certificate_file`, without a passphrase.
     std::string key_file;
-    /// The certificates of the authorities that sign those of the members. No others are trusted.
+    /// The certificates of the authorities that sign the members' certificates. No other
+    /// authorities are trusted.
     std::string ca_file;
     /// The name that the certificate of a dialed member must have. Empty: its IP address.
     std::string server_name = {};
@@ -70,10 +71,11 @@ struct TlsOptions {
     bool verifies_clients = true;
     /// Another certificate for the connections that we dial. Empty: `certificate_file`.
     std::string client_certificate_file = {};
-    /// Its private key.
+    /// The private key for `client_certificate_file`.
     std::string client_key_file = {};
-    /// If false, a dialed member needs a certificate of `ca_file`, but with any name. Go's
-    /// InsecureSkipVerify checks neither.
+    /// If false, a dialed member still needs a certificate from an authority in `ca_file`, but the
+    /// certificate may have any name. Go's InsecureSkipVerify checks neither the authority nor the
+    /// name.
     bool verifies_names = true;
 };
 
@@ -81,13 +83,14 @@ struct TlsOptions {
 /// renewed files every five seconds, and warns before a certificate expires. Thread-safe.
 class Tls {
 public:
-    /// Reads the files. Without a certificate and a key, it can only dial. Errors:
+    /// Reads the files. Without a certificate and a key, the result can only be used to dial.
+    /// Errors:
     /// - `invalid_argument`: the detail names the file and what is wrong with it.
     static Result<std::shared_ptr<Tls>> create(TlsOptions options);
 
     virtual ~Tls() = default;
-    /// Reads the files again, for new connections. After an error, which is one of create(), the
-    /// previous certificates stay in use.
+    /// Reads the files again, for new connections. The errors are those of create(); after an
+    /// error, the previous certificates stay in use.
     virtual Result<void> reload() = 0;
     /// When the first of our certificates, or of those that have signed them, expires.
     virtual std::chrono::sys_seconds expiry() const = 0;
@@ -100,19 +103,21 @@ private:
 /// Bounds on what peers can make a transport hold. Config::limits bounds the size of a packet, and
 /// the streams once the node has them. All must be positive.
 struct TransportLimits {
-    /// Accepted connections that are no streams. At the limit, a new one replaces the oldest that
-    /// has yet to deliver a packet, or else the oldest. As many may be dialed for packets. With
-    /// Framing::alertmanager, keep it above the number of members.
+    /// The number of accepted connections that do not carry a stream. At the limit, a new
+    /// connection replaces the oldest one that has yet to deliver a packet, or else the oldest of
+    /// all. The transport may dial the same number of connections for packets. With
+    /// Framing::alertmanager, keep this limit above the number of members.
     std::size_t connections = 1'024;
-    /// The same for one address. Connections from its IPv6 /64 network count, too, until they have
-    /// delivered a packet.
+    /// Like `connections`, but for the connections from one address. Other connections from that
+    /// address's IPv6 /64 network count, too, until they have delivered a packet.
     std::size_t connections_per_source = 128;
-    /// Bytes of incomplete incoming packets; above it, the largest is dropped. As many may wait to
-    /// be sent, and a quarter of that, or a single larger packet, to one peer. A packet for several
-    /// peers counts once.
+    /// Bytes of incomplete incoming packets; above this limit, the largest packet is dropped. The
+    /// same number of bytes may wait to be sent. One peer may take a quarter of these, or a single
+    /// larger packet. A packet for several peers counts once.
     std::size_t held_bytes = 64 * 1024 * 1024;
-    /// Time for a connection with its handshake, for receiving a packet, and for sending one. With
-    /// Framing::dskit, Linux holds a silent connection back for a second before any limit applies.
+    /// The time limit for each of these: setting up a connection with its handshake, receiving a
+    /// packet, and sending a packet. With Framing::dskit, Linux holds a silent connection back for
+    /// a second before any limit applies.
     Duration timeout = std::chrono::seconds(5);
 };
 
@@ -127,9 +132,9 @@ std::shared_ptr<Transport> make_transport(Framing framing, std::shared_ptr<Tls> 
 /// `tls` is null unless the cluster uses TLS.
 Config dskit_config(std::shared_ptr<Tls> tls = nullptr, const TransportLimits& limits = {});
 
-/// The same for Alertmanagers with TLS, on port 9094; without `tls`, none will answer. Choose a
-/// name that sorts after theirs, such as "~guest"; otherwise each of them delays its notifications
-/// by 15 s.
+/// Returns the settings of a guest in a cluster of Alertmanagers with TLS, on port 9094. Without
+/// `tls`, no Alertmanager will answer. Choose a name that sorts after their names, such as
+/// "~guest"; otherwise each Alertmanager delays its notifications by 15 s.
 Config alertmanager_config(std::shared_ptr<Tls> tls, const TransportLimits& limits = {});
 
 /// A Config::decompressor for the Snappy of Grafana's fork of memberlist.

@@ -2,13 +2,13 @@
 // added and deprecated, but never removed, renamed or renumbered. Rebuild it for a new minor
 // version, because the binary interface may differ.
 //
-// This is the only place that defines it; CMake, the package files and the programs read it from
-// here.
+// This file is the only place that defines the version; CMake, the package files and the programs
+// read it from here.
 #pragma once
 
-#define MEMBERLIST_VERSION_MAJOR 0  ///< Milestones.
-#define MEMBERLIST_VERSION_MINOR 7  ///< Additions and deprecations.
-#define MEMBERLIST_VERSION_PATCH 0  ///< Fixes only.
+#define MEMBERLIST_VERSION_MAJOR 0  ///< Rises with milestones.
+#define MEMBERLIST_VERSION_MINOR 7  ///< Rises with additions and deprecations.
+#define MEMBERLIST_VERSION_PATCH 0  ///< Rises with releases that have only fixes.
 
 // Turns a number into a string literal.
 #define MEMBERLIST_TEXT_OF_VALUE(number) #number

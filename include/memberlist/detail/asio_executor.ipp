@@ -1,19 +1,21 @@
 // Not for applications: turns an executor of the program's Asio into an Executor, and back.
 //
-// The file is included as asio_reactor.ipp is.
+// This file is included once for each Asio; asio_reactor.ipp describes how.
 
 #include "memberlist/detail/asio_reactor.ipp"
 
 namespace memberlist::detail::MEMBERLIST_ASIO {
 
-// Asio starts a thread for such a context when it gets its first socket or timer. That thread only
-// waits; the handlers run on their executor.
+// A GuestContext (reactor.hpp) of this Asio. Asio starts a thread for such a context when the
+// context gets its first socket or timer. That thread only waits; the handlers run on their
+// executor.
 class AsioGuestContext final : public GuestContext, public io::execution_context {
 public:
     void end() override { shutdown(); }
 };
 
-// An executor of this Asio that stands for one of another, such as that of a node's own thread.
+// An executor of this Asio that forwards its work to an executor of another Asio, such as the
+// executor of a node's own thread.
 class StandInExecutor {
 public:
     explicit StandInExecutor(std::shared_ptr<const Scheduler> scheduler, std::shared_ptr<void> work = nullptr)
@@ -73,7 +75,8 @@ struct Adapter {
     }
 };
 
-// The first test keeps a copy of an Executor from asking whether an Executor can be copied.
+// Excludes Executor first. Otherwise, to copy an Executor, the compiler would evaluate this
+// concept, which would in turn ask whether an Executor can be copied.
 template <class Given>
 concept IsExecutor = !std::same_as<Given, Executor> && std::convertible_to<Given, io::any_io_executor>;
 

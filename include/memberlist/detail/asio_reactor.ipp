@@ -11,7 +11,8 @@
 
 namespace memberlist::detail::MEMBERLIST_ASIO {
 
-// Calls `start` with a completion handler of Asio.
+// Wraps `handler` in a completion handler of Asio, and calls `start` with the result. If `memory`
+// is not null, Asio allocates the operation there.
 template <class Start>
 void start_wait(WaitHandler handler, StandingOperation* memory, Start start) {
     auto done = [handler = std::move(handler)](const ErrorCode& error) { handler(error.value()); };
@@ -36,7 +37,7 @@ private:
     io::basic_waitable_timer<Clock, io::wait_traits<Clock>, Strand> timer_;
 };
 
-// What Asio must know of a socket that the library has opened.
+// Describes a socket that the library has opened, in the form of an Asio protocol type.
 class AnyProtocol {
 public:
     using endpoint = io::generic::basic_endpoint<AnyProtocol>;
@@ -59,7 +60,8 @@ public:
     explicit AsioSocket(const Strand& strand) : socket_(strand) {}
 
     int adopt(std::uintptr_t socket, int family, Kind kind) override {
-        // On Windows, Asio waits for a stream with an empty read, which a listening socket refuses.
+        // On Windows, Asio waits on a stream socket by starting an empty read, which a listening
+        // socket refuses. So a listening socket is declared to Asio as a datagram socket.
         const int type = kind == Kind::stream ? SOCK_STREAM : SOCK_DGRAM;
         ErrorCode error;
         socket_.assign(AnyProtocol(family, 0, type), static_cast<io::detail::socket_type>(socket), error);
@@ -112,8 +114,9 @@ private:
     const Strand strand_;
 };
 
-// Ties guest contexts to the life of a context. Asio shuts all services down before it destroys
-// any, so a task that is still queued may own a socket of a guest.
+// An Asio service that owns the guest contexts of a context, so that they live as long as it does.
+// Asio shuts all services down before it destroys any, so a task that is still queued may safely
+// own a socket of a guest context.
 template <class AnyExecutor>
 class GuestContexts final : public io::execution_context::service {
 public:

@@ -1,13 +1,14 @@
 // Not for applications: connects the start_ functions to the completion tokens of one Asio.
 //
-// The file is included as asio_reactor.ipp is. The namespace also has to_asio(), which turns a
-// std::error_code into an ErrorCode.
+// This file is included once for each Asio; asio_reactor.ipp describes how. The namespace
+// MEMBERLIST_ASIO must also have to_asio(), which turns a std::error_code into an ErrorCode.
 
 #include "memberlist/detail/pending_handler.ipp"
 
 namespace memberlist::detail::MEMBERLIST_ASIO {
 
-// How a handler learns the outcome of an operation with these values. This is Asio's usual way.
+// Passes the outcome of an operation to its handler in Asio's usual form: an error code, followed
+// by the values.
 template <class... Values>
 struct CodeAndValues {
     using Signature = void(ErrorCode, Values...);
@@ -18,7 +19,8 @@ struct CodeAndValues {
     }
 };
 
-// This is the way of with_detail(). There is at most one value.
+// Passes the outcome to the handler as one Result, as with_detail() asks. There is at most one
+// value.
 template <class... Values>
 struct OneResult {
     using Outcome = Result<std::tuple_element_t<0, std::tuple<Values..., void>>>;
@@ -35,7 +37,8 @@ inline constexpr bool wants_detail = false;
 template <class Inner>
 inline constexpr bool wants_detail<WithDetail<Inner>> = true;
 
-// Calls `initiation` with the handler, the form of outcome that `token` asks for, and `args`.
+// Calls `initiation` with the handler, with the form of outcome that `token` asks for
+// (CodeAndValues or OneResult), and with `args`.
 template <class... Values, class Token, class Initiation, class... Args>
 auto initiate_with(Token&& token, Initiation initiation, Args... args) {
     if constexpr (wants_detail<std::remove_cvref_t<Token>>) {
@@ -113,7 +116,7 @@ private:
         if (read->is_canceled) return complete(*pending, Errc::operation_canceled, {});
         if (error) return complete(*pending, error, {});
         auto record = read->events.try_next();
-        if (!record) return wait(pending);  // another reader took it
+        if (!record) return wait(pending);  // another reader took the event
         complete(*pending, {}, std::move(*record));
     }
 
@@ -125,8 +128,8 @@ private:
     }
 };
 
-// Calls `start` with the node, these arguments, a completion and an id. Reserves the id and arms
-// cancellation before that.
+// Starts an operation: calls `start` with the node, `args`, a completion and an id. The id is
+// reserved, and cancellation is connected to it, before `start` is called.
 template <class... Results, class Token, class Start, class... Args>
 auto initiate(const Memberlist& list, Token&& token, Start start, Args... args) {
     return initiate_with<Results...>(

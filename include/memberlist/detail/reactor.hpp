@@ -1,8 +1,9 @@
-// Not for applications: all that passes between the library and an Asio.
+// Not for applications: the interfaces through which the library uses an Asio.
 //
 // The library has a private copy of Asio, and the program may have another version, with other
-// settings, or Boost's. So no type of Asio crosses the border. A node asks these interfaces to wait
-// and to post, and asio_reactor.ipp implements them, compiled once with each Asio.
+// settings, or Boost's. So no type of Asio passes between the library and the program. A node asks
+// these interfaces to wait and to post, and asio_reactor.ipp implements them, compiled once with
+// each Asio.
 //
 // Errors are the system's numbers; zero is a success.
 #pragma once
@@ -35,12 +36,12 @@ struct Task {
     void operator()() { function(target.get(), command); }
 };
 
-// In both of the following classes, `memory` is null, or holds the operation so that starting it
-// allocates nothing. A canceled operation calls its handler with an error.
+// In ReactorTimer and ReactorSocket, `memory` is null, or provides the storage for the operation so
+// that starting it allocates nothing. A canceled operation calls its handler with an error.
 class ReactorTimer {
 public:
     virtual ~ReactorTimer() = default;
-    // Cancels an earlier wait.
+    // Calls `handler` at `time`. Cancels an earlier wait, if there is one.
     virtual void wait_until(std::chrono::steady_clock::time_point time, WaitHandler handler,
                             StandingOperation* memory) = 0;
     virtual void cancel() = 0;
@@ -52,7 +53,7 @@ public:
 
     // Closes the socket.
     virtual ~ReactorSocket() = default;
-    // Makes the system's socket non-blocking, and owns it after a success.
+    // Makes the system's socket non-blocking. If that succeeds, this object owns the socket.
     virtual int adopt(std::uintptr_t socket, int family, Kind kind) = 0;
     virtual void wait_until_readable(WaitHandler handler, StandingOperation* memory) = 0;
     // `address` is a sockaddr.
@@ -63,11 +64,12 @@ public:
     virtual void close() = 0;
 };
 
-// Calls the handlers and tasks of one node, one at a time, and never from inside a call.
+// Calls the handlers and tasks of one node, one at a time, and never from inside the call that
+// started the operation or posted the task.
 class Reactor {
 public:
     virtual ~Reactor() = default;
-    // These two are thread-safe.
+    // post() and is_running_in_this_thread() are thread-safe.
     virtual void post(Task task) = 0;
     virtual bool is_running_in_this_thread() const = 0;
 
@@ -78,8 +80,9 @@ public:
 enum class AsioKind : std::uint8_t { standalone, boost, library };
 inline constexpr std::size_t asio_kinds = 3;
 
-// An execution context of one Asio that belongs to a context of another. It holds the sockets and
-// timers that a program creates with Executor::value() if the executor is of that other Asio.
+// An execution context of one Asio that is owned by a context of another Asio. If a program creates
+// sockets or timers with Executor::value(), and the Executor wraps an executor of that other Asio,
+// they belong to a GuestContext.
 class GuestContext {
 public:
     virtual ~GuestContext() = default;
@@ -95,14 +98,16 @@ public:
     virtual ~Scheduler() = default;
     // Returns a new strand of the executor.
     virtual std::shared_ptr<Reactor> make_reactor() const = 0;
-    // Returns the any_io_executor if it is of this Asio, and null otherwise.
+    // Returns a pointer to the any_io_executor if it belongs to the Asio `kind`, and null
+    // otherwise.
     virtual const void* native(AsioKind kind) const = 0;
 
-    // --- for executors of another Asio that stand for this one ---
+    // --- for a StandInExecutor, which lets another Asio use this executor ---
     virtual void post(Task task) const = 0;
     // The context does not run out of work while the result exists.
     virtual std::shared_ptr<void> track_work() const = 0;
-    // Calls `make` once for each context and kind.
+    // Returns the guest context for the Asio `kind`. `make` creates it, once for each context and
+    // kind.
     virtual GuestContext& guest_context(AsioKind kind, MakeGuestContext make) const = 0;
     virtual bool equals(const Scheduler& other) const = 0;
 };

@@ -43,7 +43,7 @@ private:
         StandingOperation* operation_;
     };
 
-    // Asio looks for these two names.
+    // A handler with an allocator, which Asio finds through `allocator_type` and get_allocator().
     template <class Handler>
     struct Completing {
         using allocator_type = Allocator<std::byte>;

@@ -4,11 +4,13 @@
 
 namespace memberlist::detail {
 
-// Both of the concepts `Token` begin with this one, so the compiler knows which is stricter.
+// The Token concepts of both Asios begin with this concept, so that the compiler can tell which of
+// the two is more constrained.
 template <class Given>
 concept AnyToken = true;
 
-// boost_asio.hpp declares the function where only the types of Boost.Asio find it.
+// Matches the tokens of Boost.Asio. boost_asio.hpp declares memberlist_boost_token() where
+// argument-dependent lookup finds it only for the types of Boost.Asio.
 template <class Given>
 concept BoostToken = requires(Given& given) {
     memberlist_boost_token(given);
@@ -19,7 +21,8 @@ template <class Given>
 concept Token = AnyToken<Given>;
 }
 
-// It is the stricter one, so it wins for a token that fits both, such as a plain lambda.
+// This concept is more constrained than Boost's Token, so standalone Asio is chosen for a token
+// that fits both, such as a plain lambda.
 namespace standalone_asio {
 template <class Given>
 concept Token = AnyToken<Given> && !BoostToken<Given>;
