@@ -24,7 +24,8 @@ constexpr std::size_t ipv4_header_min = 20;
 constexpr std::size_t ipv6_header_bytes = 40;
 constexpr std::size_t tcp_header_min = 20;
 
-constexpr std::uint8_t protocol_ipv4 = 4;  // systems differ in their name for it
+// IPv4 inside IP. Systems have different names for this protocol number.
+constexpr std::uint8_t protocol_ipv4 = 4;
 constexpr std::uint16_t vxlan_port = 4789;
 constexpr std::uint16_t linux_vxlan_port = 8472;  // as Flannel and Cilium use it
 constexpr std::uint16_t geneve_port = 6081;
@@ -34,7 +35,8 @@ constexpr std::size_t tunnel_header_bytes = 8;  // of VXLAN, and of Geneve witho
 // The link-layer header before the IP header.
 struct LinkHeader {
     std::size_t bytes = 0;
-    std::optional<std::size_t> ethertype_at;  // absent: the IP version tells the protocol
+    // The offset of the EtherType. If absent, the version in the IP header tells IPv4 from IPv6.
+    std::optional<std::size_t> ethertype_at;
 };
 
 std::optional<LinkHeader> link_header(int link_type) {
@@ -51,7 +53,8 @@ std::optional<LinkHeader> link_header(int link_type) {
     }
 }
 
-// Returns the IP packet of a frame without VLAN tags, or nothing if the frame carries no IP packet.
+// Returns the IP packet in a frame, skipping any VLAN tags, or nothing if the frame carries no IP
+// packet.
 std::optional<BytesView> ip_packet(const LinkHeader& link, BytesView frame) {
     if (frame.size() < link.bytes) return std::nullopt;
     BytesView rest = frame.subspan(link.bytes);
@@ -128,7 +131,7 @@ std::optional<IpPacket> parse_ipv6(BytesView bytes) {
     return packet;
 }
 
-// Completes `segment`, which has its addresses.
+// Fills in the TCP fields and the payload of `segment`, whose addresses are already set.
 std::optional<Segment> parse_tcp(BytesView bytes, Segment segment) {
     if (bytes.size() < tcp_header_min) return std::nullopt;
     const std::size_t header_bytes = std::size_t{bytes[12]} / 16 * 4;
@@ -144,7 +147,8 @@ std::optional<Segment> parse_tcp(BytesView bytes, Segment segment) {
     return segment;
 }
 
-// RFC 7348. A member may have the same port, so the header must fit, too.
+// Parses VXLAN (RFC 7348). A cluster member may happen to use a VXLAN port, so the header's flags
+// and reserved bytes are checked, too.
 std::optional<InnerFrame> parse_vxlan(BytesView bytes) {
     constexpr std::uint8_t has_network_id = 0x08;
     constexpr std::uint8_t has_group_policy = 0x80;
@@ -154,7 +158,7 @@ std::optional<InnerFrame> parse_vxlan(BytesView bytes) {
     return InnerFrame{DLT_EN10MB, bytes.subspan(tunnel_header_bytes)};
 }
 
-// RFC 8926. The first byte has the version, 0, and the length of the options.
+// Parses Geneve (RFC 8926). The first byte holds the version, 0, and the length of the options.
 std::optional<InnerFrame> parse_geneve(BytesView bytes) {
     const std::size_t header_bytes = tunnel_header_bytes + std::size_t{bytes[0]} * 4;
     if (bytes[0] >> 6 != 0 || bytes[7] != 0 || bytes.size() < header_bytes) return std::nullopt;

@@ -15,16 +15,18 @@ struct IpPacket {
     std::uint8_t protocol = 0;
     BytesView payload;
     Missing missing = Missing::nothing;
-    std::size_t uncaptured_bytes = 0;  ///< Behind the payload, according to the header.
-    std::uint32_t id = 0;              ///< The same in all fragments of a packet.
-    std::size_t offset = 0;            ///< Of a fragment's payload in that of the packet.
+    /// How many bytes the capture lacks after `payload`, according to the IP header.
+    std::size_t uncaptured_bytes = 0;
+    std::uint32_t id = 0;  ///< The same in all fragments of a packet.
+    /// For a fragment: the offset of its payload within the whole packet's payload.
+    std::size_t offset = 0;
     bool has_more_fragments = false;
-    unsigned tunnels = 0;  ///< How many tunnels it was taken out of.
+    unsigned tunnels = 0;  ///< How many nested tunnels the packet was extracted from.
 
     bool is_fragment() const { return offset > 0 || has_more_fragments; }
 };
 
-// What a tunnel carries.
+// The frame inside a tunnel packet.
 struct InnerFrame {
     int link_type = 0;
     BytesView bytes;
@@ -37,12 +39,13 @@ struct Segment {
     SocketAddress to;
     BytesView payload;  ///< Points into the frame.
     Missing missing = Missing::nothing;
-    std::uint32_t sequence = 0;        ///< TCP: of the first payload byte, or of the SYN.
+    /// TCP: the sequence number of the first payload byte, or of the SYN.
+    std::uint32_t sequence = 0;
     bool is_first = false;             ///< TCP: SYN.
     bool is_last = false;              ///< TCP: FIN.
     bool is_reset = false;             ///< TCP: RST.
     bool acknowledges = false;         ///< TCP: ACK.
-    std::size_t uncaptured_bytes = 0;  ///< As in IpPacket.
+    std::size_t uncaptured_bytes = 0;  ///< How many bytes the capture lacks after `payload`.
 };
 
 // True if frames of this libpcap link type (DLT_) are supported.

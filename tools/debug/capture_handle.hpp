@@ -1,4 +1,4 @@
-// CaptureHandle: what libpcap returns when it opens a capture, closed by its owner.
+// CaptureHandle: owns a libpcap capture (pcap_t), and closes it when destroyed.
 #pragma once
 
 #include <pcap.h>

@@ -11,9 +11,9 @@ CaptureInput::~CaptureInput() {
     if (packed_) inflateEnd(&zlib_);
 }
 
-// A capture that is not packed bypasses zlib, which would hold back the packets of a live pipe.
+// An uncompressed capture bypasses zlib, which would hold back the packets of a live pipe.
 Result<StdioStream> CaptureInput::open(const std::string& path) {
-    constexpr int first_byte_of_gzip = 0x1f;  // no format of captures begins with it
+    constexpr int first_byte_of_gzip = 0x1f;  // no capture format begins with this byte
     constexpr int with_gzip_header = 16;
     const auto failed = [] { return Error(Errc::invalid_argument, std::generic_category().message(errno)); };
     const int descriptor = path == "-" ? ::dup(STDIN_FILENO) : os::open_to_read(path, true);
@@ -33,7 +33,8 @@ Result<StdioStream> CaptureInput::open(const std::string& path) {
     return unpacked;
 }
 
-// Delivers all that precedes a fault before it reports the fault.
+// If the gzip data is damaged, returns all bytes before the damage first, and fails only in the
+// next call.
 ssize_t CaptureInput::read(char* out, std::size_t size) {
     const auto room = static_cast<uInt>(std::min(size, block_.size()));
     zlib_.next_out = reinterpret_cast<Bytef*>(out);

@@ -1,4 +1,4 @@
-// CaptureInput: the bytes of a capture, unpacked if gzip has packed them.
+// CaptureInput: opens a capture file as a stdio stream, and decompresses it if it is gzipped.
 #pragma once
 
 #include <zlib.h>
@@ -25,10 +25,12 @@ public:
     CaptureInput(const CaptureInput&) = delete;
     CaptureInput& operator=(const CaptureInput&) = delete;
 
-    // Call it once. "-" is standard input. The stream must be closed before this object ends.
+    // Opens the capture; call it once. The path "-" is standard input. The returned stream must be
+    // closed before this object is destroyed.
     Result<StdioStream> open(const std::string& path);
 
-    // Why unpacking has failed, or empty. The stream can only report that it has.
+    // Why decompression has failed, or empty. The stdio stream itself can report only an I/O error,
+    // without the reason.
     const std::string& failure() const { return failure_; }
 
 private:
@@ -37,7 +39,8 @@ private:
     StdioStream packed_;
     z_stream zlib_{};
     std::array<Bytef, 16'384> block_{};
-    bool is_at_boundary_ = false;  // a file may consist of several gzip members
+    // True at the end of a gzip member. A file may consist of several members, or end here.
+    bool is_at_boundary_ = false;
     std::string failure_;
 };
 

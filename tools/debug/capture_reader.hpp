@@ -20,15 +20,18 @@ class CaptureReader {
 public:
     virtual ~CaptureReader() = default;
 
-    // Those of the interfaces that the file describes before its first frame; at least one.
+    // The link types of the interfaces that the file describes before its first frame; at least
+    // one.
     virtual std::vector<int> link_types() const = 0;
-    // Returns nothing at the end.
+    // Returns the next frame, or nothing at the end of the capture.
     virtual Result<std::optional<CapturedFrame>> next() = 0;
 };
 
-// Both read the beginning of the file. Error: `invalid_argument`.
+// Reads the beginning of the file, and returns a reader for its format, pcap or pcapng. Error:
+// `invalid_argument`.
 Result<std::unique_ptr<CaptureReader>> read_capture(StdioStream file);
-// libpcap refuses a file whose interfaces differ, as those of Wireshark often do.
+// Like read_capture(), for pcapng only. This format has a reader of our own, because libpcap
+// refuses a file whose interfaces differ, as they often do in Wireshark's captures.
 Result<std::unique_ptr<CaptureReader>> read_pcapng(StdioStream file);
 
 }  // namespace memberlist::tools

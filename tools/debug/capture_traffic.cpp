@@ -48,8 +48,9 @@ void CaptureTraffic::on_tunnel(WallTime time, const IpPacket& outer, const Inner
     on_packet(time, *inner);
 }
 
-// `tcpdump -i any` sees a datagram on both sides of a tunnel's end. Sightings cancel in pairs, so a
-// datagram that was really sent twice is shown twice.
+// `tcpdump -i any` records a tunneled datagram twice: inside the tunnel, and outside it. Returns
+// true for the second of the two. Each sighting is paired with at most one other, so a datagram
+// that was really sent twice is shown twice.
 bool CaptureTraffic::is_second_sighting(WallTime time, const Segment& datagram, bool is_in_tunnel) {
     constexpr std::size_t sightings_max = 128;
     constexpr std::chrono::seconds delay_max{1};

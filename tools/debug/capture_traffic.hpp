@@ -13,7 +13,7 @@ namespace memberlist::tools {
 
 class CaptureTraffic {
 public:
-    static constexpr unsigned tunnels_max = 4;  // inside each other
+    static constexpr unsigned tunnels_max = 4;  // the deepest nesting of tunnels that is opened
 
     // Port 0 stands for all ports.
     CaptureTraffic(std::uint16_t port, std::function<void(const Arrival&)> on_arrival)
@@ -44,7 +44,8 @@ private:
     FragmentAssembly fragments_;
     SkippedTraffic skipped_;
     bool has_all_interfaces_ = false;
-    // The latest datagrams that were seen only inside a tunnel, and only outside.
+    // The latest datagrams that have so far been seen only inside a tunnel (`inside_`), or only
+    // outside one (`outside_`).
     std::deque<Sighting> inside_;
     std::deque<Sighting> outside_;
 };

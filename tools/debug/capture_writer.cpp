@@ -46,7 +46,7 @@ void append_ipv4_header(const Arrival& arrival, std::uint8_t protocol, std::size
     append_u32(0, out);
     out.push_back(hop_limit);
     out.push_back(protocol);
-    append_u16(0, out);  // filled in below
+    append_u16(0, out);  // the checksum, filled in below
     append(out, arrival.from.ip.mapped_bytes().last(4));
     append(out, arrival.to.ip.mapped_bytes().last(4));
     put_u16(out, 10, fold(sum_words(out)));
@@ -151,7 +151,8 @@ Result<void> CaptureWriter::write(const Arrival& arrival) {
     return flush();
 }
 
-// A failed write leaves nothing to flush. It shows in the stream's error flag and in errno.
+// After a failed write there is nothing left to flush, so flushing succeeds. The failure shows only
+// in the stream's error flag and in errno.
 Result<void> CaptureWriter::flush() {
     if (pcap_dump_flush(files_->file.get()) == 0 && std::ferror(pcap_dump_file(files_->file.get())) == 0)
         return {};
@@ -159,8 +160,8 @@ Result<void> CaptureWriter::flush() {
     return Error(error, "cannot be written: " + error.message());
 }
 
-// libpcap hides errors of close(), which report full quotas and network file systems. fsync()
-// reports them before.
+// libpcap hides the errors of close(), which is where a full quota or a network file system reports
+// a failed write. So call fsync() first, which reports the same errors.
 Result<void> CaptureWriter::close() {
     errno = 0;
     if (auto flushed = flush(); !flushed) return flushed;
@@ -177,7 +178,7 @@ void CaptureWriter::write_frame(WallTime time, BytesView frame) {
     header.ts.tv_sec = static_cast<decltype(header.ts.tv_sec)>(since_epoch.count() / 1'000'000);
     header.ts.tv_usec = static_cast<decltype(header.ts.tv_usec)>(since_epoch.count() % 1'000'000);
     header.caplen = header.len = static_cast<bpf_u_int32>(frame.size());
-    // The dumper is the callback's user data.
+    // pcap_dump() has the signature of a libpcap callback, and takes the dumper as its user data.
     pcap_dump(reinterpret_cast<u_char*>(files_->file.get()), &header, frame.data());
 }
 

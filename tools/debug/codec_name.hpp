@@ -1,4 +1,4 @@
-// The name of memberlist-debug-codec, with which its complaints begin.
+// The name of memberlist-debug-codec, with which its error messages begin.
 #pragma once
 
 namespace memberlist::tools {

@@ -27,12 +27,13 @@ struct DecodeOptions {
     TreeOptions tree;
     bool is_stream = false;
     PrintOptions print;
-    std::string hex;  // or "-"
+    std::string hex;  // hexadecimal text, or "-" for standard input
     std::optional<std::string> base64;
     std::optional<std::string> file;
 };
 
-// Unlike read_file(), waits as long as it takes, and reads devices, too.
+// Reads up to the end of the input. Unlike read_file(), it waits as long as that takes, and also
+// reads devices.
 Result<std::string> read_all(int descriptor, std::size_t limit) {
     if (descriptor < 0) return Error(Errc::invalid_argument, std::generic_category().message(errno));
     auto bytes = read_to_end(descriptor, limit);
@@ -54,7 +55,7 @@ Result<Bytes> decode_hex(Result<std::string> input) {
     return parse_hex_list_or_dump(*input);
 }
 
-// The program base64 breaks its lines.
+// Removes spaces and line breaks, because the base64 program wraps its output into lines.
 std::string without_blanks(std::string text) {
     std::erase_if(text, [](char c) { return c == ' ' || c == '\r' || c == '\n'; });
     return text;
@@ -71,7 +72,8 @@ Result<Bytes> read_input(const DecodeOptions& options) {
     if (options.file) return naming("--file " + *options.file, read_raw(*options.file, limit));
     if (options.base64) return naming("--base64", parse_base64(without_blanks(*options.base64)));
     if (options.hex != standard_input) return naming("HEX", decode_hex(options.hex));
-    const std::size_t text_limit = 6 * limit;  // "0x00, " per byte
+    // A byte may take six characters of text, as in "0x00, ".
+    const std::size_t text_limit = 6 * limit;
     return naming("standard input", decode_hex(read_all(STDIN_FILENO, text_limit)));
 }
 
@@ -84,7 +86,8 @@ ExitCode decode(const DecodeOptions& options) {
     TreeReader reader(options.tree, options.print.depth());
     bool is_ok = true;
     std::string first_json;
-    std::string more_json;  // as text, which takes a fraction of the memory of JSON values
+    // Further trees are kept as text, which takes a fraction of the memory of JSON values.
+    std::string more_json;
     const auto show = [&](const Layer& tree) {
         is_ok = is_ok && is_whole(tree);
         if (!options.print.json) return print_line(to_text(tree) + summary(tree));

@@ -125,7 +125,8 @@ ExitCode print_wrapped(BytesView message, Wrapping& wrapping) {
     return ExitCode::success;
 }
 
-// Adds a TYPE. `make` appends its message, in the form for a packet or for a stream.
+// Adds the subcommand `encode TYPE` for one kind of message. `make` appends the encoded message to
+// a buffer, in the form for a packet or for a stream.
 template <class Make>
 CLI::App& add_type(CLI::App& encode, MessageType kind, Carriers carriers, ExitCode& exit_code, Make make) {
     CLI::App& type = *encode.add_subcommand(std::string(kind_name(kind)));
@@ -140,7 +141,7 @@ CLI::App& add_type(CLI::App& encode, MessageType kind, Carriers carriers, ExitCo
     return type;
 }
 
-// Adds a TYPE with the fields of `Message`.
+// Adds the subcommand `encode TYPE` with an option for each field of `Message`.
 template <class Message>
 void add_struct_type(CLI::App& encode, MessageType kind, Carriers carriers, ExitCode& exit_code) {
     const auto form = std::make_shared<EncodeForm<Message>>();
@@ -162,7 +163,7 @@ void add_user_type(CLI::App& encode, ExitCode& exit_code) {
 
 using Member = EncodeForm<wire::PushNodeState>;
 
-// "Name=node-a,Addr=10.0.0.1,Port=7946,State=alive"
+// Parses the value of --member, such as "Name=node-a,Addr=10.0.0.1,Port=7946,State=alive".
 Result<std::shared_ptr<Member>> parse_member(const std::string& text) {
     auto member = std::make_shared<Member>();
     static_cast<void>(member->set("Vsn", versions_default));

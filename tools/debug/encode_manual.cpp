@@ -28,7 +28,7 @@ constexpr const char* values =
 struct TypeHelp {
     MessageType kind;
     const char* meaning;
-    std::vector<const char*> examples;  // after "encode "
+    std::vector<const char*> examples;  // the arguments that follow "encode "
 };
 
 const std::array<TypeHelp, 11>& type_helps() {

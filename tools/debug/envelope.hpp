@@ -7,15 +7,18 @@
 namespace memberlist::tools {
 
 struct Envelope {
-    bool is_stream = false;  ///< In the form of the dialing side, with the label header.
-    bool compress = false;   ///< Always compress, even if the result is longer. Nodes would send it
-                             ///< uncompressed.
-    bool checksum = false;   ///< Packets only.
+    /// Encode for a stream, as the dialing side sends it, with the label header.
+    bool is_stream = false;
+    /// Always compress, even if the result is longer. A node would send such a message
+    /// uncompressed.
+    bool compress = false;
+    bool checksum = false;  ///< Add a checksum; for packets only.
     frame::FrameConfig config;
-    Bytes nonce;  ///< Empty: random.
+    Bytes nonce;  ///< The nonce for encryption. Empty: a random one.
 };
 
-// `message` starts with its type byte. Fails only if encryption fails.
+// Wraps `message`, which starts with its type byte, in the layers of `envelope`. Fails only if
+// encryption fails.
 Result<Bytes> enclose(BytesView message, const Envelope& envelope);
 
 }  // namespace memberlist::tools

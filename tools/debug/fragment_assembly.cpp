@@ -37,7 +37,7 @@ std::optional<JoinedPacket> FragmentAssembly::add(WallTime time, const IpPacket&
     }
     const std::size_t end = fragment.offset + fragment.payload.size();
     if (end > payload_bytes_max || waiting.ranges.size() == fragments_max) return std::nullopt;
-    payload.reserve(end);  // resize() alone may take twice as much
+    payload.reserve(end);  // resize() alone may allocate twice as much
     payload.resize(std::max(payload.size(), end));
     std::ranges::copy(fragment.payload, payload.begin() + static_cast<std::ptrdiff_t>(fragment.offset));
     std::size_t& known_end = waiting.ranges[fragment.offset];

@@ -13,9 +13,10 @@
 
 namespace memberlist::tools {
 
-// A packet that owns its payload. If it was given up, that ends at the first gap, and may be empty.
+// A reassembled packet, which owns its payload. If reassembly was given up, the payload ends at the
+// first gap, and may be empty.
 struct JoinedPacket {
-    WallTime time;  ///< Of the fragment that came first.
+    WallTime time;  ///< When the first of its fragments arrived.
     IpPacket header;
     Bytes payload;
 
@@ -34,7 +35,7 @@ public:
     static constexpr std::chrono::seconds wait_max{30};  // as in Linux
 
     // Returns the packet if this fragment completes it. A first fragment that the capture has cut
-    // short is returned at once, because no other fills the gap behind it.
+    // short is returned at once, because no other fragment will supply its missing bytes.
     std::optional<JoinedPacket> add(WallTime time, const IpPacket& fragment);
     // Gives up the oldest packet if it has waited too long, or if too many wait.
     std::optional<JoinedPacket> take_overdue(WallTime now);
@@ -43,10 +44,12 @@ private:
     using Key = std::tuple<std::uint32_t, IpAddress, IpAddress, std::uint8_t, unsigned>;
     struct Waiting {
         JoinedPacket packet;
-        std::map<std::size_t, std::size_t> ranges;  // that have come: the end by the offset
-        std::optional<std::size_t> total_bytes;     // known from the last fragment
-        // A capture of several interfaces has copies of fragments. Those that are left over once
-        // their packet was returned are no sign of a loss.
+        // The byte ranges that have arrived: maps the start offset of each to its end.
+        std::map<std::size_t, std::size_t> ranges;
+        std::optional<std::size_t> total_bytes;  // known from the last fragment
+        // Whether add() has already returned this packet. A capture of several interfaces has
+        // duplicates of fragments, so fragments that are left over afterwards do not indicate a
+        // loss.
         bool was_returned = false;
 
         std::size_t gapless_bytes() const;

@@ -13,7 +13,7 @@ namespace memberlist::tools {
 
 class FramedReceiver : public std::enable_shared_from_this<FramedReceiver> {
 public:
-    // `channel.on_drop` takes what cannot be read.
+    // Listens at `address`. `channel.on_drop` is told about input that cannot be read.
     static Result<std::shared_ptr<FramedReceiver>> open(asio::io_context& io, const SocketAddress& address,
                                                         transports::Channel channel);
     explicit FramedReceiver(transports::Framing framing) : framing_(framing) {}

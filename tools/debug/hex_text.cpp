@@ -21,7 +21,8 @@ std::string_view leading(std::string_view text, std::string_view set) {
     return text.substr(0, text.find_first_not_of(set));
 }
 
-// Overwrites comments and the declaration around an array with blanks, so that places stay.
+// Overwrites comments, and the declaration around an array, with blanks. Nothing is removed, so
+// that errors can give positions in the original text.
 std::string without_decoration(std::string_view original) {
     std::string text(original);
     const auto blank = [&text](std::size_t from, std::size_t to) {
@@ -95,14 +96,16 @@ std::size_t first_group_digits(const DumpLine& line) {
     return leading(trimmed(line.rest), any_hex_digit).size();
 }
 
-// Plain hexdump and od print words of 16 bits in the byte order of their host, or in octal.
+// Whether the line shows 16-bit words instead of bytes. Without options, hexdump and od print such
+// words, in the byte order of their host or in octal.
 bool has_words(const DumpLine& line) {
     const std::size_t group = first_group_digits(line);
     return !line.has_colon && (line.offset.size() == 7 ? group > 2 : line.offset.size() == 6 && group == 4);
 }
 
-// An offset also passes for bytes. It is one if a colon follows, or if it counts from zero or in
-// steps of 16 and looks different from what follows it.
+// Whether `text` is a dump with offsets. An offset looks like hexadecimal bytes, so the first
+// number counts as an offset only if a colon follows it, or if the numbers start at zero or rise by
+// 16 and are grouped differently from the digits after them.
 bool is_dump(std::string_view text) {
     const auto first = split_dump_line(take_dump_line(text));
     if (!first || first_group_digits(*first) == 0) return false;
@@ -113,8 +116,9 @@ bool is_dump(std::string_view text) {
     return *start == 0 || (second && offset_value(second->offset) == *start + 16);
 }
 
-// Only the gap tells the column of text from the bytes: two blanks or more, except for the two that
-// some programs put after the eighth of 16 single bytes.
+// Appends the bytes of one line of a dump, and stops at the column that shows them as text. That
+// column is recognized only by the gap before it, of two blanks or more. The exception is the two
+// blanks that some programs put after the eighth of 16 single bytes.
 bool append_dump_bytes(std::string_view rest, Bytes& bytes) {
     const std::size_t before = bytes.size();
     for (std::size_t groups = 0; !rest.empty(); ++groups) {
@@ -160,8 +164,8 @@ Result<Bytes> parse_dump(std::string_view text) {
 
 Result<Bytes> parse_hex_list(std::string_view text) {
     const std::string clean = without_decoration(text);
-    // Where there are more than digits and blanks, each group must be whole bytes. Otherwise
-    // decimal numbers, or text between escapes, would pass.
+    // If the text has prefixes or punctuation, each group of digits must make whole bytes.
+    // Otherwise decimal numbers, or text between escapes, would be accepted as hexadecimal.
     const bool has_groups = clean.find_first_of("xX,:;-[") != nowhere;
     const bool has_escapes = clean.find("\\x") != nowhere;
     std::string digits;

@@ -14,7 +14,8 @@ class PcapngReader final : public CaptureReader {
 public:
     explicit PcapngReader(StdioStream file) : file_(std::move(file)) {}
 
-    // Reads up to the first frame. Once there is an interface, next() reports any fault.
+    // Reads the file up to its first frame. Once an interface has been described, this function
+    // succeeds, and any later error is left for next() to report.
     Result<void> begin() {
         first_ = read_frame();
         if (!interfaces_.empty()) return {};
@@ -46,14 +47,15 @@ private:
 
     struct Interface {
         int link_type = 0;
-        std::uint64_t snap_length = 0;  // 0: none
+        std::uint64_t snap_length = 0;  // 0: no limit on the length of frames
         std::uint64_t ticks_per_second = 1'000'000;
         std::int64_t offset_seconds = 0;
     };
 
     static Error broken(std::string why) { return {Errc::invalid_argument, std::move(why)}; }
 
-    // A number at this offset of the block, which must be long enough.
+    // Reads a number of `bytes` bytes at offset `at` of the current block, which must be long
+    // enough.
     std::uint64_t number(std::size_t at, std::size_t bytes) const {
         std::uint64_t value = 0;
         for (std::size_t i = 0; i < bytes; ++i)
@@ -90,7 +92,9 @@ private:
 
     Result<void> add_interface() {
         constexpr std::size_t options_at = 16;
-        constexpr int raw_ip_in_files = 101;  // the only supported type that libpcap renumbers
+        // Files use this number for DLT_RAW. It is the only supported link type whose number in
+        // files differs from libpcap's.
+        constexpr int raw_ip_in_files = 101;
         constexpr std::uint64_t resolution_option = 9;
         constexpr std::uint64_t offset_option = 14;
         if (body_end() < options_at) return broken("the description of an interface is too short");
@@ -116,7 +120,8 @@ private:
         return {};
     }
 
-    // To the microsecond, as libpcap gives it, and within what a WallTime can hold.
+    // Converts a timestamp. The result is truncated to microseconds, as libpcap does, and clamped
+    // to the range of a WallTime.
     static WallTime time_of(std::uint64_t ticks, const Interface& interface) {
         constexpr std::int64_t seconds_max = 4'400'000'000;
         constexpr std::uint64_t million = 1'000'000;
@@ -162,7 +167,8 @@ private:
     bool has_section_ = false;
     bool is_big_endian_ = false;
     std::vector<Interface> interfaces_;
-    std::optional<Result<std::optional<CapturedFrame>>> first_;  // read, but not yet returned
+    // The first frame, which begin() has read but next() has not returned yet.
+    std::optional<Result<std::optional<CapturedFrame>>> first_;
 };
 
 }  // namespace

@@ -36,7 +36,9 @@ struct PingOptions {
     Duration interval = 1s;
     Duration timeout = 2s;
 
-    // Without UDP, a packet can stall the node (packet_socket.hpp). Only --indirect needs one.
+    // With a transport other than UDP, the node answers a packet by dialing us, which can stall the
+    // node (packet_socket.hpp). So pings then use streams, except for --indirect, which needs a
+    // packet.
     bool uses_streams() const { return tcp || (route.framing && via.empty()); }
     bool makes_node_dial() const { return route.framing && !via.empty(); }
 };
@@ -134,7 +136,8 @@ private:
 
     void on_settled() {
         if (has_sent_all() || output_error()) return io_.stop();
-        // Each further packet would stall a node that cannot dial us, or the target, once more.
+        // If the node cannot dial us or the target, each packet stalls it again. So send the next
+        // ping only if all earlier ones were answered.
         if (options_.makes_node_dial()) report_.were_all_answered() ? schedule_next() : io_.stop();
     }
 
@@ -212,8 +215,9 @@ ExitCode ping(asio::io_context& io, const PingOptions& options, const PingTarget
     if (output_error()) return ExitCode::failure;
     Schedule schedule(io, options, *pinger, report);
     schedule.send_next();
-    // A long run cannot leave the cause to its end. Another thread looks, so that the times stay
-    // right.
+    // If no ping is answered, report the likely cause after a few seconds, because pinging may go
+    // on for long. The diagnosis blocks, so it runs on another thread and does not distort the
+    // round-trip times.
     std::future<void> early_report;
     asio::steady_timer patience(io, options.timeout + 3s);
     patience.async_wait([&](std::error_code) {

@@ -25,7 +25,7 @@ void add_payload(const wire::NilableBytes& payload, nlohmann::ordered_json& json
                               {"error", coordinate->error}};
 }
 
-// The payload of an answer. Serf sends its coordinate in it.
+// Returns the payload of an ack as text. Serf sends its network coordinate in that payload.
 std::string payload_text(const wire::NilableBytes& payload) {
     if (payload.bytes.empty()) return "";
     const auto coordinate = parse_coordinate(payload.bytes);

@@ -33,7 +33,8 @@ public:
     void on_failure(std::uint32_t seq_no, const std::string& why);
     void on_unreadable(const SocketAddress& from, const std::string& why) const;
 
-    // Calls `call` whenever no ping can be answered in time any more.
+    // Calls `call` whenever the last outstanding ping has been answered, has failed or has timed
+    // out.
     void on_settled(std::function<void()> call) { on_settled_ = std::move(call); }
     bool was_answered() const { return round_trips_.count() > 0; }
     bool were_all_answered() const { return round_trips_.count() == sent_; }

@@ -31,7 +31,8 @@ public:
     Pinger(const Pinger&) = delete;
     Pinger& operator=(const Pinger&) = delete;
 
-    // Sends one ping. The outcome goes to the report, except for the timeout.
+    // Sends one ping, and tells the PingReport the outcome. The caller must report a timeout
+    // itself.
     virtual void send(std::uint32_t seq_no, Duration timeout) = 0;
 
 protected:

@@ -63,7 +63,8 @@ private:
         const bool is_too_much = buffered_bytes_ >= owner_.limits_.stream_message_bytes ||
                                  usage_->buffered_bytes > buffered_bytes_max;
         if (error || messages_.is_unreadable() || is_too_much) return finish();
-        // A peer that waits for an answer learns at once that none will come.
+        // Close our side after a whole message, so that a peer that waits for an answer learns at
+        // once that none will come.
         if (!messages_.is_inside_message()) socket_.shutdown(asio::socket_base::shutdown_send, error);
         read();
     }
@@ -85,7 +86,7 @@ private:
     asio::ip::tcp::socket socket_;
     asio::steady_timer silence_;
     StreamSplitter messages_;
-    std::size_t buffered_bytes_ = 0;  // our share of the usage
+    std::size_t buffered_bytes_ = 0;  // this connection's share of usage_->buffered_bytes
     Bytes piece_ = Bytes(read_bytes);
     bool is_finished_ = false;
 };

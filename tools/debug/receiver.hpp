@@ -1,9 +1,9 @@
 // Receiver receives packets and streams on one address and never answers.
 //
-// It ends its own side of a stream after the first message, and reads on until a message is
-// invalid, the peer closes the stream, or after
-// a time of silence. It bounds the number of connections, the bytes per stream and the bytes of all
-// streams. Single-threaded: all calls come from the thread that runs `io`.
+// It closes its own side of a stream after the first message. It keeps reading until a message is
+// invalid, the peer closes the stream, or the peer has been silent for `silence_max`. It bounds the
+// number of connections, the bytes per stream and the bytes of all streams. Single-threaded: all
+// calls come from the thread that runs `io`.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -37,7 +37,8 @@ public:
 
 private:
     class Connection;
-    // Shared with the connections, some of which live as long as `io`.
+    // The resources in use. The connections share ownership of it, because some of them live as
+    // long as `io`, and so outlive the Receiver.
     struct Usage {
         std::size_t connections = 0;
         std::size_t buffered_bytes = 0;  // of all connections

@@ -101,7 +101,8 @@ ExitCode receive(asio::io_context& io, AnyReceiver& receiver, std::optional<Capt
     ArrivalPrinter printer(options.tree, options.print);
     Result<void> written;
     receiver.start([&](const Arrival& arrival) {
-        // The last stream is shown with all the messages that came together.
+        // After the stop, still show the further messages of the last stream that arrived together
+        // with its first one.
         if (io.stopped() && arrival.position != StreamPosition::later) return;
         printer.print(arrival);
         if (capture && written) written = capture->write(arrival);
@@ -124,7 +125,7 @@ ExitCode receive(asio::io_context& io, AnyReceiver& receiver, std::optional<Capt
     return ExitCode::failure;
 }
 
-// `receiver`: the result of opening one.
+// `receiver` is the Result of Receiver::open() or of FramedReceiver::open().
 template <class Opened>
 ExitCode run_with(asio::io_context& io, const Opened& receiver, const RecvOptions& options) {
     if (!receiver) {

@@ -54,7 +54,8 @@ TextRow partition_row(std::int32_t id, const RingPartition& partition, std::int6
             percent(partition.share)};
 }
 
-// Leaves out the columns after SHARE that say nothing.
+// Appends the heading and the table of one ring. Trailing columns after SHARE are left out if they
+// are empty in every row.
 void add_ring_table(const std::string& key, const std::string& noun, std::vector<TextRow> rows,
                     std::vector<std::string>& lines) {
     const auto ends_blank = [](const TextRow& row) { return row.back() == "-"; };
@@ -87,7 +88,8 @@ nlohmann::ordered_json instance_fields(const std::string& key, const std::string
     return fields;
 }
 
-// It has the fields of an instance, too, because scripts expect these in every line.
+// The JSON of a partition also has the fields of an instance, because scripts expect those fields
+// in every line.
 nlohmann::ordered_json partition_fields(const std::string& key, std::int32_t id,
                                         const RingPartition& partition) {
     auto fields = instance_fields(
@@ -104,7 +106,7 @@ nlohmann::ordered_json partition_fields(const std::string& key, std::int32_t id,
 
 }  // namespace
 
-// Like the ring's own page, it leaves out instances that have left.
+// Leaves out instances that have left, as dskit's own status page for a ring does.
 std::vector<std::string> ring_tables(const transports::Rings& found, std::int64_t now) {
     std::vector<std::string> lines;
     for (const auto& [key, instances] : found.rings) {

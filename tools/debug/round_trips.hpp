@@ -21,7 +21,7 @@ public:
         double max = 0;
         double deviation = 0;  ///< The standard deviation, which ping(8) calls "mdev".
 
-        // "0.201/0.244/0.290/0.036"
+        // Returns min/mean/max/deviation, such as "0.201/0.244/0.290/0.036".
         std::string to_string() const;
     };
     // Needs at least one add().
@@ -29,14 +29,15 @@ public:
 
 private:
     std::uint64_t count_ = 0;
-    double least_ = 0;  // all in milliseconds
+    // This field and the following ones are computed from times in milliseconds.
+    double least_ = 0;
     double most_ = 0;
     double sum_ = 0;
     double sum_of_squares_ = 0;
 };
 
 double in_milliseconds(RoundTrips::Time time);
-// "0.213 ms"
+// Returns text such as "0.213 ms".
 std::string milliseconds_text(RoundTrips::Time time);
 
 }  // namespace memberlist::tools

@@ -21,7 +21,8 @@ struct Sample {
     std::string name;
     bool is_stream = false;
     Bytes message;
-    bool decodes_to_itself = false;  // when decoded as a node does
+    // Whether a node's decoder turns `message` back into the original.
+    bool decodes_to_itself = false;
 };
 
 const std::array<std::uint8_t, 4> address{10, 0, 0, 1};
@@ -105,7 +106,7 @@ constexpr std::array wrappings{
     Layering{"all", true, true, true, false, true},
 };
 
-// Appends each message with its fields.
+// Appends the kind and the fields of `layer` and of its inner layers to `out`, as text.
 void append_content(const Layer& layer, std::string& out) {
     out += layer.kind + "{";
     for (const Field& field : layer.fields) out += field.name + "=" + value_text(field.value) + ";";

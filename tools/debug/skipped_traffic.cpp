@@ -6,7 +6,7 @@ namespace memberlist::tools {
 
 namespace {
 
-// The numbers are IANA's.
+// Returns the name of an IP protocol, by the number that IANA has assigned to it.
 std::string ip_protocol_name(std::uint8_t protocol) {
     switch (protocol) {
         case 1: return "icmp";

@@ -12,14 +12,15 @@ namespace memberlist::tools {
 
 class SkippedTraffic {
 public:
-    // Counts it under the lower of its ports, because clients get high ones.
+    // Counts the segment under the lower of its two ports, because clients get high port numbers.
     void add(const Segment& segment);
-    // For a packet whose ports are unknown.
+    // Counts a packet whose ports are unknown.
     void add(const IpPacket& packet);
     void add_other_than_ip() { ++packets_[{"non-ip", std::nullopt}]; }
 
     bool is_empty() const { return packets_.empty(); }
-    // "skipped packets: 90 udp port 8301, 2 icmp", for the most frequent kinds, and what to do.
+    // Returns a line with the most frequent kinds, such as "skipped packets: 90 udp port 8301, 2
+    // icmp", followed by a hint on how to read another port.
     std::string to_text() const;
     // [{"protocol", "port", "packets"}] for all kinds; "port" is optional.
     nlohmann::ordered_json to_json() const;

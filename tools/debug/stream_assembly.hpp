@@ -1,8 +1,9 @@
 // StreamAssembly puts captured TCP segments in order, and delivers the messages of each direction
 // as a StreamSplitter finds them. Segments may be reordered, repeated or missing.
 //
-// Bounded: with too many directions, the oldest one is ended, and with too many bytes, the largest.
-// A gap counts as lost when too many segments wait behind it, or when its direction is ended.
+// Memory is bounded. If too many directions are open, the oldest one is ended; if they hold too
+// many bytes, the largest one is. The bytes of a gap count as lost when too many segments wait
+// after the gap, or when its direction is ended.
 #pragma once
 
 #include <functional>
@@ -32,7 +33,7 @@ private:
         auto operator<=>(const Route&) const = default;
         Route back() const { return {to, from}; }
     };
-    // A segment behind a gap.
+    // A segment that arrived early: some bytes before it are still missing.
     struct Early {
         WallTime time;
         Segment header;  // without its payload
@@ -48,13 +49,14 @@ private:
         WallTime last_seen{};
         std::int64_t next = 0;                  // offset of the next byte
         std::optional<std::int64_t> end{};      // offset of the FIN
-        std::map<std::int64_t, Early> ahead{};  // by offset
+        std::map<std::int64_t, Early> ahead{};  // segments after a gap, by offset
         std::size_t ahead_bytes = 0;
-        std::size_t counted_bytes = 0;  // its share of held_bytes_
+        std::size_t counted_bytes = 0;  // this direction's share of held_bytes_
     };
     // What is remembered of a direction after its end.
     struct Ended {
-        std::uint32_t first = 0;  // sequence numbers
+        // The sequence numbers of the direction's first byte, and of its end.
+        std::uint32_t first = 0;
         std::uint32_t end = 0;
         std::string label;
     };
@@ -70,7 +72,8 @@ private:
     void take(Direction& direction, WallTime time, std::int64_t offset, const Segment& segment);
     void take_ahead(Direction& direction);
     void skip_gap(Direction& direction);
-    // `why` an unfinished message lacks its rest; `nothing` if that is the sender's fault.
+    // Ends a direction. `why` says why an unfinished message lacks its rest; it is Missing::nothing
+    // if the sender really sent no more.
     void close(Direction& direction, Missing why);
     void recount(Direction& direction);
 
@@ -83,7 +86,8 @@ private:
     std::size_t held_bytes_ = 0;
     std::map<Route, Direction> directions_;
     std::map<Route, Ended> ended_;
-    std::map<Route, Ended> ended_earlier_;  // replaced by ended_ when that is full
+    // The previous contents of `ended_`, which are moved here whenever `ended_` is full.
+    std::map<Route, Ended> ended_earlier_;
 };
 
 }  // namespace memberlist::tools
