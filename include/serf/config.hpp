@@ -32,15 +32,15 @@ struct MEMBERLIST_API Config {
     /// `ping_delegate`, `metadata`, `topics`, `heal_interval` and the delegate versions; leave them
     /// and `relay` as they are. It caps `limits.members_bytes` at 8 MiB minus 64 KiB.
     /// `node.on_event` receives memberlist's own events, such as suspicions, which Serf does not
-    /// report. Most of the events that it receives merely carry Serf's own messages.
+    /// report. Most of the events that `node.on_event` receives merely carry Serf's own messages.
     ::memberlist::Config node;
     /// Names and values that all members see. Serf::set_tags() changes them. Together at most 512
     /// bytes on the wire.
     Tags tags;
     /// Receives every event, on the node's thread. Takes `const Event&`, or `Serf&` and `const
-    /// Event&`. The node answers no ping while it runs, so it must be quick; `events` is for
-    /// handlers that take time. May call the Serf, but not its blocking functions. Released by
-    /// shutdown().
+    /// Event&`. The node answers no ping while the callback runs, so the callback must be quick;
+    /// `events` is for handlers that take time. May call the Serf, but not its blocking functions.
+    /// Released by shutdown().
     NodeCallback<Event, Serf> on_event;
 
     /// The version of Serf's protocol: 4 or 5. Consul speaks 4, Serf's agents 5. They understand
@@ -49,10 +49,10 @@ struct MEMBERLIST_API Config {
     /// Whether joining the seeds (`node.seeds`) also reports user events that were sent before this
     /// node joined. Serf::join() has a parameter for this. Go: -replay.
     ///
-    /// Even without it, a node that returns with its snapshot catches up through its seeds or its
-    /// previous members, unless it had left and does not rejoin. It does not catch up through
-    /// Serf::join() without `replay`. It can miss events: members keep only the latest 512, and a
-    /// snapshot has only the time of the newest event that the node had.
+    /// Even without this setting, a node that returns with its snapshot catches up through its
+    /// seeds or its previous members, unless it had left and does not rejoin. It does not catch up
+    /// through Serf::join() without `replay`. It can miss events: members keep only the latest 512,
+    /// and a snapshot has only the time of the newest event that the node had.
     bool replays_events = false;
 
     /// Collects events for this long and then reports only the last one about each member, and the
@@ -71,7 +71,7 @@ struct MEMBERLIST_API Config {
     bool rejoins_after_leave = false;
     /// Called on the node's thread after another member has changed our keys. Receives all keys,
     /// the primary one first. An error is reported to that member, but does not undo the change.
-    /// Without it and without `keyring_file`, the new keys are lost when the node stops.
+    /// Without this function and without `keyring_file`, the new keys are lost when the node stops.
     std::function<Result<void>(const std::vector<Bytes>& keys)> save_keys;
 
     /// How long this node remembers a failed member. During that time, it keeps trying to
@@ -110,8 +110,8 @@ struct MEMBERLIST_API Config {
     std::size_t query_response_bytes_max = 1024;
     /// Set it if another cluster that could take over our addresses has the same key and label. The
     /// node then checks whose cluster it finds at a failed member's address, as it always does
-    /// without a key or a label (docs/guarantees.md). Otherwise, it joins whoever answers
-    /// there, as Go does. It contradicts `node.has_own_key`.
+    /// without a key or a label (docs/guarantees.md). Otherwise, it joins whoever answers there, as
+    /// Go does. This setting cannot be combined with `node.has_own_key`.
     bool shares_key_or_label = false;
     /// A file that keeps the keys, so that the node can restart after the cluster has changed them.
     /// It holds a JSON list of keys in base64, the primary one first. Empty: none. Go: KeyringFile.

@@ -34,11 +34,11 @@ MEMBERLIST_API Result<Config> consul_config(const ConsulClient& client);
 // An event that was sent with `consul event`. Go: agent.UserEvent.
 struct ConsulEvent {
     std::string id;              ///< The UUID that the command printed.
-    std::string name;            ///< Its option -name.
-    Bytes payload;               ///< Its argument.
-    std::string node_filter;     ///< Its option -node, a regular expression; empty: none.
-    std::string service_filter;  ///< Its option -service, likewise.
-    std::string tag_filter;      ///< Its option -tag, likewise.
+    std::string name;            ///< The command's option -name.
+    Bytes payload;               ///< The command's payload argument.
+    std::string node_filter;     ///< The command's -node, a regular expression; empty if not given.
+    std::string service_filter;  ///< The command's -service, a regular expression; may be empty.
+    std::string tag_filter;      ///< The command's -tag, a regular expression; may be empty.
 };
 
 // Opens the envelope in which Consul sends an event. Returns nullopt for any other user event, and

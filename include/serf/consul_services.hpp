@@ -2,8 +2,8 @@
 //
 //   auto services = memberlist::serf::register_services(node, {{.name = "web", .port = 8080}});
 //
-// After a crash, gossip takes them out of DNS, and after a leave, Consul removes them. A service
-// can also report a health of its own. serf/consul_watch.hpp finds other services, and
+// If the node crashes, gossip takes its services out of DNS. If it leaves, Consul removes them. A
+// service can also report a health of its own. serf/consul_watch.hpp finds other services, and
 // docs/consul.md is the guide.
 #pragma once
 
@@ -23,15 +23,15 @@ namespace memberlist::serf {
 /// The state of a check in Consul.
 enum class ConsulHealth : std::uint8_t {
     passing,  ///< The service is offered.
-    /// It is offered with its weight for warnings, unless a caller wants only `passing`.
+    /// The service is offered with its weight for warnings, unless a caller wants only `passing`.
     warning,
-    critical,  ///< It is not offered.
+    critical,  ///< The service is not offered.
 };
 
 /// An instance's share of the calls, as SRV records and watches report it.
 struct ConsulWeights {
-    std::uint16_t passing = 1;  ///< At least 1.
-    std::uint16_t warning = 1;  ///< While its health is `warning`.
+    std::uint16_t passing = 1;  ///< The weight while the instance is `passing`; at least 1.
+    std::uint16_t warning = 1;  ///< The weight while the instance's health is `warning`.
 };
 
 /// A service of this node. Its id in the catalog is "NAME:PORT".
@@ -45,7 +45,7 @@ struct ConsulService {
     /// ready to serve. Without a value, the service has no check, and is as healthy as the node.
     std::optional<ConsulHealth> health = {};
     std::string address = {};    ///< An IP address or a host name. Empty: the node's address.
-    ConsulWeights weights = {};  ///< Relative to the other instances.
+    ConsulWeights weights = {};  ///< The share of calls, relative to other instances.
     /// Set this to promise a call of set_health() at least this often, from the registration on.
     /// Otherwise, the service turns critical until the next call. It gives the service a check,
     /// which begins as `critical` unless `health` is set.
@@ -55,11 +55,13 @@ struct ConsulService {
 /// Which of the servers that gossip lists are asked if ConsulApi::address fails. They are dialed
 /// with its scheme and port. Any member can claim to be a server.
 enum class ConsulFailover : std::uint8_t {
-    /// All of them. But with a token or a password, only those whose TLS certificate is verified
-    /// for "server.DATACENTER.consul" or the configured host name.
+    /// All listed servers are asked. But with a token or a password, only servers are asked whose
+    /// TLS certificate is verified for "server.DATACENTER.consul" or the configured host name.
     verified,
-    any,  ///< All of them, even if that shows the token to a member that only poses as a server.
-    off,  ///< None.
+    /// All listed servers are asked, even if that shows the token to a member that only poses as a
+    /// server.
+    any,
+    off,  ///< No other server is asked.
 };
 
 /// How to reach the HTTP API of a Consul server or agent.
@@ -76,12 +78,13 @@ struct ConsulApi {
     std::string token_file = {};
     /// "USER:PASSWORD" for a proxy in front of Consul. CONSUL_HTTP_AUTH.
     std::string basic_auth = {};
-    /// For HTTPS. Here, `ca_file` may be a folder, or empty for the authorities of the system.
-    /// CONSUL_CACERT, CONSUL_CAPATH, CONSUL_CLIENT_CERT, CONSUL_CLIENT_KEY, CONSUL_TLS_SERVER_NAME.
+    /// The TLS settings for HTTPS. Here, `ca_file` may be a folder, or empty for the authorities of
+    /// the system. CONSUL_CACERT, CONSUL_CAPATH, CONSUL_CLIENT_CERT, CONSUL_CLIENT_KEY,
+    /// CONSUL_TLS_SERVER_NAME.
     transports::TlsOptions tls = {};
     /// Whether the server's certificate is checked at all. CONSUL_HTTP_SSL_VERIFY.
     bool verifies_server = true;
-    /// Who else is asked after an error, a timeout, or a status of 429 or 5xx.
+    /// Which other servers are asked after an error, a timeout, or a status of 429 or 5xx.
     ConsulFailover failover = ConsulFailover::verified;
     /// Larger answers are refused, before or after decompression. A watch gets all instances of its
     /// service in one answer.
@@ -89,8 +92,8 @@ struct ConsulApi {
 };
 
 /// Keeps services registered for as long as it exists, on a thread of its own. It holds a handle to
-/// the node. Its end leaves the entries in the catalog; Serf::leave() removes them. The destructor
-/// waits up to six seconds for a registration that is under way.
+/// the node. Destroying it leaves the entries in the catalog; Serf::leave() removes them. The
+/// destructor waits up to six seconds for a registration that is under way.
 ///
 /// Destroying a registration also ends each `health_ttl`, because this object keeps that time, not
 /// Consul. The services then keep their last written health for as long as the node lives.
@@ -149,8 +152,8 @@ Result<std::unique_ptr<ConsulRegistration>> register_services(
     const ConsulApi& api = ConsulApi::from_environment(), LogSink log = stderr_sink());
 
 /// Does what register_services() does, but removes the services and checks that others have
-/// registered for this node, where that function only warns. Those of a former Consul agent look
-/// healthy again once the node is back, although nobody checks them.
+/// registered for this node, about which register_services() only warns. The entries of a former
+/// Consul agent look healthy again once the node is back, although nobody checks them.
 Result<std::unique_ptr<ConsulRegistration>> register_and_prune_services(
     const Serf& node, std::vector<ConsulService> services,
     const ConsulApi& api = ConsulApi::from_environment(), LogSink log = stderr_sink());

@@ -15,19 +15,22 @@ namespace memberlist::serf {
 
 /// One instance of a service.
 struct ConsulInstance {
-    std::string node;                             ///< The name of its node.
-    std::string id;                               ///< Unique on that node.
-    std::string address;                          ///< Its own or its node's; may be a host name.
-    std::uint16_t port = 0;                       ///< Zero if it was registered without one.
+    std::string node;  ///< The name of the instance's node.
+    std::string id;    ///< The service id, unique on that node.
+    /// The instance's own address, or else its node's. May be a host name.
+    std::string address;
+    /// Zero if the instance was registered without a port.
+    std::uint16_t port = 0;
     std::vector<std::string> tags;                ///< As registered.
     std::map<std::string, std::string> meta;      ///< As registered.
     ConsulHealth health = ConsulHealth::passing;  ///< The worst of its checks and its node's.
-    std::uint16_t weight = 1;                     ///< For that health.
+    /// The instance's weight for its current `health`.
+    std::uint16_t weight = 1;
 
     friend bool operator==(const ConsulInstance&, const ConsulInstance&) = default;
 };
 
-/// What Consul last said. Copies share the list, which never changes.
+/// The instances that Consul last reported. Copies share the list, which never changes.
 struct ConsulInstances {
     /// Sorted by node and id. Never null.
     std::shared_ptr<const std::vector<ConsulInstance>> list = std::make_shared<std::vector<ConsulInstance>>();
@@ -37,21 +40,21 @@ struct ConsulInstances {
     Result<void> status = {};
 
     auto begin() const { return list->begin(); }       ///< The first instance.
-    auto end() const { return list->end(); }           ///< Behind the last one.
-    std::size_t size() const { return list->size(); }  ///< How many there are.
-    bool empty() const { return list->empty(); }       ///< Whether Consul has said "none".
+    auto end() const { return list->end(); }           ///< Past the last instance.
+    std::size_t size() const { return list->size(); }  ///< The number of instances.
+    bool empty() const { return list->empty(); }       ///< Whether Consul lists no instance.
     /// `index` must be below size().
     const ConsulInstance& operator[](std::size_t index) const { return (*list)[index]; }
 };
 
 /// Which instances to watch.
 struct ConsulQuery {
-    std::string name;      ///< The service.
+    std::string name;      ///< The name of the service to watch.
     std::string tag = {};  ///< Only instances with this tag. Empty: all.
     /// Leaves out instances with a warning, which Consul's DNS offers by default.
     bool only_passing = false;
-    /// Gets the first list, the first confirmed one, and each one that differs, on the watch's
-    /// thread. May be null.
+    /// Called on the watch's thread with the first list, with the first list that a leader
+    /// confirms, and with each list that differs from the one before. May be null.
     std::function<void(const ConsulInstances&)> on_change = {};
     /// Another datacenter, to which our servers pass the queries on. Empty: the node's own.
     std::string datacenter = {};
@@ -63,8 +66,8 @@ class ConsulWatch {
 public:
     virtual ~ConsulWatch() = default;
     /// Returns the last list, also during an outage. If the servers have had no leader since the
-    /// watch began, that is one server's copy. Does not block. An error means that the instances
-    /// are not known yet, and says why.
+    /// watch began, the list is one server's own copy. Does not block. An error means that the
+    /// instances are not known yet, and says why.
     virtual Result<ConsulInstances> instances() const = 0;
     /// Waits for the first list that a leader confirms. Without a leader, it also returns a
     /// server's copy that is not empty, if Consul's `discovery_max_stale` allows that; the list's

@@ -12,8 +12,8 @@ namespace memberlist::serf {
 
 // A point in Serf's space, in seconds. Go: coordinate.Coordinate.
 struct MEMBERLIST_API Coordinate {
-    std::array<double, 8> position{};  ///< Go: Vec.
-    double error = 1.5;                ///< 0 is certain, 1.5 is a pure guess.
+    std::array<double, 8> position{};  ///< The position in 8 dimensions. Go: Vec.
+    double error = 1.5;                ///< The uncertainty: 0 is certain, 1.5 is a pure guess.
     double adjustment = 0;             ///< Added to distances: the average of recent errors.
     double height = 1e-5;              ///< The delay between the node and its network.
 

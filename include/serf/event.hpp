@@ -30,8 +30,8 @@ MEMBERLIST_API std::string_view member_change_name(MemberChange change) noexcept
 // Members changed. One event may name several members if events are coalesced
 // (Config::coalesce_period). A very large batch is split into several events.
 struct MemberEvent {
-    MemberChange change = MemberChange::join;  ///< The same for all of them.
-    std::vector<Member> members;               ///< Never empty.
+    MemberChange change = MemberChange::join;  ///< What happened to all of `members`.
+    std::vector<Member> members;               ///< The members that changed; never empty.
 };
 
 // A user event, sent by any member with Serf::user_event().

@@ -8,7 +8,7 @@
 //
 // The node never waits for the reader. When the queue is full, the node drops the oldest event, and
 // its log warns at most once a minute. Go's node waits instead, which here would stop a program
-// that reads on the node's thread. After a gap in the numbers, read the members again.
+// that reads on the node's thread. After a gap in the sequence numbers, read the members again.
 //
 // The channel ends when its node has stopped and has written its files. Queued events stay readable
 // after that. serf/asio.hpp has async_next().
@@ -38,7 +38,7 @@ public:
     // An event and its number.
     struct Record {
         std::uint64_t sequence = 0;  ///< Starts at 1. A gap means that events were dropped.
-        Event event;                 ///< What Config::on_event gets, too.
+        Event event;                 ///< The same event that Config::on_event gets.
     };
 
     // Creates an empty channel, for Config::events of one node.

@@ -10,12 +10,13 @@ namespace memberlist::serf {
 
 // The members' answers to a key request. Go: KeyResponse.
 struct KeyReport {
-    std::size_t members = 0;                      ///< Members that were asked, ourselves included.
-    std::size_t answers = 0;                      ///< Members that answered.
-    std::size_t failures = 0;                     ///< Members that refused.
-    std::vector<std::string> answered;            ///< Who answered; empty with RpcClient.
-    std::map<std::string, std::string> messages;  ///< By member: why it refused, or cut its list.
-    std::map<std::string, std::size_t> keys;      ///< By key, in base64: how many members have it.
+    std::size_t members = 0;            ///< Members that were asked, ourselves included.
+    std::size_t answers = 0;            ///< Members that answered.
+    std::size_t failures = 0;           ///< Members that refused.
+    std::vector<std::string> answered;  ///< Who answered; empty with RpcClient.
+    /// For each member, why it refused the request, or that it has shortened its list of keys.
+    std::map<std::string, std::string> messages;
+    std::map<std::string, std::size_t> keys;  ///< By key, in base64: how many members have it.
     /// How many members encrypt with each key. Empty with RpcClient.
     std::map<std::string, std::size_t> primary;
 

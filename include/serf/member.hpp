@@ -29,11 +29,11 @@ using LamportTime = std::uint64_t;
 
 // Whether a member takes part. The values are those of Go's MemberStatus.
 enum class MemberStatus : std::uint8_t {
-    none = 0,     ///< Unknown; no member has it.
-    alive = 1,    ///< It takes part.
-    leaving = 2,  ///< It has announced that it is leaving, but is still running.
-    left = 3,     ///< It left.
-    failed = 4,   ///< It stopped answering without announcing that it was leaving.
+    none = 0,     ///< Unknown; no member has this status.
+    alive = 1,    ///< The member takes part.
+    leaving = 2,  ///< The member has announced that it is leaving, but is still running.
+    left = 3,     ///< The member has left.
+    failed = 4,   ///< The member stopped answering without announcing that it was leaving.
 };
 
 // Returns "alive", "leaving", "left" or "failed"; "none" for any other value.
@@ -42,10 +42,10 @@ MEMBERLIST_API std::string_view member_status_name(MemberStatus status) noexcept
 // One member. Go: Member.
 struct Member {
     std::string name;       ///< Unique in the cluster.
-    SocketAddress address;  ///< Where it receives packets and streams.
+    SocketAddress address;  ///< Where the member receives packets and streams.
     /// A plain memberlist node has only the tag "role", which holds its metadata.
     Tags tags;
-    MemberStatus status = MemberStatus::alive;  ///< In our view.
+    MemberStatus status = MemberStatus::alive;  ///< The status as this node sees it.
     ProtocolVersions versions;                  ///< `delegate` is the version of Serf's protocol.
 
     friend bool operator==(const Member&, const Member&) = default;

@@ -23,7 +23,7 @@ struct StartedQuery {
 
 // Selects the members to ask, and how long to wait for them. Go: QueryParam.
 struct QueryOptions {
-    /// Only these members; empty: all.
+    /// The names of the members to ask. If it is empty, all members are asked.
     std::vector<std::string> nodes;
     /// Only members whose tags match these regular expressions, in RE2's syntax. An expression
     /// matches if it is found anywhere in the value. A member without the tag counts as having it
@@ -48,24 +48,25 @@ struct QueryReply {
     enum class Kind : std::uint8_t {
         ack,     ///< The member has received the query.
         answer,  ///< The member has answered.
-        end,     ///< No more replies will come. The last one; `from` is empty.
+        end,     ///< The last reply of every query; `from` is empty.
     };
     Kind kind = Kind::end;  ///< The kind of this reply.
     std::string from;       ///< The member's name.
-    Bytes payload;          ///< Its answer.
+    Bytes payload;          ///< The member's answer.
 };
 
 // All replies to a query.
 struct QueryReplies {
-    std::vector<std::string> acks;         ///< The members that confirmed it.
-    std::map<std::string, Bytes> answers;  ///< By member.
+    std::vector<std::string> acks;         ///< The members that confirmed receiving the query.
+    std::map<std::string, Bytes> answers;  ///< The answers, by the member's name.
 };
 
 // Which members list this node under its current address. Members that did not answer are in
 // neither list.
 struct Recognition {
-    std::vector<std::string> by;      ///< Members that list this node.
-    std::vector<std::string> not_by;  ///< Members that do not, or list another address.
+    std::vector<std::string> by;  ///< Members that list this node.
+    /// Members that do not list this node as alive at its address.
+    std::vector<std::string> not_by;
 };
 
 }  // namespace memberlist::serf

@@ -38,9 +38,10 @@ class ClientConnection;
 // expression, which must therefore match the whole text. But "a|b" becomes "^a|b$", which matches
 // any text that begins with "a" or ends with "b". Write "(a|b)" instead.
 struct MemberExpressions {
-    std::string name;                         ///< Empty: any.
-    std::string status;                       ///< Such as "alive|failed"; empty: any.
-    std::map<std::string, std::string> tags;  ///< By name. "" matches only a missing or empty tag.
+    std::string name;    ///< Matches the name; empty: any name.
+    std::string status;  ///< Such as "alive|failed"; empty: any.
+    /// An expression for each tag, by the tag's name. "" matches only a missing or empty tag.
+    std::map<std::string, std::string> tags;
 };
 
 // One connection to an agent, for one thread at a time. Go: client.RPCClient.

@@ -10,7 +10,7 @@ namespace memberlist::serf {
 
 // A snapshot of a node's counters and gauges. Counters start at zero with the node. Go: Stats.
 struct Stats {
-    std::size_t members = 0;                 ///< All, even if they left or failed.
+    std::size_t members = 0;                 ///< All members, even those that left or failed.
     std::size_t failed = 0;                  ///< Members that failed.
     std::size_t left = 0;                    ///< Members that left.
     LamportTime member_time = 0;             ///< The clock of joins and leaves.

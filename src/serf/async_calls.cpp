@@ -32,7 +32,7 @@ public:
         list_.start_timer(timeout == no_timeout ? longest_timer : std::min(timeout, longest_timer),
                           std::move(on_timer), id_);
     }
-    // The work has ended. Does nothing if the wait is over.
+    // Call it when the leave or query has ended. Does nothing if the wait is already over.
     void end(Error outcome) {
         settle(std::move(outcome));
         list_.cancel(id_);
@@ -43,7 +43,7 @@ public:
     }
 
 private:
-    // The first outcome counts.
+    // Stores `outcome` unless an earlier outcome is stored, and returns the stored one.
     Error settle(Error outcome) {
         const std::lock_guard lock(mutex_);
         if (!outcome_) outcome_ = std::move(outcome);
@@ -77,13 +77,15 @@ void SerfCalls::leave(Memberlist& list, const serf::Serf& node, Duration timeout
     RunningSerf::of(node).start_leave([wait](std::error_code error) { wait->end(error); });
 }
 
-// The query is canceled when the wait is over, because it would count as open until its deadline.
+// The query is canceled when the wait is over, because it would otherwise count as open until its
+// deadline.
 void SerfCalls::query(Memberlist& list, serf::Serf node, const Question& question,
                       Completion<serf::QueryReplies> done, OpId id) {
     const auto running = RunningSerf::of(node).shared_from_this();
     const auto replies = std::make_shared<serf::CollectedReplies>(question.enough);
     const auto wait = std::make_shared<Wait>(list, id);
-    const auto query = std::make_shared<std::atomic<serf::QueryId>>();  // zero until it has started
+    // Zero until the query starts.
+    const auto query = std::make_shared<std::atomic<serf::QueryId>>();
     wait->begin(no_timeout, [running, replies, query, done = std::move(done)](const Error& outcome) mutable {
         done.call_with_detail(outcome, replies->take());
         running->cancel_query(*query);
@@ -97,7 +99,8 @@ void SerfCalls::query(Memberlist& list, serf::Serf node, const Question& questio
     const auto started = node.start_query(question.name, question.payload, question.options, on_reply);
     if (!started) return wait->end(started.error());
     *query = started->id;
-    // The node's thread may have had enough answers before it could know the id.
+    // The node's thread may have collected enough answers before the id was stored above, and could
+    // not cancel the query then.
     if (wait->is_over()) running->cancel_query(started->id);
 }
 

@@ -50,7 +50,8 @@ void ChannelWriter::attach(const Memberlist& node) const {
 void ChannelWriter::push(TimePoint now, const Event& event, const Logger& log) {
     const auto queue = queue_.lock();
     if (queue == nullptr) return;
-    // The number is taken first, so that an event for which there is no memory leaves a gap, too.
+    // The sequence number is taken first, so that an event that is lost for lack of memory also
+    // leaves a gap in the numbers.
     const std::uint64_t sequence = ++last_sequence_;
     const std::size_t dropped =
         queue->push(std::make_shared<const EventChannel::Record>(EventChannel::Record{sequence, event}));

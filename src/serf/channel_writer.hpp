@@ -30,7 +30,7 @@ public:
 
     // Returns false if a node has taken the channel before.
     bool take_for_node() { return !is_taken_.exchange(true); }
-    // That node could not be created.
+    // Frees the channel again, because the node that took it could not be created.
     void give_back() { is_taken_ = false; }
 
 private:
@@ -59,15 +59,16 @@ private:
     const bool is_refused_;
 };
 
-// Does not keep the queue alive. Without a channel, and once its last copy is gone, it does
-// nothing. push() is for the node's thread; any thread may call the other functions.
+// Writes a node's events to its EventChannel, without keeping the channel's queue alive. Does
+// nothing if there is no channel, or once the channel's last copy is gone. push() is for the node's
+// thread; any thread may call the other functions.
 class ChannelWriter {
 public:
     explicit ChannelWriter(const std::optional<EventChannel>& channel);
 
     void attach(const Memberlist& node) const;
     void push(TimePoint now, const Event& event, const Logger& log);
-    // As in RecordQueue.
+    // These call RecordQueue::end() and RecordQueue::abandon() on the channel's queue.
     void end() const;
     void abandon() const;
 

@@ -12,7 +12,7 @@ Error wrong(std::string_view field, const std::string& text) {
     return {Errc::invalid_argument, "config: " + std::string(field) + ' ' + text};
 }
 
-// Serf needs these for itself.
+// Checks that the application has left alone the memberlist settings that Serf needs for itself.
 Result<void> check_untouched(const ::memberlist::Config& node) {
     if (node.delegate != nullptr) return wrong("node.delegate", "must be null; Serf sets it");
     if (node.ping_delegate != nullptr) return wrong("node.ping_delegate", "must be null; Serf sets it");
@@ -33,7 +33,7 @@ std::size_t gossip_bytes_max(const ::memberlist::Config& node) {
 // Memberlist announces the tags as metadata, and knows how long that may be.
 Result<void> check_node_and_tags(const Config& config) {
     ::memberlist::Config node = config.node;
-    // The file will give the node a key, and any key is as valid as another.
+    // The keyring file will give the node a key later, so we validate with a dummy key.
     if (!config.keyring_file.empty() && node.secret_key.empty()) node.secret_key.resize(16);
     if (auto valid = node.validate(); !valid) return valid;
     node.metadata = encode_tags(config.tags);

@@ -27,7 +27,8 @@ Result<Config> consul_config(const ConsulClient& client) {
     // Consul: agent/consul/config.go DefaultConfig.
     config.node.dead_node_reclaim_time = std::chrono::seconds(30);
     config.reconnect_timeout = std::chrono::hours(72);
-    config.node.seed_rejoin_interval = Duration::zero();  // as its retry_join
+    // Like Consul's retry_join, stop trying the seeds once one is reached.
+    config.node.seed_rejoin_interval = Duration::zero();
     config.protocol = 4;
     config.is_consul_client = true;
     config.tags = {{"role", "node"}, {"dc", lower_case(client.datacenter)},

@@ -49,7 +49,8 @@ bool promises_unique_id(const Tags& tags) {
            version >= std::array{0, 8, 5};
 }
 
-// The id and the other tags of such a member no longer matter.
+// Whether `peer` has left and has a Consul node id. The id and the other tags of such a member are
+// not checked, because they no longer matter.
 bool has_left_with_id(const Node& peer, const Tags& tags) {
     return peer.state == NodeState::left && !value_of(tags, "id").empty();
 }
@@ -88,8 +89,8 @@ std::error_code ConsulAdmission::on_merge(std::span<const Node> peers) {
     return next_ == nullptr ? std::error_code() : next_->on_merge(peers);
 }
 
-// The free edition of Consul refuses any segment, partition and FIPS mode. Here they must equal
-// ours, which is the same unless the application sets these tags.
+// The free edition of Consul refuses any segment, partition and FIPS mode. Here a peer's tags for
+// them must equal ours, which has the same effect unless the application sets these tags.
 std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const {
     const auto differs = [&](std::string_view tag) { return value_of(tags, tag) != value_of(tags_, tag); };
     const std::string_view id = value_of(tags, "id");
@@ -104,8 +105,8 @@ std::error_code ConsulAdmission::judge(const Node& peer, const Tags& tags) const
     return differs("fips") ? code_of(Refusal::fips) : std::error_code();
 }
 
-// The error of the merge cannot name the member. Peers decide how many joins there are, so a line
-// is not repeated.
+// Logs which member caused a merge to be refused, because the error code cannot name it. Peers
+// decide how many joins there are, so the same reason is not logged twice in a row.
 std::error_code ConsulAdmission::refuse_merge(const Node& peer, std::error_code reason) {
     const std::string why = reason_of(static_cast<Refusal>(reason.value()));
     if (std::exchange(last_logged_, reason) == reason) return reason;

@@ -1,5 +1,5 @@
 // ConsulAdmission: refuses the members that a Consul client refuses (Consul: merge.go
-// lanMergeDelegate). A single member that accepts them would connect two datacenters.
+// lanMergeDelegate). A single member that accepted such peers would connect two datacenters.
 //
 // For the node's thread.
 #pragma once
@@ -15,7 +15,8 @@ namespace memberlist::serf {
 
 class ConsulAdmission final : public AdmissionPolicy {
 public:
-    // Compares with the name and the tags in `config`. Its own policy, if any, is asked afterwards.
+    // Peers are compared with the name and the tags in `config`. If `config` has an admission
+    // policy of its own, that policy is asked afterwards.
     ConsulAdmission(const Config& config, Logger log);
 
     std::error_code on_alive(const Node& peer) override;

@@ -7,7 +7,7 @@
 
 namespace memberlist::serf {
 
-// `config` is valid. `secret` makes the key of hash tables.
+// `config` must be valid. `secret` generates CoreConfig::hash_key.
 CoreConfig core_config(const Config& config, Rng secret);
 
 }  // namespace memberlist::serf

@@ -12,9 +12,10 @@ namespace memberlist::serf {
 namespace {
 
 constexpr Duration wait_per_write = std::chrono::milliseconds(20);
-// A join of a thousand members makes a thousand writes, and each of them may be just in time.
+// The node's total wait per second is limited, too: a join of a thousand members makes a thousand
+// writes, and each of them may take almost `wait_per_write`.
 constexpr Duration wait_per_second = std::chrono::milliseconds(250);
-// Shorter delays are usual on a busy machine.
+// A write that takes this long is logged as stalled. Shorter delays are usual on a busy machine.
 constexpr Duration stall_time = std::chrono::seconds(1);
 
 Result<void> run_write(const FileWorker::Job& job) try { return job.write(); } catch (const std::bad_alloc&) {
@@ -74,7 +75,8 @@ void FileWorker::collect() {
         host_->log.info("the disk has caught up");
 }
 
-// The timer also makes up for a wake() that was lost, to a fork or a lack of memory.
+// While the worker is behind, starts the timer that detects a stall. The timer also makes up for a
+// wake() that was lost to a fork or a lack of memory.
 void FileWorker::watch() try {
     if (pace_ == Pace::prompt || reported_at_timer_) return;
     reported_at_timer_ = reported_;
@@ -90,7 +92,8 @@ void FileWorker::on_timer(std::error_code error) {
     watch();
     if (pace_ != Pace::behind || reported_ != reported_before) return;
     pace_ = Pace::stalled;
-    // As an error, the path is not cut like the name of a peer.
+    // The path is wrapped in an Error, because the log would shorten a plain text as it does a
+    // peer's name.
     const Error stall{Errc::timed_out, "'" + jobs_.front().job.path + "'"};
     host_->log.warn("a write to {file} has stalled; the node goes on, and the file catches up later",
                     {{"file", stall}});
@@ -98,7 +101,8 @@ void FileWorker::on_timer(std::error_code error) {
 
 // --- the thread ----------------------------------------------------------------------------------
 
-// If the system has no thread for us, the node writes by itself.
+// Starts the worker's thread if needed. Returns false if there is none, for example because the
+// system cannot start one; the node's thread then does the writing.
 bool FileWorker::has_thread() try {
     if (!host_) return false;
     forget_parents_thread();
@@ -108,7 +112,8 @@ bool FileWorker::has_thread() try {
     return false;
 }
 
-// A node on the application's executor goes on in the child. Its files repeat what has failed.
+// After a fork, the child has no worker thread, but a node on the application's executor keeps
+// running there. The open jobs are marked as failed, and their owners retry failed writes.
 void FileWorker::forget_parents_thread() {
     if (!origin_.has_forked()) return;
     abandon(std::exchange(guard_, std::make_unique<Guard>()));
@@ -140,7 +145,7 @@ void FileWorker::work() {
         guard_->changed.notify_one();
         try {
             if (is_late) host_->wake();
-        } catch (const std::bad_alloc&) {  // see watch()
+        } catch (const std::bad_alloc&) {  // the timer of watch() makes up for the lost wake()
         }
         lock.lock();
     }

@@ -2,10 +2,11 @@
 // not stop the node (Go: snapshot.go stream).
 //
 // Unlike Go, the node waits a moment for each write, so that with a healthy disk a kill loses
-// nothing. If that is not enough, the worker is behind: nobody waits until it has caught up.
+// nothing. If a write takes longer, the worker is "behind", and the node waits for no further write
+// until the worker has caught up.
 //
 // The thread begins with the first write, and again in the child of a fork. The queue has no limit,
-// so each file keeps to one write at a time. For the node's thread only.
+// so each file's writer must have only one job open at a time. For the node's thread only.
 #pragma once
 
 #include <condition_variable>
@@ -27,7 +28,7 @@ namespace memberlist::serf {
 class FileWorker {
 public:
     struct Job {
-        std::string path;                                 ///< For the log.
+        std::string path;                                 ///< The file's path, for the log.
         std::function<Result<void>()> write;              ///< Runs on the worker's thread.
         std::function<void(const Result<void>&)> on_end;  ///< Runs on the node's thread.
     };
@@ -37,7 +38,8 @@ public:
         std::function<void()> wake;
         /// Asks for one call of on_timer() after a pause.
         std::function<void(Duration)> start_timer;
-        /// Jobs have ended late, so their files may start what has piled up.
+        /// Called after jobs have ended late, so that the files' writers can start the writes that
+        /// have piled up.
         std::function<void()> resume;
     };
 
@@ -51,11 +53,12 @@ public:
     // Calls `job.on_end` now, or in a later collect(). Never throws while the job is open.
     void start(Job job);
     void collect();
-    // `error`: that of the timer.
+    // Call it when the timer of Host::start_timer ends. `error` is the timer's result.
     void on_timer(std::error_code error);
-    // Waits for the open jobs, and reports them. Later ones run within start().
+    // Waits for the open jobs, and reports them. Later jobs run within start().
     void stop();
-    // Only waits. For destructors, which must not call the application's log.
+    // Waits for the open jobs without reporting them. For destructors, which must not call the
+    // application's log.
     void join();
 
 private:
@@ -68,9 +71,9 @@ private:
         Job job;
         std::optional<Result<void>> result{};
     };
-    // A Condition wakes the other thread while the lock is still held, which costs each write
-    // further switches between the threads. So these are plain, and the child of a fork replaces
-    // them.
+    // The standard mutex and condition variable are used here, and the child of a fork replaces
+    // them. Our own Condition class wakes the other thread while the lock is still held, which
+    // would cost each write extra context switches.
     struct Guard {
         std::mutex mutex;
         std::condition_variable changed;
@@ -85,15 +88,16 @@ private:
 
     std::optional<Host> host_;
     Pace pace_ = Pace::prompt;
-    std::uint64_t reported_ = 0;                      // jobs so far
-    std::optional<std::uint64_t> reported_at_timer_;  // while a timer runs
+    std::uint64_t reported_ = 0;  // how many jobs have been reported
+    // The value of `reported_` when the running timer was started; absent if no timer runs.
+    std::optional<std::uint64_t> reported_at_timer_;
     std::chrono::steady_clock::time_point second_began_;
     Duration waited_in_second_{};
-    ForkDetector origin_;  // of the thread
+    ForkDetector origin_;  // detects a fork, which leaves `thread_` behind
     std::thread thread_;
 
-    std::unique_ptr<Guard> guard_ = std::make_unique<Guard>();  // of the members below
-    std::list<OpenJob> jobs_;                                   // those with a result come first
+    std::unique_ptr<Guard> guard_ = std::make_unique<Guard>();  // guards the members below
+    std::list<OpenJob> jobs_;                                   // the finished jobs come first
     bool is_node_waiting_ = false;
     bool is_ending_ = false;
 };

@@ -19,7 +19,8 @@ class KeyringWriter {
 public:
     using OnSaved = std::function<void(const SaveKeys& change, const Result<void>& saved)>;
 
-    // Further changes are reported as failed at once, although the next write includes them.
+    // How many changes may wait for a write. Further changes are reported as failed at once,
+    // although the next write includes them.
     static constexpr std::size_t waiting_max = 256;
 
     // `worker` outlives this object.
@@ -29,7 +30,8 @@ public:
           worker_(worker),
           on_saved_(std::move(on_saved)) {}
 
-    // `elsewhere`: the result of the application's own `save_keys`. Both must succeed.
+    // Saves the keys, and then confirms `change`. `elsewhere` is the result of the application's
+    // own `save_keys`. The change counts as saved only if both that function and our write succeed.
     void save(const SaveKeys& change, const Result<void>& elsewhere = {}) {
         if (waiting_.size() == waiting_max)
             return on_saved_(change,

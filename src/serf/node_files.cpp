@@ -36,7 +36,9 @@ void NodeFiles::attach(Memberlist& node, std::weak_ptr<void> owner) {
     worker_.use_thread({log_, wake, start_timer, resume});
 }
 
-// A node that has stopped refuses on any thread, and the worker's must never become the owner.
+// Wraps `task` so that it runs only while our owner exists. A node that has stopped calls the
+// completion with `shutting_down` on the calling thread. That may be the worker's thread, which
+// must never hold a reference to the owner, so the error is checked first.
 Completion<> NodeFiles::while_owned(std::function<void(std::error_code)> task) const {
     return [weak = owner_, run = std::move(task)](std::error_code error) {
         if (error == Errc::shutting_down) return;

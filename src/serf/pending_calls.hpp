@@ -20,20 +20,22 @@ class PendingCalls {
 public:
     using ReplyHandler = std::function<void(QueryId, const QueryReply&)>;
 
-    // Not after close().
+    // The functions that add a call must not be used after close().
     void add(LamportTime intent, Completion<>&& done) { intents_[intent] = std::move(done); }
     void add_own_leave(Completion<>&& done) { own_leaves_.push_back(std::move(done)); }
     void add(QueryId query, ReplyHandler&& on_reply) {
         replies_[query] = std::make_shared<ReplyHandler>(std::move(on_reply));
     }
 
-    // Empty if it has been taken: the intent was sent in time, and now its time is over.
+    // Removes and returns the completion that waits for `intent`. Returns an empty one if it was
+    // taken before, as happens when the timeout of an intent expires after the intent was sent.
     Completion<> take(LamportTime intent) {
         const auto waiting = intents_.extract(intent);
         return waiting.empty() ? Completion<>() : std::move(waiting.mapped());
     }
     std::vector<Completion<>> take_own_leaves() { return std::exchange(own_leaves_, {}); }
-    // Null if the query is over. Its last reply ends it.
+    // Returns the handler of the reply's query, or null if the query is over. The query's last
+    // reply also removes the handler.
     std::shared_ptr<ReplyHandler> handler_of(const DeliverReply& reply) {
         const auto found = replies_.find(reply.query);
         if (found == replies_.end()) return nullptr;
@@ -42,7 +44,7 @@ public:
         return handler;
     }
 
-    // The node has stopped. Returns the calls that are still open.
+    // Call it when the node has stopped. Returns the calls that are still open.
     PendingCalls close() {
         PendingCalls open = std::exchange(*this, {});
         is_closed_ = true;

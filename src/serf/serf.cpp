@@ -71,8 +71,10 @@ void add_key_reply(const QueryReply& reply, KeyReport& report) {
     if (!response->primary_key.empty()) ++report.primary[std::string(response->primary_key)];
 }
 
-// Go returns an error with this count (keymanager.go handleKeyRequest), and a port that checks only
-// our result would go on with its rotation. A shutdown ends the call with an error of its own.
+// Logs a warning if a key change has not succeeded on all members. Go returns an error in this case
+// (keymanager.go handleKeyRequest), so a program ported from Go that checks only our result would
+// go on with its rotation. After a shutdown there is no warning, because the call then fails
+// anyway.
 void warn_if_incomplete(const RunningSerf& serf, std::string_view query, const KeyReport& report) {
     if (query == query_list_keys || report.is_complete() || !serf.check_running()) return;
     serf.log().warn(
@@ -91,9 +93,10 @@ Result<StartedQuery> start_key_query(const std::shared_ptr<RunningSerf>& serf, s
                                      BytesView key, std::function<void(KeyReport)> on_report) {
     const auto report = std::make_shared<KeyReport>();
     report->members = serf->node().member_count();
-    // A list has a request as well, with an empty key.
+    // Listing the keys also sends a KeyRequest, with an empty key.
     const Bytes request = encode_message(MessageType::key_request, KeyRequest{.key = key});
-    // All members have to answer, and in a large cluster, some packets are lost.
+    // Answers are relayed, because all members have to answer, and a large cluster loses some
+    // packets.
     const QueryOptions options{.nodes = {}, .tags = {}, .relay_factor = 2};
     auto on_reply = [report, query, on_report = std::move(on_report), weak = std::weak_ptr(serf)](
                         QueryId id, const QueryReply& reply) {
@@ -182,7 +185,8 @@ Result<QueryReplies> Serf::ask(std::string_view name, BytesView payload, const Q
         return impl_->running->start_query(name, payload, options, on_reply);
     });
     QueryReplies replies = collected->take();
-    // Without any reply, a node that has missed the deadline may not even have asked.
+    // A timeout is an error only if there is no reply at all: the node may then have been held up
+    // before it even sent the query.
     const bool has_replies = !replies.acks.empty() || !replies.answers.empty();
     if (ended || (ended.error().code == Errc::timed_out && has_replies)) return replies;
     return ended.error();
@@ -194,7 +198,7 @@ Result<Recognition> Serf::recognition(const QueryOptions& options) {
     if (!replies) return replies.error();
     Recognition recognition;
     for (const auto& [member, payload] : replies->answers) {
-        // Members remember nodes that left or failed.
+        // Members also remember nodes that left or failed, so only the status "alive" counts.
         const auto answer = read_name_answer(payload, us.address);
         (answer && answer->is_alive ? recognition.by : recognition.not_by).push_back(member);
     }

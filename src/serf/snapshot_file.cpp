@@ -46,7 +46,7 @@ Result<void> SnapshotFile::append(std::string_view text) {
     if (const auto status = file_.status()) bytes_ = static_cast<std::size_t>(status->bytes);
     if (!file_.append(text)) {
         Error error = system_error("write");
-        std::ignore = truncate(bytes_);  // half a line would swallow the next one
+        std::ignore = truncate(bytes_);  // a partial line would corrupt the next line
         return error;
     }
     bytes_ += text.size();
@@ -65,13 +65,14 @@ Result<void> SnapshotFile::sync() const {
 }
 
 Result<void> SnapshotFile::replace(std::string_view content) {
-    if (!file_.replace(content, ".compact")) return replace_in_place(content);  // the name is Go's
+    if (!file_.replace(content, ".compact")) return replace_in_place(content);  // Go's suffix
     bytes_ = content.size();
     return {};
 }
 
-// Takes all the room that it needs before it overwrites anything. If the process ends before the
-// file is shortened, the last old lines follow the new ones, and lead to the same state.
+// Grows the file to its new size first, so that a full disk fails before anything is overwritten.
+// If the process ends before the file is shortened, the last old lines follow the new ones, and
+// lead to the same state.
 Result<void> SnapshotFile::replace_in_place(std::string_view content) {
     if (content.size() > bytes_) {
         if (auto grown = append(std::string(content.size() - bytes_, '\n')); !grown) return grown;

@@ -15,12 +15,13 @@ public:
     // Twice the snapshot of the largest cluster that a node accepts, with room to spare.
     static constexpr std::size_t bytes_max = std::size_t{128} * 1024 * 1024;
 
-    // No file, like /dev/null. The functions that read or write must not be called.
+    // Stands for no file, as open() does for /dev/null. The functions that read or write must not
+    // be called.
     SnapshotFile() = default;
 
     // Opens the file, or creates it, and never waits. Errors:
-    // - `invalid_argument`: it is a pipe or a device, or larger than `bytes_max`.
-    // - Those of the system.
+    // - `invalid_argument`: the file is a pipe or a device, or larger than `bytes_max`.
+    // - The system's errors.
     static Result<SnapshotFile> open(const std::string& path);
     bool is_open() const { return file_.is_open(); }
     const std::string& path() const { return path_; }
@@ -31,8 +32,8 @@ public:
     Result<void> append(std::string_view text);
     // Keeps only the first `bytes`.
     Result<void> truncate(std::size_t bytes);
-    // Replaces the whole content and waits for the disk. Links, mode and owner stay. If there is no
-    // room, so does the old content.
+    // Replaces the whole content and waits for the disk. The file keeps its links, mode and owner.
+    // If the disk is full, it also keeps its old content.
     Result<void> replace(std::string_view content);
     Result<void> sync() const;
 

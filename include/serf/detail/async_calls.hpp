@@ -1,4 +1,5 @@
-// Not for applications: the part of Serf's async_ functions that is the same for both Asios.
+// Not for applications: the part of Serf's async_ functions that is the same for standalone Asio
+// and Boost.Asio.
 #pragma once
 
 #include <cstddef>

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::uint8_t tags_magic = 0xff;
 
-// Calls `visit` for each tag as it was sent, with equal names too. Returns false if the tags turn
-// out to be malformed.
+// Calls `visit` for each tag in the order on the wire, even for tags whose name is repeated.
+// Returns false if the tags turn out to be malformed.
 template <class Visit>
 bool read_tags(BytesView metadata, const Visit& visit) {
     if (metadata.empty() || metadata.front() != tags_magic) {
@@ -120,7 +120,8 @@ Bytes encode_tags(const Tags& tags) {
     return out;
 }
 
-// Reads to the end, because the last of equal names counts, and malformed tags are none.
+// Reads all tags even after a match: if a name is repeated, the last value counts, and malformed
+// metadata counts as having no tags.
 std::optional<std::string_view> find_tag(BytesView metadata, std::string_view name) {
     std::optional<std::string_view> found;
     const bool is_well_formed = read_tags(metadata, [&](const TagView& tag) {

@@ -24,7 +24,8 @@ Bytes encode_message(MessageType type, const Message& message) {
 }
 
 // Decodes what follows the type byte. Ignores unknown fields and trailing bytes, as Go does;
-// `rest`, if given, receives the latter. nullopt: malformed. Views point into `body`.
+// `rest`, if given, receives the trailing bytes. Returns nullopt if `body` is malformed. Views
+// point into `body`.
 template <class Message>
 std::optional<Message> decode_body(BytesView body, BytesView* rest = nullptr) {
     constexpr std::size_t depth_max = 32;
@@ -36,17 +37,18 @@ std::optional<Message> decode_body(BytesView body, BytesView* rest = nullptr) {
     return message;
 }
 
-// A message that another member is to pass on: the header, and the message itself.
+// Encodes a request that another member pass `message` on: `header`, followed by `message`.
 Bytes encode_relay(const RelayHeader& header, BytesView message);
 
-// A filter of a query: only these members, or only members whose tag matches.
+// Encode a query's filters. One selects members by name, the other by the value of a tag.
 Bytes encode_node_filter(const std::vector<std::string>& nodes);
 Bytes encode_tag_filter(const TagFilter& filter);
 
-// nullopt: the user event of this name is not one of `consul event`, or is malformed.
+// Decodes the payload of the user event `name`. Returns nullopt if the event was not sent by
+// `consul event`, or is malformed.
 std::optional<ConsulEnvelope> decode_consul_envelope(std::string_view name, BytesView payload);
 
-// Tags as a member's metadata.
+// Encodes tags as the metadata that memberlist announces for a member.
 Bytes encode_tags(const Tags& tags);
 // Returns the value that decode_tags() would give this tag. Allocates nothing.
 std::optional<std::string_view> find_tag(BytesView metadata, std::string_view name);

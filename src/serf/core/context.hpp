@@ -46,8 +46,8 @@ struct Context {
 
     const CoreConfig config;
     Rng rng;
-    LamportClock clock{config.clock.get()};        // of intents
-    LamportClock event_clock{config.clock.get()};  // of user events
+    LamportClock clock{config.clock.get()};        // orders join and leave intents
+    LamportClock event_clock{config.clock.get()};  // orders user events
     LamportClock query_clock{config.clock.get()};
     MemberTable members;
     PreviousMembers previous;
@@ -55,9 +55,10 @@ struct Context {
     LimitWarnings limits{config, outputs};
     Broadcasts broadcasts;
     std::multimap<TimePoint, Task> schedule;
-    Stats counters;                                   // Core::stats() adds the rest
+    Stats counters;                                   // Core::stats() fills in the other fields
     RateLimit relays{CoreLimits::relays_per_second};  // answers relayed by us or on our behalf
-    std::set<std::string> counted_names;              // metrics of single events and queries
+    // The metrics that count events and queries by name.
+    std::set<std::string> counted_names;
     bool has_uncounted_names = false;
 
     MemberRecord& self() { return *members.find(config.name); }
@@ -74,14 +75,15 @@ struct Context {
         ++counters.excess_messages;
         limits.note(limit, name);
     }
-    // Whether to handle the event or query `name`. Reports it if a limit of the history is why not.
+    // Returns whether the event or query `name` is new and must be handled. Logs a warning if it is
+    // ignored only because the history has reached a limit.
     bool is_news(Novelty novelty, std::string_view name) {
         if (novelty == Novelty::outdated) limits.note(Limit::history_slots, name);
         if (novelty == Novelty::crowded) drop(Limit::history_entries, name);
         return novelty == Novelty::news;
     }
     // Returns `has_matched`, which is what `matcher` has just said about a filter of the event or
-    // query `name`. Reports a filter that it could not try.
+    // query `name`. Logs a warning if the matcher has refused the filter as invalid or too costly.
     bool passes(bool has_matched, const Matcher& matcher, std::string_view name) {
         if (has_matched) return true;
         if (matcher.refusal() == Matcher::Refusal::invalid) limits.note(Limit::invalid_expression, name);
@@ -94,8 +96,8 @@ struct Context {
     void sample(std::string metric, double value) {
         if (config.has_metrics) outputs.push_back(SampleMetric{std::move(metric), value});
     }
-    // Counts an event or query, also by its name. Any member can invent names, so their number is
-    // limited.
+    // Counts an event or query, also by its name. Any member can invent names, so the number of
+    // names with a metric is limited.
     void count_by_name(const std::string& metric, std::string_view name) {
         if (!config.has_metrics) return;
         count(metric);

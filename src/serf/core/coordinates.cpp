@@ -45,7 +45,7 @@ bool is_valid(const Coordinate& coordinate) {
                        [](double part) { return std::isfinite(part); });
 }
 
-// Single round trips may be far off.
+// The median is used because a single round-trip time may be an outlier.
 double median(RoundTrips samples) {
     std::sort(samples.begin(), samples.end());
     return samples[samples.size() / 2];
@@ -106,7 +106,7 @@ void Coordinates::push_away(double force, const Coordinate& from) {
     Position direction = difference(ours_.position, from.position);
     double distance = magnitude(direction);
     if (distance <= tiny) {
-        // Any direction will do.
+        // The two positions coincide, so we move in a random direction.
         const auto random = [&] { return static_cast<double>(rng_.next() >> 11) * 0x1p-53 - 0.5; };
         std::generate(direction.begin(), direction.end(), random);
         const double length = magnitude(direction);

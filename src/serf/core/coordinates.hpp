@@ -25,7 +25,8 @@ public:
     explicit Coordinates(Rng& rng) : rng_(rng) {}
 
     const Coordinate& ours() const { return ours_; }
-    // `known`: those to this peer, to which the new one is added. Returns false, and changes
+    // Moves our coordinate according to a measured round trip to a peer. `known` holds the last
+    // round trips to that peer, and `round_trip` is added to it. Returns false, and changes
     // nothing, if the coordinate or the time is out of range.
     bool update(const Coordinate& theirs, Duration round_trip, RoundTrips& known);
     // How often our coordinate became invalid and we started again.
@@ -45,9 +46,9 @@ private:
     std::uint64_t resets_ = 0;
 };
 
-// A coordinate as the payload of an acknowledgement.
+// Encodes a coordinate as the payload with which we acknowledge a ping.
 Bytes encode_coordinate(const Coordinate& coordinate);
-// nullopt: malformed, or of another version.
+// Returns nullopt if the payload is malformed or has another version.
 std::optional<Coordinate> decode_coordinate(BytesView payload);
 
 }  // namespace memberlist::serf

@@ -9,10 +9,12 @@ namespace memberlist::serf {
 
 namespace {
 
-// The clock of intents goes into the snapshot at most that often. Go looks at it that often.
+// The Lamport clock of intents is written to the snapshot at most once per this interval. Go checks
+// its clock at the same interval.
 constexpr Duration clock_interval = std::chrono::milliseconds(500);
 
-// In a cluster of Go nodes, a clock may have been at its end, after which nothing could follow.
+// Resets each clock from a snapshot that is too close to the highest number. A cluster of Go nodes
+// can drive a clock that far, and no later time could follow.
 SnapshotClocks usable(SnapshotClocks clocks) {
     for (LamportTime* const time : {&clocks.clock, &clocks.event_clock, &clocks.query_clock}) {
         if (*time > LamportClock::highest) *time = 0;
@@ -65,7 +67,7 @@ void Core::on_message(TimePoint now, BytesView message, const SocketAddress& fro
     }
 }
 
-// Returns whether to pass the message on.
+// Returns whether to gossip the message on to other members.
 bool Core::handle(TimePoint now, BytesView message, const SocketAddress& from) {
     switch (static_cast<MessageType>(message.front())) {
         case MessageType::leave_intent:
@@ -146,7 +148,8 @@ Result<StartedQuery> Core::ask(TimePoint now, std::string_view name, BytesView p
     return asked->query;
 }
 
-// Go's nodes honor the flag that stops the gossip, but never set it.
+// Sends a query straight to `nodes`. The query's flag `is_not_gossiped` tells them not to pass it
+// on. Go's nodes honor that flag, but never set it.
 void Core::send_directly(TimePoint now, const OwnQueries::Asked& asked,
                          const std::vector<std::string>& nodes) {
     for (const std::string& name : nodes) {
@@ -159,7 +162,7 @@ void Core::send_directly(TimePoint now, const OwnQueries::Asked& asked,
     }
 }
 
-// We may be asked as well.
+// Our own node handles the query too, because it may be among the members that are asked.
 void Core::gossip(TimePoint now, const OwnQueries::Asked& asked) {
     handle(now, asked.message, context_.self().member.address);
     context_.broadcasts.queue_query(asked.message);
@@ -194,7 +197,8 @@ std::optional<TimePoint> Core::next_deadline() const {
     return is_clock_unnoted() ? std::min(first, next_clock_note_) : first;
 }
 
-// Tasks that these tasks schedule for now wait for the next call, so that it ends.
+// Performs the tasks that are due. A task that one of them schedules for `now` waits for the next
+// call, so that this call is sure to end.
 void Core::on_deadline(TimePoint now) {
     if (is_clock_unnoted() && now >= next_clock_note_) {
         note_clocks({clocks().clock, noted_clocks_.event_clock, noted_clocks_.query_clock});
@@ -207,7 +211,7 @@ void Core::on_deadline(TimePoint now) {
     try {
         for (; !due.empty(); due.erase(due.begin())) perform(now, due.begin()->second);
     } catch (const std::bad_alloc&) {
-        context_.schedule.merge(due);  // they stay due
+        context_.schedule.merge(due);  // the unfinished tasks are tried again in the next call
         throw;
     }
 }
@@ -262,9 +266,10 @@ SnapshotClocks Core::clocks() const {
             .query_clock = std::max(received_queries_.last_time(), noted_clocks_.query_clock)};
 }
 
-// The next run skips all events up to this time. Members stop gossiping to a node that leaves, so
-// it hears only some events, and its time must not pass one that is missing. Go notes no event once
-// it leaves (snapshot.go flushEvent), and so also repeats those before the gap.
+// Returns the event time to write to the snapshot. After a restart, the node skips all events up to
+// this time. Members stop gossiping to a node that leaves, so such a node hears only some events,
+// and the time must not advance past an event that it has missed. Go records no event once it
+// leaves (snapshot.go flushEvent), and so also repeats the events before the first missed one.
 LamportTime Core::event_time_to_note() const {
     LamportTime time = noted_clocks_.event_clock;
     if (!is_leaving()) return std::max(events_.last_time(), time);
@@ -296,7 +301,8 @@ Outputs Core::take_outputs() {
     return std::exchange(outputs, {});
 }
 
-// The leave voided the snapshot's members.
+// A join cancels our leave. The leave has voided the members in the snapshot, so they are written
+// again.
 void Core::begin_join() {
     if (!membership_.is_leaving()) return;
     leave_.on_join();

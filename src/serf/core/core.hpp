@@ -19,22 +19,24 @@ namespace memberlist::serf {
 
 class Core {
 public:
-    // `matcher` outlives this object. `last_run` and `doubted`: what its snapshot says.
+    // `matcher` outlives this object. `last_run` and `doubted` are the clocks from the snapshot
+    // that our previous process wrote.
     Core(CoreConfig config, Rng rng, Matcher& matcher, const SnapshotClocks& last_run = {},
          DoubtedClocks doubted = {});
     Core(const Core&) = delete;
     Core& operator=(const Core&) = delete;
 
-    // Once, before any other function with a time.
+    // Call it once, before any other function that takes a time.
     void start(TimePoint now);
-    // Takes over the members of the last run, and returns them in the order in which to dial them.
+    // Takes over the members in the snapshot of our previous process, and returns them in the order
+    // in which to dial them.
     std::vector<SnapshotMember> remember(const Snapshot& last_run) {
         context_.previous = PreviousMembers(last_run, context_.config.name);
         return context_.previous.in_dialing_order(context_.rng);
     }
     bool has_outputs() const { return !context_.outputs.empty(); }
-    // The user events and queries among them are in the order of their times. So take them only
-    // after the last message of a packet.
+    // Returns the outputs, with the user events and queries sorted by Lamport time. To get a whole
+    // packet sorted, call it only after the packet's last message.
     Outputs take_outputs();
     void on_deadline(TimePoint now);
     std::optional<TimePoint> next_deadline() const;
@@ -43,8 +45,8 @@ public:
     void on_joined(TimePoint now, const Node& node) { membership_.on_joined(now, node); }
     void on_updated(TimePoint now, const Node& node) { membership_.on_updated(now, node); }
     void on_gone(TimePoint now, const Node& node) {
-        // The push/pull that brought a leave also has its intent, without which the member has
-        // failed.
+        // If a push/pull has told memberlist of this leave, its Serf state has the leave intent.
+        // Merge that state first: without the intent, the member would count as failed.
         if (node.state == NodeState::left) exchange_.begin_early(now);
         membership_.on_gone(now, node);
     }
@@ -71,24 +73,27 @@ public:
     Bytes acknowledgement() const { return encode_coordinate(coordinates_.ours()); }
 
     // --- what the application wants ---
-    // `message_too_large`: the tags are unchanged. Memberlist has to announce them.
+    // Replaces our tags; the caller must make memberlist announce them. After the error
+    // `message_too_large`, the tags are unchanged.
     Result<void> set_tags(Tags tags);
     void set_services(std::vector<LocalService> services) { events_.set_services(std::move(services)); }
     void announce_ourselves(TimePoint now) { membership_.announce_ourselves(now); }
-    // Before a join: a node that left is a member again.
+    // Call it before a join. If this node has left or is leaving, it becomes a member again.
     void begin_join();
-    // See Leave.
+    // The steps of our own leave; the class Leave explains them.
     void leave(TimePoint now, bool is_silent = false) { leave_.start(now, is_silent); }
     void on_intent_sent(TimePoint now, LamportTime intent) { leave_.on_intent_sent(now, intent); }
     void on_node_left(TimePoint now) { leave_.on_node_left(now); }
-    // IntentSent with the returned time follows.
+    // Declares that `node` has left, and returns the Lamport time of that intent. The output
+    // IntentSent follows with the same time.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune) {
         return membership_.force_leave(now, node, prune);
     }
     Result<void> send_event(TimePoint now, std::string_view name, BytesView payload, bool coalesce) {
         return events_.send(now, name, payload, coalesce);
     }
-    // DeliverReply follows, at last with QueryReply::Kind::end.
+    // Starts a query. The output DeliverReply follows for each reply, and finally with
+    // QueryReply::Kind::end.
     Result<StartedQuery> ask(TimePoint now, std::string_view name, BytesView payload,
                              const QueryOptions& options);
     void cancel(QueryId query) { own_queries_.cancel(query); }
@@ -101,7 +106,7 @@ public:
     }
     // Before the node stops: reports the events that are being coalesced.
     void flush_events() { delivery_.flush_all(); }
-    // Reports an event in order with the others.
+    // Queues an event for the application, behind the events that are already in the outputs.
     void deliver(Event event) { context_.outputs.push_back(Deliver{std::move(event)}); }
 
     // --- looking ---
@@ -113,9 +118,9 @@ public:
     Stats stats() const;
     // The whole content of a new snapshot.
     std::string snapshot() const;
-    // The same in parts, because a large cluster takes long: returns the lines about the next
-    // members after `last`, and advances it. `last` is empty before the first part and after the
-    // final one.
+    // Produces snapshot() in parts, because that takes long in a large cluster. Returns the lines
+    // about the next members after `last`, and advances it. `last` is empty before the first part
+    // and after the final one.
     std::string next_snapshot_part(std::string& last) const;
 
 private:
@@ -134,7 +139,7 @@ private:
 
     Context context_;
     Tags tags_;
-    std::size_t tag_bytes_max_ = 512;  // as in Go, until memberlist says less
+    std::size_t tag_bytes_max_ = 512;  // Go's limit, until metadata() receives memberlist's
     EventDelivery delivery_;
     Membership membership_;
     Leave leave_{context_, membership_};

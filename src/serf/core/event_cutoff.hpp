@@ -1,11 +1,12 @@
 // EventCutoff: decides which user events are too old to report, because they are from before we
-// joined or from our last run (Go: serf.go eventMinTime). Not thread-safe.
+// joined or from before our restart (Go: serf.go eventMinTime). Not thread-safe.
 //
-// A join skips the events before the peer's clock. Go joins one node at a time (serf.go Join), but
-// our seeds are joined in the background, while the application or a newcomer may join, too. One of
-// these peers may have just sent an event, which the highest clock would skip for good. So gossip
-// is cut off at the lowest of their clocks. The history in a push/pull is cut off at the highest,
-// because a newcomer's clock is behind all of it.
+// A join skips the events before the peer's event clock. Go joins one node at a time (serf.go
+// Join), but our seeds are joined in the background, while the application or a newcomer may join,
+// too. One of these peers may have just sent an event, which would be skipped for good if the
+// highest of their clocks counted. So gossiped events are cut off at the lowest of the peers'
+// clocks. The past events in a push/pull are cut off at the highest, because a newcomer's clock is
+// behind all of those events.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +34,8 @@ public:
         overlap_->highest = std::max(overlap_->highest, peer_clock);
     }
 
-    // The earliest times that are reported.
+    // The earliest Lamport time that is reported, for gossiped events and for the past events in a
+    // push/pull.
     LamportTime for_gossip() const { return overlap_ ? std::max(settled_, overlap_->lowest) : settled_; }
     LamportTime for_history() const { return overlap_ ? std::max(settled_, overlap_->highest) : settled_; }
 

@@ -1,11 +1,11 @@
 // EventDelivery: hands events to the application, one by one or, for applications that run a
 // command for each, coalesced (Go: coalesce.go, coalesce_member.go, coalesce_user.go).
 //
-// When events are coalesced, each member is reported with its last change only, but an update keeps
-// the join before it. Of the user events with the same name, only those with the latest time are
-// reported. Large batches are reported in pieces, so that the node can answer pings in between.
-// User events and queries that are reported together are in the order of their Lamport times. Not
-// thread-safe.
+// When events are coalesced, each member is reported with its last change only, except that a join
+// followed by an update is reported as both. Of the user events with the same name, only those with
+// the latest time are reported. Large batches are reported in pieces, so that the node can answer
+// pings in between. User events and queries that are reported together are in the order of their
+// Lamport times. Not thread-safe.
 #pragma once
 
 #include <functional>
@@ -29,7 +29,8 @@ public:
     void flush(TimePoint now, FlushUserEvents);
     // Reports all that is collected, because the node is about to stop.
     void flush_all();
-    // Call it before the outputs are taken.
+    // Sorts the user events and queries in the outputs by Lamport time. Call it before the outputs
+    // are taken.
     void sort_outputs();
 
 private:
@@ -37,14 +38,15 @@ private:
         MemberChange change{};
         KnownMember member;
     };
-    // Collects events until none has come for a while, or for as long as allowed.
+    // Collects events until none has come for `quiescent_period`, or `coalesce_period` is over.
     template <class Events>
     struct Collection {
         Events collected;
-        Events due;  // being reported
+        Events due;  // the events whose collecting is over, and that are being reported
         TimePoint first{};
         TimePoint last{};
-        bool is_open = false;  // an event has come since the last ones became due
+        // Whether `collected` has received an event since it was last moved to `due`.
+        bool is_open = false;
     };
 
     bool is_immediate() const { return context_.config.coalesce_period == Duration::zero(); }
@@ -65,7 +67,8 @@ private:
     Context& context_;
     Collection<std::map<std::string, MemberNews, std::less<>>> members_;
     Collection<std::map<std::pair<LamportTime, std::string>, std::vector<UserEvent>>> user_events_;
-    std::map<std::string, LamportTime> latest_times_;  // of the collected user events, by name
+    // For each name, the latest Lamport time among the collected user events.
+    std::map<std::string, LamportTime> latest_times_;
     std::size_t user_event_bytes_ = 0;
 };
 

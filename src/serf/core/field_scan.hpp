@@ -22,10 +22,10 @@ public:
     // Both arguments outlive this object.
     FieldScan(std::span<const std::string_view> names, BytesView input);
 
-    // Reads up to `values` values, and subtracts the number read from it. Returns whether the scan
-    // is complete.
+    // Reads up to `values` values, and subtracts the number that it has read from `values`. Returns
+    // whether the scan is complete.
     bool advance(std::size_t& values);
-    // The input is malformed or ends too early.
+    // Whether the input is malformed or ends too early.
     bool has_failed() const { return has_failed_; }
     // The encoded value of a field, by the position of its name; empty if the struct does not have
     // it.

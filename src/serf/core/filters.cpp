@@ -43,13 +43,14 @@ std::string_view value_of(const Tags& tags, std::string_view tag) {
     return found == tags.end() ? std::string_view() : found->second;
 }
 
-// The constants were measured with RE2 and the worst expressions that a random
-// search found. All but `base` are numbers of characters that take as long.
+// The constants were measured with RE2 and the worst expressions that a random search found. Except
+// for `base`, each cost is given as the number of plain characters that take as long.
 std::size_t search_time(std::string_view expression, std::string_view text) {
     constexpr std::size_t base = 30;
-    constexpr std::size_t unicode_class = 600;  // it has as many ranges
-    constexpr std::size_t copy = 3;             // of any other class or character
-    constexpr std::size_t copies_max = 500;     // RE2's limit on memory ends longer ones
+    constexpr std::size_t unicode_class = 600;  // a class such as \pL has about that many ranges
+    // The cost of one copy of any other class or character.
+    constexpr std::size_t copy = 3;
+    constexpr std::size_t copies_max = 500;  // longer repetitions hit RE2's limit on memory
     constexpr std::size_t text_per_step = 256;
     std::size_t length = 0;
     std::size_t repeated = copy;  // what a repetition would copy each time
@@ -58,7 +59,7 @@ std::size_t search_time(std::string_view expression, std::string_view text) {
         ++length;
         if (next == '{') length += std::min(repeated * copies(expression), copies_max);
         if (next == '\\' || next == '[') repeated = copy;
-        if (next == ')') repeated = length;  // a group: at most everything before it
+        if (next == ')') repeated = length;  // a group is at most all the text before it
         if (expression.starts_with("\\p") || expression.starts_with("\\P")) {
             repeated = unicode_class;
             length += unicode_class;

@@ -8,7 +8,7 @@
 
 namespace memberlist::serf {
 
-// The value of a tag; empty if there is none.
+// Returns the value of `tag`, or an empty text if `tags` lacks it.
 std::string_view value_of(const Tags& tags, std::string_view tag);
 
 // The time that a search for `expression` in `text` may take, in microseconds.
@@ -18,11 +18,11 @@ std::size_t search_time(std::string_view expression, std::string_view text);
 // microseconds. A rough upper estimate.
 std::size_t matching_time(const ByteStrings& filters, const Tags& tags);
 
-// All that pass_tag_filters() depends on: if this text is the same, so is its result.
+// Returns a key for caching the result of pass_tag_filters(): equal keys mean equal results.
 std::string tag_question(const ByteStrings& filters, const Tags& tags);
 
-// Whether the member with this name passes all filters, apart from the expressions of those by
-// tag. A filter that is empty, malformed or of an unknown type lets nobody pass.
+// Whether the member with this name passes all filters, except that the regular expressions of tag
+// filters are not tried. A filter that is empty, malformed or of an unknown type lets nobody pass.
 bool pass_node_filters(const ByteStrings& filters, std::string_view name);
 
 // Whether a member with these tags passes all filters by tag. May take as long as matching_time()

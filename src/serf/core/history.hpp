@@ -16,7 +16,7 @@
 
 namespace memberlist::serf {
 
-// `crowded`: too many messages have this time.
+// What History::add() says about a message. `crowded`: too many messages have its Lamport time.
 enum class Novelty : std::uint8_t { news, repeated, outdated, crowded };
 
 template <class Entry>
@@ -28,7 +28,8 @@ public:
         std::size_t bytes = 0;
     };
 
-    // `now`: the time on the clock. `bytes`: how much memory `entry` takes.
+    // Remembers `entry` under its Lamport `time`, if it is new. `now`: the current Lamport time.
+    // `bytes`: how much memory `entry` takes.
     Novelty add(LamportTime now, LamportTime time, Entry entry, std::size_t bytes) {
         Slot& slot = slots_.at(time % slots);
         if (slot.time == time &&
@@ -71,7 +72,7 @@ private:
 
     std::array<Slot, slots> slots_{};
     std::size_t bytes_ = 0;
-    LamportTime first_ = 0;  // earlier ones were forgotten
+    LamportTime first_ = 0;  // messages with an earlier Lamport time have been forgotten
 };
 
 }  // namespace memberlist::serf

@@ -10,7 +10,7 @@ namespace memberlist::serf {
 
 namespace {
 
-// Operators search for Go's texts.
+// Returns Go's wording for a keyring error, because operators search for those texts.
 std::string message_of(const Error& error) {
     if (error.code == Errc::invalid_key) return "key size must be 16, 24 or 32 bytes";
     if (error.code == Errc::unknown_key) return "requested key is not in the keyring";
@@ -39,7 +39,8 @@ std::optional<InternalQueries::Answer> InternalQueries::answer(TimePoint now, co
     if (name == query_conflict) {
         if (auto known = describe(as_text(query.payload.bytes))) return Answer{std::move(*known)};
     }
-    return std::nullopt;  // or `query_ping`, whose acknowledgement is the answer, or unknown
+    // Unknown queries get no answer, and `query_ping` needs only its acknowledgement.
+    return std::nullopt;
 }
 
 // --- names ---------------------------------------------------------------------------------------
@@ -72,7 +73,7 @@ InternalQueries::Answer InternalQueries::change_keys(TimePoint now, const QueryM
     const auto request = is_request ? decode_body<KeyRequest>(payload.subspan(1)) : std::nullopt;
     if (!request) {
         log_change(now, query, "the request is malformed");
-        return {key_response(false, "")};  // as in Go
+        return {key_response(false, "")};  // Go also refuses without a message
     }
     std::optional<std::string> refusal;
     if (context_.config.keyring == nullptr || context_.config.keyring->empty()) {
@@ -85,7 +86,7 @@ InternalQueries::Answer InternalQueries::change_keys(TimePoint now, const QueryM
 }
 
 // Go: internal_query.go handleInstallKey, handleUseKey and handleRemoveKey. Difference: any member
-// can cause refusals, so only the first one of a minute has the level of an error.
+// can cause refusals, so only the first refusal in each minute is logged as an error.
 void InternalQueries::log_change(TimePoint now, const QueryMessage& query,
                                  const std::optional<std::string>& refusal) {
     const std::string source = render_text(query.source, name_bytes_shown, TextForm::sentence);
@@ -115,7 +116,7 @@ bool InternalQueries::has_room_for(BytesView key) const {
     return keys.size() < CoreLimits::keys || std::any_of(keys.begin(), keys.end(), is_same);
 }
 
-// Lists as many keys as fit.
+// Encodes an answer that lists as many of our keys as fit into `bytes_max`.
 Bytes InternalQueries::list_keys(std::size_t bytes_max) const {
     if (context_.config.keyring == nullptr || context_.config.keyring->empty())
         return key_response(false, "Keyring is empty (encryption not enabled)");

@@ -28,7 +28,8 @@ public:
     // `context` outlives this object.
     explicit InternalQueries(Context& context) : context_(context) {}
 
-    // Our answer, whose payload is at most `bytes_max` long; nullopt: there is none.
+    // Returns our answer, whose payload is at most `bytes_max` long, or nullopt if the query gets
+    // no answer.
     std::optional<Answer> answer(TimePoint now, const QueryMessage& query, std::size_t bytes_max);
 
 private:
@@ -43,7 +44,7 @@ private:
     RateLimit refusal_errors_{1, std::chrono::minutes(1)};
 };
 
-// The payload of an answer about keys.
+// Encodes the answer to a key query that reports only success or failure, and lists no keys.
 Bytes key_response(bool is_ok, std::string_view message);
 
 }  // namespace memberlist::serf

@@ -16,7 +16,7 @@ struct KnownMember {
     Bytes metadata;  ///< Its tags; see decode_tags().
     MemberStatus status = MemberStatus::alive;
     ProtocolVersions versions;
-    bool has_answered = false;  ///< It has answered us at this address.
+    bool has_answered = false;  ///< Whether the member has answered us at `address`.
 
     static KnownMember from(const Node& node) {
         return {.name = node.name,

@@ -3,8 +3,9 @@
 // Every message has a time; whoever receives it moves its own clock past that. No message can bring
 // a clock to its end, where it could not grow any more: in the upper half of all numbers, a clock
 // follows others only up to a limit, which rises by one per millisecond of wall-clock time. The
-// limit is the same for all nodes. So if a forged time moves some of them, the others can follow at
-// once, and so can newcomers. In Go, the highest number makes a clock zero.
+// limit is the same for all nodes. So if a forged time moves the clocks of some nodes, the other
+// nodes can follow at once, and so can newcomers. In Go, a message with the highest number makes a
+// clock wrap around to zero.
 #pragma once
 
 #include <algorithm>
@@ -18,18 +19,19 @@ namespace memberlist::serf {
 
 class LamportClock {
 public:
-    // No clock gets there within a million years.
+    // The highest usable time. No clock reaches it within a million years.
     static constexpr LamportTime highest = std::numeric_limits<LamportTime>::max() - (LamportTime{1} << 20);
 
     // `wall_clock` outlives this object; null: the system's.
     explicit LamportClock(Clock* wall_clock = nullptr) : wall_clock_(wall_clock) {}
 
     LamportTime now() const { return now_; }
-    // Returns the time before the step, for a message of our own.
+    // Advances the clock, and returns its previous time for use in a message of our own.
     LamportTime tick() { return now_++; }
-    // Continues after `last`, the time of an earlier run. It must not be above `highest`.
+    // Continues after `last`, the time that our previous process saved. `last` must not be above
+    // `highest`.
     void restore(LamportTime last) { now_ = last + 1; }
-    // Moves past `time`. Returns false if the message is to be dropped, because it is above the
+    // Moves past `time`. Returns false if the message is to be dropped, because `time` is above the
     // limit.
     bool witness(LamportTime time) {
         if (time < now_) return true;

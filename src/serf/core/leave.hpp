@@ -18,7 +18,8 @@ public:
         return 2 * config.broadcast_timeout + settling_time + config.leave_propagate_delay;
     }
 
-    // LeaveOver follows, once for all calls until then. `is_silent`: see Membership::leave().
+    // Starts to leave, unless a leave is running. One LeaveOver output follows, however often this
+    // is called until then. `is_silent`: see Membership::leave().
     void start(TimePoint now, bool is_silent) {
         if (is_running()) return;
         intent_ = membership_.leave(now, is_silent);
@@ -29,7 +30,7 @@ public:
         phase_ = Phase::settling;
         deadline_ = now + (membership_.is_cluster_small() ? Duration::zero() : settling_time);
     }
-    // LeaveNode has ended.
+    // Call it when memberlist's own leave, which the output LeaveNode asked for, has ended.
     void on_node_left(TimePoint now) {
         if (phase_ != Phase::leaving_node) return;
         phase_ = Phase::lingering;
@@ -42,7 +43,7 @@ public:
         phase_ = Phase::leaving_node;
         deadline_ = TimePoint::max();
     }
-    // The application joins again.
+    // Ends a running leave, because the application joins again.
     void on_join() {
         if (is_running()) end(phase_ < Phase::leaving_node ? Errc::operation_canceled : Errc::ok);
     }
@@ -56,9 +57,9 @@ private:
     enum class Phase : std::uint8_t {
         idle,
         announcing,    // we gossip the intent
-        settling,      // the members pass it on, unless we have told each
+        settling,      // the members pass the intent on, unless we have told each directly
         leaving_node,  // memberlist gossips its own leave
-        lingering,     // we answer probes until everybody has heard of it
+        lingering,     // we answer probes while the news of our leave spreads
     };
 
     void end(Errc outcome) {

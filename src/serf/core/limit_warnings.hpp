@@ -43,7 +43,8 @@ public:
     // The arguments outlive this object.
     LimitWarnings(const CoreConfig& config, Outputs& outputs) : config_(config), outputs_(outputs) {}
 
-    // `name`: of the event, query or member concerned, if any. It may come from the network.
+    // Logs or counts that `limit` was reached. `name` is the name of the event, query or member
+    // concerned, if any, and may come from the network.
     void note(Limit limit, std::string_view name = {});
     // Call it regularly. Reports the cases that were only counted, at most once per minute.
     void renew(TimePoint now);
@@ -53,7 +54,8 @@ private:
 
     const CoreConfig& config_;
     Outputs& outputs_;
-    std::map<Limit, std::uint64_t> withheld_;  // has the limits that were reported lately
+    // For each limit that was logged lately, the number of cases since its last log line.
+    std::map<Limit, std::uint64_t> withheld_;
     TimePoint due_{};
 };
 

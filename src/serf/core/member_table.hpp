@@ -25,25 +25,31 @@ namespace memberlist::serf {
 
 struct MemberRecord {
     KnownMember member;
-    LamportTime status_time = 0;  ///< Of the last intent about it.
-    TimePoint gone_since{};       ///< When it left or failed.
-    TimePoint leaving_since{};    ///< When it was last said to be leaving.
+    LamportTime status_time = 0;  ///< The Lamport time of the last intent about the member.
+    TimePoint gone_since{};       ///< When the member left or failed.
+    TimePoint leaving_since{};    ///< When we last heard that the member is leaving.
     std::optional<Coordinate> coordinate;
-    std::vector<double> round_trips;       ///< See Coordinates.
-    std::optional<MemberChange> reported;  ///< See EventDelivery.
-    bool is_pruned = false;                ///< It will be forgotten if it leaves.
-    bool is_suspected = false;             ///< By memberlist, of having failed.
-    std::uint64_t left_in_merge = 0;       ///< The last state (StateMerge) that lists it as left.
+    /// The last round-trip times to the member, in seconds; see Coordinates.
+    std::vector<double> round_trips;
+    /// The last change of the member that EventDelivery has reported after coalescing.
+    std::optional<MemberChange> reported;
+    /// Whether the member is to be forgotten as soon as it is gone.
+    bool is_pruned = false;
+    /// Whether memberlist suspects that the member has failed.
+    bool is_suspected = false;
+    /// The number of the last push/pull state that lists the member as left; see StateExchange.
+    std::uint64_t left_in_merge = 0;
     static constexpr std::size_t unlisted = ~std::size_t{0};
-    std::size_t position = unlisted;  ///< In its list; owned by MemberTable.
+    /// The record's index in the list of its MemberKind. Only MemberTable may change it.
+    std::size_t position = unlisted;
 };
 
 inline bool is_gone(const MemberRecord& record) {
     return record.member.status == MemberStatus::failed || record.member.status == MemberStatus::left;
 }
 
-// Failed members are `lost` if they have answered us before: anybody could have invented the
-// others.
+// A failed member has the kind `lost` if it has answered us before, and `failed` otherwise. The
+// difference matters because anybody could have invented a member that has never answered.
 enum class MemberKind : std::uint8_t { alive, leaving, left, failed, lost };
 
 class MemberTable {
@@ -59,7 +65,7 @@ public:
         return const_cast<MemberTable*>(this)->find(name);
     }
 
-    // Its name must be new.
+    // Adds a member, whose name must not be in the table yet.
     MemberRecord& add(KnownMember member) {
         MemberRecord& record = records_[member.name];
         record.member = std::move(member);
@@ -72,7 +78,7 @@ public:
         if (is_gone(record) && gone_.emplace(record.gone_since, record.member.name).second)
             gone_name_bytes_ += record.member.name.size();
     }
-    // The same for a member that has just left or failed.
+    // Like set_status(), for a member that has left or failed at `now`.
     void set_gone(MemberRecord& record, MemberStatus status, TimePoint now) {
         record.gone_since = now;
         set_status(record, status);
@@ -104,17 +110,18 @@ public:
             members.push_back(next->second.member);
         return members;
     }
-    // The same for as many as `members` holds. It reuses their memory.
+    // Like after(), but overwrites `members` to reuse their memory. Copies at most as many members
+    // as the vector holds.
     void fill_after(std::string_view name, std::vector<KnownMember>& members) const {
         auto place = members.begin();
         for (auto next = records_.upper_bound(name); place != members.end() && next != records_.end(); ++next)
             *place++ = next->second.member;
         members.erase(place, members.end());
     }
-    // Those that left or failed, the earliest first.
+    // The members that left or failed, with the time at which they did, the earliest first.
     const std::set<std::pair<TimePoint, std::string>>& gone() const { return gone_; }
     std::size_t gone_name_bytes() const { return gone_name_bytes_; }
-    // See count_server_changes().
+    // Grows whenever a Consul server among the members changes; see count_server_changes().
     std::uint64_t server_changes() const { return server_changes_; }
     std::size_t size() const { return records_.size(); }
     std::size_t count(MemberStatus status) const {
@@ -127,15 +134,15 @@ public:
         }
         return 0;
     }
-    // Neither failed nor left, at least 1.
+    // The number of members that have neither failed nor left, but at least 1.
     std::size_t present() const {
         return std::max<std::size_t>(1, size() - count(MemberStatus::failed) - count(MemberStatus::left));
     }
 
-    // In no particular order. Valid until the next change.
+    // The members of one kind, in no particular order. Valid until the table changes.
     const List& list(MemberKind kind) const { return lists_.at(static_cast<std::size_t>(kind)); }
-    // Draws a random member of this kind, other than those of the `drawn` calls before; null if
-    // there is none left.
+    // Draws a random member of this kind without replacement: `drawn` is the number of members that
+    // the calls before have drawn. Returns null if no member is left.
     const MemberRecord* draw(MemberKind kind, std::size_t drawn, Rng& rng) {
         List& all = lists_.at(static_cast<std::size_t>(kind));
         if (drawn >= all.size()) return nullptr;
@@ -166,7 +173,8 @@ private:
     void count_if_server(const MemberRecord& record) {
         if (find_tag(record.member.metadata, "role") == "consul") ++server_changes_;
     }
-    // Without memory for it, the record stays in no list until its next change.
+    // Adds the record to the list of its kind. If memory runs out, the record stays in no list
+    // until its next change.
     void enlist(MemberRecord& record) {
         count_if_server(record);
         List& list = list_of(record);
@@ -189,7 +197,7 @@ private:
         enlist(record);
     }
 
-    Records records_;  // whose entries never move
+    Records records_;  // its entries never move, so `lists_` can point to them
     std::array<List, 5> lists_;
     std::set<std::pair<TimePoint, std::string>> gone_;
     std::size_t gone_name_bytes_ = 0;

@@ -33,7 +33,7 @@ void Membership::on_joined(TimePoint now, const Node& node) {
     } else {
         const bool has_failed = record->member.status == MemberStatus::failed;
         if (has_failed && now - record->gone_since < flap_timeout) context_.count("serf.member.flap");
-        // It keeps the time of its last intent, which a new one has to exceed.
+        // A returning member keeps the time of its last intent, which a new intent has to exceed.
         record->is_suspected = false;
         context_.members.set_status(*record, MemberStatus::alive);
         context_.members.describe(*record, KnownMember::from(node));
@@ -69,7 +69,8 @@ bool Membership::has_given_up(std::string_view name) const {
                              : !context_.previous.contains(name);
 }
 
-// Go does not look either at whether memberlist says that the node left or failed.
+// Only Serf's leave intent decides whether the member has left or failed. As in Go, it does not
+// matter which of the two memberlist reports.
 void Membership::on_gone(TimePoint now, const Node& node) {
     MemberRecord* const record = context_.members.find(node.name);
     if (record == nullptr) return;
@@ -88,8 +89,8 @@ void Membership::on_gone(TimePoint now, const Node& node) {
     }
 }
 
-// Chooses the member to forget when too many are gone: the one gone longest or, if that one has
-// answered us before, a random failed one that has not.
+// Chooses the member to forget when too many are gone: the member that has been gone longest. If
+// that member has answered us before, a random failed member that never has is chosen instead.
 std::string Membership::least_missed() {
     const auto& gone = context_.members.gone();
     const std::string& first =
@@ -210,22 +211,25 @@ LamportTime Membership::send_leave(TimePoint now, const std::string& node, bool 
     return intent.time;
 }
 
-// Below ten members, each repeats a message only four times, so gossip often misses one, which
-// would report that we failed. Go's Leave only gossips.
+// Sends our leave intent directly to each member of a small cluster. Below ten members, each node
+// repeats a message only four times, so gossip often misses a member, which would then report that
+// we failed. Go's Leave only gossips.
 void Membership::tell_small_cluster(const Bytes& message) {
     if (!is_cluster_small()) return;
     for (const MemberRecord* const record : context_.members.list(MemberKind::alive))
         context_.outputs.push_back(SendMessage{record->member.name, record->member.address, message});
 }
 
-// The shell ignores it if the intent has been sent.
+// Reports that the time for gossiping an intent is over. The shell ignores this output if the
+// intent has already been sent.
 void Membership::end_intent(LamportTime time) { context_.outputs.push_back(IntentSent{time, false}); }
 
 // --- what is due ---------------------------------------------------------------------------------
 
 namespace {
 
-// A client of Consul may ask for its own time (lib/serf/serf.go ReconnectOverride).
+// Returns how long to remember a member that is gone. A Consul client may ask for its own duration
+// in the tag `rc_tm` (lib/serf/serf.go ReconnectOverride).
 Duration retention_of(const KnownMember& member, const CoreConfig& config) {
     constexpr std::string_view tag = "rc_tm";
     if (config.is_consul_client && as_text(member.metadata).find(tag) != std::string_view::npos) {
@@ -259,9 +263,11 @@ bool Membership::reap(TimePoint now) {
     return expired.size() < forgotten_per_step;
 }
 
-// Leaving takes seconds, so a member that is still there much later stays. It has refuted a late
-// leave, and we have missed that. In Go it is shown as leaving until it joins again. A suspected
-// member may be gone already: across data centers, memberlist takes minutes to be sure.
+// Marks members as alive again that have been leaving for too long. A leave takes seconds, so a
+// member that is still there much later has refuted a late leave intent, and we have missed the
+// refutation. Go shows such a member as leaving until it joins again. Suspected members are
+// skipped, because they may be gone already: across data centers, memberlist takes minutes to be
+// sure.
 void Membership::end_leaves(TimePoint now) {
     constexpr Duration leave_time_max = std::chrono::seconds(45);
     std::vector<MemberRecord*> staying;

@@ -1,4 +1,5 @@
-// Membership: who is in the cluster, and whether those who are gone left or failed (Go: serf.go).
+// Membership: who is in the cluster, and whether the members that are gone left or failed (Go:
+// serf.go).
 //
 // Memberlist only says who is there. Serf's members also announce that they join or leave, in
 // intents. A member that goes after such a leave has left; any other has failed. Intents are
@@ -22,7 +23,8 @@ public:
     void on_joined(TimePoint now, const Node& node);
     void on_updated(TimePoint now, const Node& node);
     void on_gone(TimePoint now, const Node& node);
-    // It may have failed, or has refuted that.
+    // Memberlist suspects that `node` has failed or, if not `is_suspected`, the node has refuted
+    // the suspicion.
     void on_suspected(const Node& node, bool is_suspected);
     // The member has answered us at that address.
     void on_answered(std::string_view name, const SocketAddress& address);
@@ -34,22 +36,25 @@ public:
     bool on_leave_intent(TimePoint now, const LeaveIntent& intent);
 
     // --- what the application wants ---
-    // After a join: whoever saw us leave learns that we are back.
+    // Gossips our join intent. Call it after a join, so that members that saw us leave learn that
+    // we are back.
     void announce_ourselves(TimePoint now);
-    // Returns the intent's time; IntentSent follows. `is_silent`: nobody is told, because the
-    // cluster knows another node by our name.
+    // Gossips our leave intent, and returns its Lamport time. The output IntentSent follows.
+    // `is_silent`: nobody is told, because the cluster knows another node by our name.
     LamportTime leave(TimePoint now, bool is_silent);
-    // Declares that a member that failed has left. Does nothing if it is there: it will refute.
+    // Declares that a member that failed has left. This has no lasting effect on a member that is
+    // still running, because it refutes the intent.
     LamportTime force_leave(TimePoint now, const std::string& node, bool prune);
     // Whether leave() sends the intent to each member.
     bool is_cluster_small() const { return context_.members.present() < 10; }
     bool is_leaving() const { return is_leaving_; }
     bool is_leaving_silently() const { return is_silent_; }
-    // A node that left joins again.
+    // Call it when this node joins again after a leave.
     void return_from_leave() { is_leaving_ = is_silent_ = false; }
 
     // --- what is due ---
-    // Forgets those who left or failed long ago. Returns false if there are more of them.
+    // Forgets the members that left or failed long ago, a limited number per call. Returns false if
+    // more such members may remain.
     bool reap(TimePoint now);
     void end_intent(LamportTime time);
 

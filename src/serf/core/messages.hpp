@@ -33,7 +33,7 @@ enum class MessageType : std::uint8_t {
     relay = 9,
 };
 
-// The member is here, or back. Settles whether it is leaving.
+// Announces that a member has joined or is back. Overrides the member's earlier leave intents.
 struct JoinIntent {
     LamportTime time = 0;
     std::string_view node;
@@ -43,7 +43,7 @@ struct JoinIntent {
 struct LeaveIntent {
     LamportTime time = 0;
     std::string_view node;
-    bool prune = false;  ///< Forget it at once.
+    bool prune = false;  ///< Whether to forget the member as soon as it is gone.
 };
 
 struct UserEventMessage {
@@ -142,7 +142,7 @@ struct KeyRequest {
 struct KeyResponse {
     bool is_ok = false;
     std::string_view message;
-    ByteStrings keys;  ///< In base64.
+    ByteStrings keys;  ///< The member's keys, in base64.
     std::string_view primary_key;
 };
 
@@ -165,7 +165,7 @@ struct PushPullState {
     LamportTime query_time = 0;
 };
 
-// The user events of one time.
+// The user events that have the same Lamport time.
 struct EventSlot {
     LamportTime time = 0;
     BytesView events;  ///< A list of PastEvents.
@@ -180,7 +180,8 @@ struct PastEvent {
 struct WireCoordinate {
     struct Position {
         std::array<double, 8> values{};
-        std::size_t dimensions = 8;  ///< May differ in a peer's coordinate; we cannot use it then.
+        /// A peer's coordinate may have another number of dimensions, and is then of no use to us.
+        std::size_t dimensions = 8;
 
         void read_from(msgpack::Reader& reader);
         void write_to(msgpack::Writer& writer) const;

@@ -19,7 +19,7 @@ struct SendMessage {
     Bytes message;
 };
 
-// Let memberlist leave, and tell Core::on_node_left().
+// Make memberlist leave the cluster, and call Core::on_node_left() when it has.
 struct LeaveNode {};
 
 // Our leave has ended.
@@ -32,21 +32,22 @@ struct AskClaimant {
     Member claimant;
 };
 
-// Tell the application.
+// Deliver an event to the application.
 struct Deliver {
     Event event;
 };
 
-// Tell whoever asked the query.
+// Deliver a reply to the caller that started the query.
 struct DeliverReply {
     QueryId query;
     QueryReply reply;
 };
 
-// An intent has been gossiped, or there was no time left, or there is nobody to tell.
+// The gossiping of one of our intents is over: it is complete, or has run out of time, or there is
+// nobody to tell.
 struct IntentSent {
     LamportTime intent = 0;
-    bool is_complete = false;  // false: there was no time left
+    bool is_complete = false;  // false if the gossiping ran out of time
 };
 
 // Save the keys, and tell Core::on_keys_saved(). `time` and `query` name the query that changed

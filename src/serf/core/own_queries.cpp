@@ -35,9 +35,9 @@ Result<OwnQueries::Asked> OwnQueries::ask(TimePoint now, std::string_view name, 
         options.timeout > Duration::zero() ? std::min(options.timeout, timeout_max) : default_timeout();
     Bytes message = encode(wire_id, timeout, name, payload, options);
     if (message.size() > context_.config.query_bytes_max)
-        return Error{Errc::message_too_large,  // in Serf's words, which clients of its RPC look for
+        return Error{Errc::message_too_large,  // Go's text, which RPC clients look for
                      "query exceeds limit of " + std::to_string(context_.config.query_bytes_max) + " bytes"};
-    // Go accepts such a query, but it never leaves the node.
+    // Refuse a query that is too large for gossip. Go accepts it, but can never send it.
     if (!options.is_direct && message.size() > context_.config.gossip_bytes_max)
         return Error{Errc::message_too_large,
                      "a query of " + std::to_string(message.size()) +
@@ -86,7 +86,7 @@ void OwnQueries::on_response(TimePoint now, const QueryResponse& response, const
     if (member == nullptr) return;
     Open& query = found->second;
     const bool is_ack = (response.flags & QueryResponse::is_ack) != 0;
-    // Nobody relays the answers to a vote.
+    // A vote asks for no acks and no relays, so an answer must come from the member's own address.
     if (query.vote && (is_ack || from != member->member.address)) return;
     auto& known = is_ack ? query.acks : query.answers;
     if (known.contains(response.from))
@@ -114,7 +114,8 @@ void OwnQueries::cancel(QueryId id) {
 }
 
 void OwnQueries::end(LamportTime time) {
-    reserve_room(context_.outputs);  // first, or else nobody would hear of the end
+    // Reserved first, so that a lack of memory cannot lose the output that reports the end.
+    reserve_room(context_.outputs);
     const auto query = open_.extract(time);
     if (query.empty()) return;
     const Open& ended = query.mapped();
@@ -139,14 +140,15 @@ std::optional<OwnQueries::Asked> OwnQueries::ask_for_our_name(TimePoint now, con
 }
 
 // A member that knows nobody of our name has no say, because anybody can make it forget us. In Go,
-// it votes against us.
+// such a member votes against us.
 void OwnQueries::count(const QueryResponse& response, Vote& vote) const {
     const auto answer = read_name_answer(response.payload.bytes, context_.self().member.address);
     if (answer && answer->is_known) vote.answers.emplace(response.from, answer->is_here);
 }
 
-// Only members that have answered our pings have a say, because anybody can invent others. If none
-// has answered, we keep our name. In Go, a single forged message stops a node that is alone.
+// Only members that have answered our pings have a say, because anybody can invent others. If no
+// such member has voted, we keep our name. In Go, a single forged message stops a node that is
+// alone.
 bool OwnQueries::is_lost(const Vote& vote) const {
     std::size_t answers = 0;
     std::size_t for_us = 0;

@@ -7,7 +7,8 @@
 
 namespace memberlist::serf {
 
-// Every restart renews the timeout, so the snapshot could grow forever.
+// The most previous members that we keep waiting for. Every restart renews their timeout, so
+// without this limit the snapshot could grow forever.
 constexpr std::size_t missed_max = 1'024;
 
 PreviousMembers::PreviousMembers(const Snapshot& snapshot, const std::string& ourselves) {
@@ -37,7 +38,8 @@ bool PreviousMembers::remove(std::string_view name) {
     return true;
 }
 
-// Only members that had answered us are missed as if we had never stopped.
+// Members that had answered us are kept for `reconnect_timeout`, like members that fail while we
+// run. The other members are kept only long enough for one attempt to reach them.
 std::string PreviousMembers::give_up_overdue(TimePoint now, Duration reconnect_timeout) {
     constexpr Duration time_for_one_attempt = std::chrono::minutes(5);
     if (!peers_since_) peers_since_ = now;

@@ -1,6 +1,6 @@
-// PreviousMembers: the members of our last run that this run has not heard of. They stay in the
-// snapshot, and memberlist's reconnector may dial them, until they are found or given up. Not
-// thread-safe.
+// PreviousMembers: the members from before our restart that we have not heard of since. They stay
+// in the snapshot, and memberlist's reconnector may dial them, until they are found or given up.
+// Not thread-safe.
 #pragma once
 
 #include <map>
@@ -19,18 +19,20 @@ public:
     PreviousMembers() = default;
     PreviousMembers(const Snapshot& snapshot, const std::string& ourselves);
 
-    // Those that had answered us come first, because anybody could have invented the others, and
+    // Members that had answered us come first, because anybody could have invented the others, and
     // the living come before the failed. Apart from that, the order is random.
     std::vector<SnapshotMember> in_dialing_order(Rng& rng) const;
     bool contains(std::string_view name) const { return members_.contains(name); }
     // Returns false if there was no such member.
     bool remove(std::string_view name);
-    // Call it from time to time while we have peers; a node that is alone gives up nobody. Returns
-    // the lines for the snapshot.
+    // Gives up the members that we have waited for too long, and returns the snapshot lines that
+    // forget them. Call it from time to time while we have peers; a node that is alone gives up
+    // nobody.
     std::string give_up_overdue(TimePoint now, Duration reconnect_timeout);
-    // Their names for our state, by which they recognize us when they restart later. At most 1,024.
+    // Returns the names of at most 1,024 previous members. Our push/pull state lists them, so that
+    // these members recognize us when they restart later.
     std::vector<std::string_view> names() const;
-    // The lines that name them in a snapshot.
+    // Returns the snapshot lines that record the previous members.
     std::string lines() const;
 
 private:

@@ -28,13 +28,14 @@ bool ReceivedQueries::on_query(TimePoint now, const QueryMessage& message) {
     return (message.flags & QueryMessage::is_not_gossiped) == 0;
 }
 
-// Queries for nodes with other names use up no time for regular expressions.
+// Name filters are checked first, so that a query for other nodes uses up none of the time budget
+// for regular expressions.
 bool ReceivedQueries::is_for_us(TimePoint now, const QueryMessage& message) {
     if (message.filters.items.empty()) return true;
     return pass_node_filters(message.filters, context_.config.name) && has_wanted_tags(now, message);
 }
 
-// Applications use the same few filters again and again, so these take time only once.
+// Applications use the same few filters again and again, so the results are cached.
 bool ReceivedQueries::has_wanted_tags(TimePoint now, const QueryMessage& message) {
     constexpr std::size_t verdicts_max = 64;
     constexpr std::size_t question_bytes_max = 4'096;
@@ -60,7 +61,7 @@ void ReceivedQueries::answer(TimePoint now, const QueryMessage& message) {
         ++context_.counters.malformed_messages;
         return;
     }
-    // Nobody waits longer than a day.
+    // The sender chooses the timeout, so we cap it at a day.
     constexpr Duration longest = std::chrono::hours(24);
     Open query{.source = std::string(message.source),
                .address = {.ip = *ip, .port = message.port, .scope_id = 0},
@@ -84,11 +85,13 @@ bool ReceivedQueries::may_answer(TimePoint now, std::string_view query) {
     return may_answer;
 }
 
-// The limit keeps packets on the network small, so it does not apply to what we tell ourselves.
+// Returns the longest payload that our answer may have. `query_response_bytes_max` keeps packets on
+// the network small, so it does not apply to the answers to our own queries.
 std::size_t ReceivedQueries::room_for_answer(const QueryMessage& message, const Open& query) const {
     const bool is_ours = context_.is_self(query.source) && query.address == context_.self().member.address;
     const std::size_t limit = is_ours ? CoreLimits::answer_bytes : context_.config.query_response_bytes_max;
-    // The head of a payload of 32 bytes or more takes two bytes more than that of none.
+    // The msgpack header of a payload of 32 bytes or more is two bytes longer than the header of an
+    // empty payload.
     const std::size_t overhead = encode_response(message.time, message.id, 0, {}).size() + 2;
     return limit - std::min(limit, overhead);
 }
@@ -122,8 +125,8 @@ void ReceivedQueries::on_keys_saved(TimePoint now, const SaveKeys& change, const
         send(now, query, encode_response(key.first, key.second, 0, answer));
 }
 
-// If too many are open, gives up the one with the most time: whoever wants to fill our memory gives
-// us much.
+// Keeps a query until the application answers it. If too many queries are open, drops the one with
+// the latest deadline, because an attacker who wants to fill our memory chooses long timeouts.
 void ReceivedQueries::keep(TimePoint now, const QueryMessage& message, Open query) {
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) close(deadlines_.begin()->second);
     if (open_.size() >= CoreLimits::open_queries) {
@@ -171,8 +174,8 @@ void ReceivedQueries::send(TimePoint now, const Open& query, Bytes response) {
     context_.outputs.push_back(SendMessage{query.source, query.address, std::move(response)});
 }
 
-// Passes the response through other members as well, in case our packet is lost. They must speak
-// the version of memberlist that knows such messages.
+// Passes the response through other members as well, in case our packet is lost. Only members that
+// support version 5 of memberlist's protocol can relay.
 void ReceivedQueries::relay(TimePoint now, const Open& query, const Bytes& response) {
     constexpr std::uint8_t first_with_relays = 5;
     if (query.relay_factor == 0 || context_.members.size() < query.relay_factor + std::size_t{1}) return;

@@ -20,23 +20,25 @@ public:
     ReceivedQueries(Context& context, Matcher& matcher, InternalQueries& internal)
         : context_(context), matcher_(matcher), internal_(internal) {}
 
-    // Returns whether to pass the message on.
+    // Returns whether to gossip the message on to other members.
     bool on_query(TimePoint now, const QueryMessage& message);
-    // Errors: `timed_out`, if the query is over or was answered; `message_too_large`, which leaves
-    // it open.
+    // Sends the application's answer to a query. Errors: `timed_out`, if the query is over or was
+    // answered; `message_too_large`, which leaves the query open.
     Result<void> respond(TimePoint now, LamportTime time, std::uint32_t id, BytesView payload);
-    // The keys were changed, and saved or not. Answers the queries that asked for that.
+    // Call it with the result of the output SaveKeys. Answers the queries that asked for those key
+    // changes.
     void on_keys_saved(TimePoint now, const SaveKeys& change, const Result<void>& saved);
-    // Asks the shell to save the changes that wait. SaveCollectedKeys is due.
+    // Asks the shell to save the collected key changes. Also call it when the task
+    // SaveCollectedKeys is due.
     void save_keys();
 
-    // Queries before `time` are from our last run.
+    // Ignores the queries before `time`, because they date from before our restart.
     void ignore_before(LamportTime time) { first_time_ = std::max(first_time_, time); }
-    // Of the queries that were received or are ignored.
+    // The latest Lamport time among the queries that were received or that ignore_before() covers.
     LamportTime last_time() const { return first_time_ > last_time_ ? first_time_ - 1 : last_time_; }
 
 private:
-    // Where the answer goes.
+    // A query that waits for our answer: where to send the answer, and until when.
     struct Open {
         std::string source;
         SocketAddress address;
@@ -46,7 +48,7 @@ private:
 
     using Key = std::pair<LamportTime, std::uint32_t>;
 
-    // Queries that have changed our keys, and are answered when those are saved.
+    // Queries that have changed our keys, and are answered once the keys are saved.
     using KeyChanges = std::vector<std::pair<Key, Open>>;
 
     bool is_for_us(TimePoint now, const QueryMessage& message);
@@ -66,10 +68,12 @@ private:
     InternalQueries& internal_;
     History<std::uint32_t> history_;
     std::map<Key, Open> open_;
-    std::set<std::pair<TimePoint, Key>> deadlines_;  // of those in open_
-    KeyChanges collected_changes_;                   // wait for the next SaveKeys
-    std::map<Key, KeyChanges> unsaved_changes_;      // by the query that their SaveKeys names
-    std::map<std::string, bool> verdicts_;           // of recent filters, by tag_question()
+    std::set<std::pair<TimePoint, Key>> deadlines_;  // the deadlines of the queries in `open_`
+    KeyChanges collected_changes_;                   // key changes that wait for the next SaveKeys
+    // Key changes that the shell is saving, by the query that their SaveKeys names.
+    std::map<Key, KeyChanges> unsaved_changes_;
+    // Whether we passed recent tag filters, by tag_question().
+    std::map<std::string, bool> verdicts_;
     RateLimit answers_{CoreLimits::answers_per_second};
     RateLimit key_saves_{CoreLimits::key_saves_per_second};
     RateLimit matching_{CoreLimits::matching_time_per_second};

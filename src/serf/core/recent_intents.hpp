@@ -21,7 +21,8 @@ struct RecentIntent {
 
 class RecentIntents {
 public:
-    // Returns whether it is news: the first intent about the node, or later than the one we have.
+    // Keeps `intent` and returns true if it is the first intent about the node, or later than the
+    // one we have.
     bool add(std::string_view node, const RecentIntent& intent) {
         const auto known = intents_.find(node);
         if (known == intents_.end()) {

@@ -34,7 +34,8 @@ std::string_view trim_end(std::string_view text) {
     return text.substr(0, text.find_last_not_of(padding) + 1);
 }
 
-// Blanks at the end stay, because they may belong to a name.
+// Removes the padding before a line and a carriage return after it. Blanks at the end stay, because
+// they may belong to a name.
 std::string_view bare_line(std::string_view line) {
     line.remove_prefix(std::min(line.find_first_not_of(padding), line.size()));
     if (line.ends_with('\r')) line.remove_suffix(1);
@@ -50,7 +51,7 @@ bool read_time(std::string_view text, LamportTime& time) {
     return true;
 }
 
-// A name may contain spaces, an address cannot.
+// Splits "NAME ADDRESS" at the last space: a name may contain spaces, an address cannot.
 std::optional<SnapshotMember> read_member(std::string_view text) {
     text = trim_end(text);
     const std::size_t space = text.rfind(' ');
@@ -80,7 +81,8 @@ bool read_record(std::string_view line, bool keeps_left, Snapshot& snapshot) {
         return true;
     }
     if (take(line, clock)) return read_time(line, snapshot.clocks.clock);
-    // A run that is leaving still writes clocks. The next run begins with its own member.
+    // A process that is leaving still writes clocks after its "leave" line, and those stay doubted.
+    // The lines of the next process begin with its own member.
     const bool is_next_run = !snapshot.nodes.empty();
     if (take(line, query_clock)) {
         if (!read_time(line, snapshot.clocks.query_clock)) return false;
@@ -114,7 +116,8 @@ void read_line(std::string_view whole, bool keeps_left, Snapshot& snapshot) {
     }
 }
 
-// A port that lost digits is recognized only if an earlier line has all of them.
+// Whether a "NAME ADDRESS" line was cut off. A port that has lost digits is recognized only if an
+// earlier line has the whole address.
 bool is_cut_member(std::string_view text, const Snapshot& snapshot) {
     const auto member = read_member(text);
     if (!member || !SocketAddress::parse(member->address)) return true;

@@ -1,8 +1,9 @@
 // The snapshot: a text file from which a restarted node learns whom to join, and how far the
 // cluster's clocks were. Go's agent reads ours, and the other way round (Go: snapshot.go).
 //
-// What Go does not record stands in comments, which it skips: "# answered: NAME" for a member that
-// has answered us, and "# failed: NAME ADDRESS" after the "not-alive" of one that did not leave.
+// Facts that Go does not record are written as comment lines, which Go skips: "# answered: NAME"
+// for a member that has answered us, and "# failed: NAME ADDRESS" after the "not-alive" of one that
+// did not leave.
 #pragma once
 
 #include <map>
@@ -14,12 +15,14 @@
 
 namespace memberlist::serf {
 
-// Voids the members before it. In Go it voids the clocks, too; see DoubtedClocks.
+// This line voids the members that the snapshot lists before it. In Go it voids the clocks, too;
+// see DoubtedClocks.
 inline constexpr std::string_view snapshot_leave = "leave";
-// Says that the node has missed no event, although it has seen none.
+// This line marks a snapshot whose node has seen no user event yet, but has missed none either.
 inline constexpr std::string_view snapshot_no_events = "event-clock: 0\n";
 
-// A name with a line break in it could write any line into the file.
+// Whether the member may be written to the snapshot. A name with a line break in it could inject
+// any line into the file.
 inline bool fits_snapshot(const KnownMember& member) {
     return member.name.find('\n') == std::string::npos && !member.name.ends_with('\r');
 }
@@ -34,7 +37,7 @@ struct SnapshotMember {
 // break.
 std::string snapshot_line(const KnownMember& member);
 std::string snapshot_line(const SnapshotMember& member);
-// The same for a member that must not be dialed any more.
+// The line that removes a member that must not be dialed any more. It has no line break.
 std::string snapshot_line_to_forget(const std::string& name);
 
 struct SnapshotClocks {
@@ -57,16 +60,16 @@ struct DoubtedClocks {
 
 struct Snapshot {
     std::map<std::string, std::string> nodes;   // the address of each member that was there
-    std::map<std::string, std::string> failed;  // and of each that had failed
+    std::map<std::string, std::string> failed;  // the address of each member that had failed
     std::set<std::string> answered;             // members that had answered us
     SnapshotClocks clocks;
     DoubtedClocks doubted;
     bool has_event_clock = false;
 
-    std::size_t known_lines = 0;    // without comments and empty lines
-    std::size_t unknown_lines = 0;  // damaged or foreign
+    std::size_t known_lines = 0;    // the number of lines that were understood
+    std::size_t unknown_lines = 0;  // the number of damaged or foreign lines, apart from comments
     std::string foreign_text;       // the lines that do not even begin like a snapshot's
-    std::size_t cut_bytes = 0;      // of a last line that was cut off, and is ignored
+    std::size_t cut_bytes = 0;      // the length of a last line that was cut off, and is ignored
 };
 // Accepts a byte order mark, CRLF and blanks around lines. A last line without a line break counts
 // unless it looks cut off. `keeps_left`: a node that left still joins its former cluster.

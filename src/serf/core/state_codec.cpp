@@ -14,7 +14,7 @@ constexpr std::array state_fields{"LTime"sv,      "StatusLTimes"sv, "LeftMembers
 constexpr std::array slot_fields{"LTime"sv, "Events"sv};
 constexpr std::array event_fields{"Name"sv, "Payload"sv};
 
-// A field that is missing keeps its value.
+// Returns false if the field is malformed. If the field is missing, `value` is unchanged.
 template <class Value>
 bool read_field(BytesView field, Value& value) {
     if (field.empty()) return true;

@@ -13,9 +13,10 @@ namespace {
 // an element as `work_per_element`.
 constexpr std::size_t work_per_step = 100'000;
 constexpr std::size_t work_per_element = 50;
-// More than a state with a million members has.
+// The most elements that we handle in one state. A state with a million members has fewer.
 constexpr std::size_t elements_max = 2'500'000;
-// The total size of the states that wait. Memberlist accepts up to 20 MiB for each.
+// The limit on the total size of the received states that wait to be merged. Memberlist accepts up
+// to 20 MiB for each.
 constexpr std::size_t held_bytes_max = 32 * 1024 * 1024;
 
 // An upper estimate of what a state needs for a member.
@@ -63,7 +64,8 @@ Bytes StateExchange::encode() const {
     key("QueryLTime");
     writer.write(context_.query_clock.now());
     key("StatusLTimes");
-    // Go leaves these out. A time of zero changes nothing on any node.
+    // We also list the members from before our restart, which Go does not. Their time is zero,
+    // which changes nothing on any node.
     const std::vector<std::string_view> previous = context_.previous.names();
     writer.write_map_head(static_cast<std::uint32_t>(members.size() + previous.size()));
     for (const std::string_view name : previous) {
@@ -78,7 +80,8 @@ Bytes StateExchange::encode() const {
     return out;
 }
 
-// All members, or as many as fit. Those that went first are left out first.
+// Returns the members that our state lists: all, or as many as fit. The members that have been gone
+// longest are left out first.
 StateExchange::Members StateExchange::told_members() const {
     Members members;
     members.reserve(context_.members.size());
@@ -119,7 +122,8 @@ void StateExchange::merge(TimePoint now, BytesView state, OldEvents old_events) 
         context_.drop(Limit::received_state);
         return;
     }
-    Bytes copy = to_bytes(state);  // first: without memory for it, there must be no merge
+    // Copied first, so that a lack of memory leaves no merge without its state.
+    Bytes copy = to_bytes(state);
     if (merges_.empty()) context_.schedule.emplace(now, ContinueMerge{});
     Merge& merge = merges_.emplace_back();
     merge.state = std::move(copy);
@@ -148,8 +152,8 @@ void StateExchange::read_fields(Merge& merge, std::size_t& work) {
     context_.log(LogLevel::warn, "a push/pull carried a state that is not Serf's");
 }
 
-// The clocks come first, so that what follows is not taken for news from the future. If one of them
-// is implausible, the rest of the state still counts.
+// The peer's clocks are taken over first, so that the intents and events in its state do not seem
+// to come from the future. If one clock is implausible, the rest of the state still counts.
 void StateExchange::take_over_clocks(const Merge& merge) {
     const auto witness = [this](LamportClock& ours, LamportTime time) {
         if (time == 0 || ours.witness(time - 1)) return true;
@@ -191,7 +195,8 @@ void StateExchange::merge_slice(TimePoint now, Merge& merge) {
     for (std::size_t work = work_per_step; work > 0 && merge.stage != Stage::end;) advance(now, merge, work);
 }
 
-// Reads on, or handles one element. Malformed lists end early.
+// Continues the scan in progress, or handles one element of the current list. A malformed list ends
+// at its first fault.
 void StateExchange::advance(TimePoint now, Merge& merge, std::size_t& work) {
     if (merge.stage == Stage::fields) return read_fields(merge, work);
     work -= std::min(work, work_per_element);
@@ -260,7 +265,8 @@ void StateExchange::note_left(std::string_view name, Merge& merge) {
     }
 }
 
-// Whether the state lists `name` as left, and no intent follows from that yet.
+// Whether the state lists `name` as left, and we have not yet applied a leave intent for that
+// entry. Clears the entry's mark.
 bool StateExchange::take_left(std::string_view name, Merge& merge) {
     if (MemberRecord* const record = context_.members.find(name))
         return std::exchange(record->left_in_merge, 0) == merge.number;
@@ -270,7 +276,8 @@ bool StateExchange::take_left(std::string_view name, Merge& merge) {
     return true;
 }
 
-// As if the member's last intent had just arrived, but it is not passed on.
+// Applies one member's status time as if its last intent had just arrived, but does not gossip that
+// intent.
 void StateExchange::apply_status_time(TimePoint now, Merge& merge) {
     std::string_view name;
     LamportTime time = 0;
@@ -289,7 +296,7 @@ void StateExchange::apply_status_time(TimePoint now, Merge& merge) {
     }
 }
 
-// Reads on in the next slot or event of the list. Returns its fields when they are complete.
+// Continues to scan the next slot or event of the list. Returns its fields once all are found.
 std::optional<FieldScan> StateExchange::scan_element(Merge& merge, std::size_t& work) {
     const BytesView rest = merge.list.reader.rest();
     if (!merge.scan) merge.scan = merge.stage == Stage::slots ? scan_slot(rest) : scan_event(rest);
@@ -299,7 +306,8 @@ std::optional<FieldScan> StateExchange::scan_element(Merge& merge, std::size_t& 
     return std::exchange(merge.scan, std::nullopt);
 }
 
-// Keeps as many slots as our history has. It would refuse the events of older ones.
+// Keeps as many slots as our history has. The history would refuse the events of older slots
+// anyway.
 void StateExchange::note_slot(Merge& merge, std::size_t& work) {
     const auto fields = scan_element(merge, work);
     if (!fields) return;

@@ -56,15 +56,16 @@ private:
         TimePoint received;
         OldEvents old_events = OldEvents::report;
         Stage stage = Stage::fields;
-        std::size_t elements = 0;  // that were handled
+        std::size_t elements = 0;  // the number of list elements handled so far
         // The scan in progress: of the whole state, of a slot of events, or of one event.
         std::optional<FieldScan> scan;
         PushPullState fields;
         List list;
-        // The encoded events of each time. The state has them in a ring, which begins anywhere.
+        // The encoded events of each time. They need sorting, because the state lists them as a
+        // ring buffer that may begin at any time.
         std::multimap<LamportTime, BytesView> slots;
-        LamportTime slot_time = 0;  // of the events in `list`
-        // Members that left and that we do not know.
+        LamportTime slot_time = 0;  // the Lamport time of the events in `list`
+        // The names that the state lists as left, and that are not in our member table.
         std::set<std::string, std::less<>> strangers;
     };
 

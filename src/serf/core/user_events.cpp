@@ -10,7 +10,7 @@ namespace memberlist::serf {
 
 namespace {
 
-// In Serf's words, which clients of its RPC look for.
+// The error has Go Serf's wording, because clients of Serf's RPC look for that text.
 Error too_large(const char* event, std::size_t bytes_max, const char* when) {
     return {Errc::message_too_large, std::string(event) + " exceeds configured limit of " +
                                          std::to_string(bytes_max) + " bytes " + when + " encoding"};
@@ -61,8 +61,9 @@ bool UserEvents::receive(TimePoint now, const UserEventMessage& message, Lamport
     return true;
 }
 
-// Consul: user_event.go shouldProcessUserEvent. It matches the id of a service, which is its name
-// by default. Our ids end with the port, so we match the name.
+// Applies the filters of an event from `consul event` (Consul: user_event.go
+// shouldProcessUserEvent). Consul matches the id of a service, which is its name by default. Our
+// ids end with the port, so we match the name.
 bool UserEvents::is_for_us(TimePoint now, const UserEventMessage& message) {
     if (!context_.config.is_consul_client) return true;
     const auto envelope = decode_consul_envelope(message.name, message.payload.bytes);

@@ -15,7 +15,8 @@ namespace memberlist::serf {
 class UserEvents {
 public:
     struct Past {
-        std::size_t hash = 0;  // of name and payload, because comparing large payloads takes long
+        // A hash of the name and the payload, because comparing large payloads takes long.
+        std::size_t hash = 0;
         std::string name;
         Bytes payload;
         bool has_payload = false;  // nil and empty differ on the wire
@@ -29,13 +30,14 @@ public:
     UserEvents(Context& context, EventDelivery& delivery, Matcher& matcher)
         : context_(context), delivery_(delivery), matcher_(matcher), hash_(context.config.hash_key) {}
 
-    // `message_too_large`: nothing was sent.
+    // Gossips an event, and handles it on this node too. After the error `message_too_large`,
+    // nothing was sent.
     Result<void> send(TimePoint now, std::string_view name, BytesView payload, bool coalesce);
-    // Returns whether to pass the message on.
+    // Handles a gossiped event. Returns whether to gossip it on to other members.
     bool on_event(TimePoint now, const UserEventMessage& message) {
         return receive(now, message, cutoff_.for_gossip());
     }
-    // An event from the history in a peer's state.
+    // Handles one of the past events that a peer's push/pull state lists.
     void on_past_event(TimePoint now, const UserEventMessage& message) {
         receive(now, message, cutoff_.for_history());
     }
@@ -43,7 +45,7 @@ public:
     EventCutoff& cutoff() { return cutoff_; }
     void set_services(std::vector<LocalService> services) { services_ = std::move(services); }
     const History<Past>& history() const { return history_; }
-    // Of the events that were received or are ignored.
+    // The latest Lamport time among the events that were received or that the cutoff skips.
     LamportTime last_time() const {
         const LamportTime first = cutoff_.for_history();
         return first > last_time_ ? first - 1 : last_time_;

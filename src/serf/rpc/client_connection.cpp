@@ -10,7 +10,7 @@ namespace memberlist::serf::rpc {
 namespace {
 
 constexpr std::uint16_t usual_port = 7373;   // as in Go
-constexpr std::size_t waiting_max = 65'536;  // records
+constexpr std::size_t waiting_max = 65'536;  // the most stream records that may wait to be read
 
 struct Addresses {
     addrinfo* first = nullptr;
@@ -91,7 +91,8 @@ Result<Value> ClientConnection::next(std::uint64_t stream) {
     }
 }
 
-// Whatever is not the reply to a request is the header of a record.
+// A header that does not belong to the reply to a request begins a record of a stream. Reads the
+// record's body, and keeps it if the stream is expected.
 Result<void> ClientConnection::keep_record(const Value& header) {
     const auto stream = number_of<std::uint64_t>(header, "Seq");
     auto body = receive();

@@ -22,7 +22,8 @@ public:
 // or a map whose keys are not texts.
 Value foreign_value() { return Value::binary({}, 0); }
 
-// Go: msgpack.go DecodeBytes. Some clients cannot tell an empty array from an empty map.
+// Converts a value to bytes in the ways that Go does (msgpack.go DecodeBytes). An empty map is
+// accepted, because some clients cannot tell it from an empty array.
 std::optional<std::string> as_string(const Value& value) {
     if (value.is_string()) return value.get<std::string>();
     if (value.is_binary() && !value.get_binary().has_subtype())
@@ -115,14 +116,14 @@ Errc Reader::next(Value& value) {
     BytesView whole = BytesView(input_).first(seen_);
     value = take_value(whole);
     input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(seen_));
-    if (input_.empty() && input_.capacity() > kept_bytes) input_ = Bytes();  // after a large table
+    if (input_.empty() && input_.capacity() > kept_bytes) input_ = Bytes();  // free a large buffer
     seen_ = 0;
     open_ = {1};
     return Errc::ok;
 }
 
-// Finds the end of the first value, or goes on with that. Checks the depth, because take_value()
-// calls itself for each level.
+// Finds the end of the first value in `input_`, resuming where the last call stopped. Checks the
+// depth, because take_value() calls itself for each level.
 Errc Reader::measure() {
     for (;;) {
         while (!open_.empty() && open_.back() == 0) open_.pop_back();
@@ -143,8 +144,8 @@ Bytes request(std::uint64_t id, std::string_view command, const Value& body) {
     return with_body(Value::to_msgpack({{"Command", command}, {"Seq", id}}), body);
 }
 
-// Both fields of the header are always there: Go's client reads into the last header, and keeps
-// what is missing.
+// Both fields of the header are always there: Go's client decodes into the previous header, so a
+// missing field would keep its old value.
 Bytes message(std::uint64_t id, const std::string& error, const Value& body) {
     return with_body(Value::to_msgpack({{"Error", error}, {"Seq", id}}), body);
 }

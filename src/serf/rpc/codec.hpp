@@ -14,7 +14,7 @@
 
 namespace memberlist::serf::rpc {
 
-// A value. Objects sort their keys, as Go does.
+// A decoded msgpack value. Objects sort their keys, as Go does.
 using Value = nlohmann::json;
 
 // Splits what the peer sends into values.
@@ -43,7 +43,7 @@ private:
     std::vector<std::uint64_t> open_{1};
 };
 
-// A request. `body`: null if there is none.
+// Encodes a request to the agent. `body` is null if the request has no body.
 Bytes request(std::uint64_t id, std::string_view command, const Value& body);
 // A message to the client: an answer to the request `id`, or a record of the stream that it
 // started. `body`: null if there is none.
@@ -57,8 +57,9 @@ Value binary(BytesView bytes);
 // other value. Go: decode.go kStruct.
 Value as_struct(Value value, std::string_view fields);
 
-// The fields of a value. A field that is missing or null is empty. Each throws
-// nlohmann::json::exception, whose text names the field, if it has another type or is out of range.
+// These functions read one field of a struct. A field that is missing or null is empty. Each throws
+// nlohmann::json::exception, whose text names the field, if the field has an unexpected type or is
+// out of range.
 std::string text_of(const Value& value, const char* field);
 bool flag_of(const Value& value, const char* field);
 std::vector<std::string> texts_of(const Value& value, const char* field);

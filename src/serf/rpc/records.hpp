@@ -16,8 +16,8 @@ namespace memberlist::serf::rpc {
 // How IPv4 addresses are written: as the member announced them, or always with 16 bytes.
 enum class AddressForm { announced, mapped };
 Value to_value(const std::vector<Member>& members, AddressForm form = AddressForm::announced);
-// `query_id`: by which the client may answer, if the event is a query. Null for events that are not
-// Serf's.
+// Converts an event to a record of a stream, or returns null for an event that Go's Serf does not
+// have. If the event is a query, `query_id` is the id with which the client may answer it.
 Value to_value(const Event& event, std::uint64_t query_id, AddressForm form = AddressForm::announced);
 Value to_value(const QueryReply& reply);
 Value to_value(const KeyReport& report);
