@@ -11,9 +11,9 @@ namespace memberlist::consul {
 
 namespace {
 
-// Whether parsing the JSON text would take too much memory: one byte can announce a value of some
-// fifty. Consul's real answers have about one value in twenty bytes, and one list or object in
-// forty.
+// Whether parsing the JSON text would take too much memory: one byte of text can become a parsed
+// value of some fifty bytes. Consul's real answers have about one value in twenty bytes, and one
+// list or object in forty.
 bool is_too_dense(const std::string& text) {
     std::size_t opened = 0;
     std::size_t commas = 0;

@@ -18,10 +18,12 @@ std::string comma_separated(std::span<const std::string> texts);
 // "/v1/PATH", with the datacenter and the partition of a node that has `tags`.
 std::string target_of(const std::string& path, const serf::Tags& tags);
 
-// Appended to a target. Without it, servers with `discovery_max_stale` answer from their own copy.
+// Appended to a request's target to make the leader answer. Without it, servers with
+// `discovery_max_stale` answer from their own copy.
 inline constexpr const char* from_leader = "&leader";
 
-// The body of an answer with the status 200. `permission` is what the token needs for the call.
+// Parses the body of an answer with the status 200; any other status is an error. `permission` is
+// what the token needs for the call.
 Result<Json> json_of(const Result<HttpAnswer>& answer, const std::string& permission);
 
 // These return null, an empty text or nullopt if there is no such field of that type.
@@ -30,7 +32,8 @@ std::string text_field(const Json& object, const std::string& name);
 std::optional<std::uint64_t> number_field(const Json& object, const std::string& name);
 
 const char* health_name(serf::ConsulHealth health);
-// A state that we do not know is no evidence of health, and counts as `critical`.
+// Returns the health of a check. A status that we do not know is no evidence of health, and counts
+// as `critical`.
 serf::ConsulHealth health_of(const Json& check);
 
 }  // namespace memberlist::consul

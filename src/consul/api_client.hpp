@@ -15,11 +15,11 @@ public:
     // Reads the token and certificate files that `api` names. Error: `invalid_argument`.
     static Result<ApiClient> create(const serf::Serf& node, serf::ConsulApi api);
 
-    // Neither the answer nor the error contains the token. A status that blames the server is an
-    // error. Ends with `shutting_down` once `gives_up` holds, which is asked once a second and
-    // after wake().
+    // Sends a request and waits for the answer. Neither the answer nor the error contains the
+    // token. A status that blames the server is an error. Ends with `shutting_down` once `gives_up`
+    // holds, which is asked once a second and after wake().
     Result<HttpAnswer> ask(const HttpRequest& request, FunctionRef<bool()> gives_up);
-    // The last answer was of no use, so the next request chooses its server anew.
+    // Call it if the last answer was of no use. The next request then chooses its server anew.
     void forget_server(const Error& why);
     void wake() { connection_.wake(); }
 
@@ -37,9 +37,9 @@ private:
     HttpConnection connection_;
     SocketAddress connected_to_;
     SocketAddress last_failed_;          // the last server to give no usable answer; tried last
-    std::vector<serf::Member> servers_;  // as gossip last listed them
+    std::vector<serf::Member> servers_;  // the Consul servers, as gossip last listed them
     TimePoint servers_listed_{};
-    std::uint64_t listed_changes_ = 0;  // count_server_changes() before that
+    std::uint64_t listed_changes_ = 0;  // count_server_changes() when `servers_` was listed
     Rng rng_;
 };
 

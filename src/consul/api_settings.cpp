@@ -25,7 +25,7 @@ Result<ApiSettings> ApiSettings::create(serf::ConsulApi api) {
     if (auto read = settings.read_token(true); !read) return read.error();
     if (settings.api_.basic_auth.size() > 4'096)
         return Error{Errc::invalid_argument, "CONSUL_HTTP_AUTH must have at most 4096 bytes"};
-    // Consul drops a port from the name (api/api.go SetupTLSConfig).
+    // Like Consul, we drop a port from the TLS server name (api/api.go SetupTLSConfig).
     std::string& name = settings.api_.tls.server_name;
     if (const auto split = HostPort::parse(name); split && split->port) name = split->host;
     if (name.empty()) name = settings.host_;

@@ -101,8 +101,8 @@ void Catalog::on_checks(const Result<Json>& answer) {
         remove_unwanted_services();
         return remove_unwanted_checks();
     }
-    // A request that lingers in a stalled server must not undo a later change of health, so it
-    // carries the check only if it has to.
+    // A request that lingers in a stalled server must not undo a later change of health, so a
+    // registration includes the check only if the listed health is not the wanted one.
     for (const WantedService& wanted : added_)
         calls_.push_back(has_wanted_health(wanted) ? make_.add_service(wanted.service)
                                                    : make_.add_service_and_check(wanted));

@@ -8,7 +8,7 @@ namespace memberlist::consul {
 
 // A check of our node, as Consul last listed it.
 struct ListedCheck {
-    std::string service_id;  ///< Empty if it checks the node.
+    std::string service_id;  ///< Empty for a check of the node itself.
     std::string service_name;
     serf::ConsulHealth health = serf::ConsulHealth::critical;
     std::string output;
@@ -16,7 +16,7 @@ struct ListedCheck {
     /// The tags that the service had when the check was last written, if Consul reports them.
     std::optional<std::vector<std::string>> service_tags = {};
 };
-using ListedChecks = std::map<std::string, ListedCheck>;  // by their ids
+using ListedChecks = std::map<std::string, ListedCheck>;  // by the checks' ids
 
 struct CatalogCall {
     enum class Purpose : std::uint8_t {
@@ -50,9 +50,10 @@ public:
 
     CatalogCall read_services() const;
     CatalogCall read_checks(CatalogCall::Purpose purpose) const;
-    // Replaces a service of the same id, whose checks stay.
+    // Registers a service. An existing service with the same id is replaced, but keeps its checks.
     CatalogCall add_service(const serf::ConsulService& service) const;
-    // The check comes in the same request, so a critical service is not offered for a moment.
+    // Registers a service and its check in one request, so that a critical service is not offered
+    // even for a moment.
     CatalogCall add_service_and_check(const WantedService& wanted) const;
     // Writes the check only if it is unchanged since `known`: a request that we have given up may
     // linger in a stalled server, and must not undo a later one. The call cannot bring back a
@@ -62,7 +63,8 @@ public:
     CatalogCall remove_service(const std::string& id, const std::string& service) const;
     CatalogCall remove_check(const std::string& id, const std::string& service) const;
 
-    // Whether the answer to read_services() lists this node. `unknown_node`: not yet.
+    // Whether the answer to read_services() lists this node. The error `unknown_node` means that
+    // Consul does not list the node yet.
     Result<void> check_node(const Json& answer) const;
     // The checks in an answer to read_checks(). Fails if they lack serfHealth, Consul's check that
     // the node is alive, because DNS would then give out a service even after a crash.

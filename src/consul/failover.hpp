@@ -1,7 +1,7 @@
 // Which addresses a request to Consul may go to, and in which order. No I/O.
 //
 // Consul's agents take their servers from gossip, too (agent/router/manager.go), but call them by
-// RPC. Gossip does not tell a server's HTTP port, so we assume that of the configured address.
+// RPC. Gossip does not tell a server's HTTP port, so we assume the port of the configured address.
 #pragma once
 
 #include <span>
@@ -11,7 +11,7 @@
 namespace memberlist::consul {
 
 std::string in_lower_case(std::string text);
-// Empty if there is no such tag.
+// Returns the value of the tag `name`, or an empty text if there is no such tag.
 std::string tag_of(const serf::Tags& tags, std::string_view name);
 // Error: `invalid_argument`, unless the tags are those of consul_config().
 Result<void> require_client(const serf::Tags& tags);
@@ -22,15 +22,17 @@ enum class Channel : std::uint8_t { plain, unverified_tls, verified_tls };
 struct FailoverRules {
     serf::ConsulFailover mode = serf::ConsulFailover::verified;
     Channel channel = Channel::plain;
-    bool has_secret = false;    ///< Requests carry a token or a password.
-    std::string tls_name = {};  ///< What the certificate at the configured address must be for.
+    bool has_secret = false;  ///< Requests carry a token or a password.
+    /// The name for which the certificate at the configured address must be valid.
+    std::string tls_name = {};
     std::string datacenter = {};
     std::uint16_t port = 0;
 };
 
 struct Destination {
     SocketAddress address;
-    /// With TLS, the certificate must be for one of these. An empty one stands for `address`.
+    /// With TLS, the certificate must be valid for one of these names. An empty name stands for the
+    /// IP address in `address`.
     std::vector<std::string> tls_names;
     bool needs_proof = false;  ///< `tls_names` is narrowed to names that only servers have.
 };
@@ -40,7 +42,8 @@ struct FailoverPlan {
     std::size_t withheld = 0;  ///< Live servers that the rules do not let us ask.
 };
 
-// `configured` is what the configured host resolves to. `servers` keep their order.
+// Lists the addresses to try, in order. `configured` holds the addresses of the configured host.
+// The destinations taken from `servers` keep their order.
 FailoverPlan plan_failover(const FailoverRules& rules, std::span<const IpAddress> configured,
                            std::span<const serf::Member> servers);
 

@@ -19,7 +19,7 @@ constexpr std::chrono::seconds poll_interval{1};
 
 asio::awaitable<std::error_code> converse(transports::Link& link, const std::string& request,
                                           AnswerReader& reader, Result<std::optional<HttpAnswer>>& read) {
-    co_await link.write(as_bytes(request));  // after a failure, reading tells why
+    co_await link.write(as_bytes(request));  // if this fails, the read below reports why
     for (Bytes bytes; read && !*read; bytes.clear()) {
         const std::error_code error = co_await link.read(bytes);
         if (error && error != Errc::stream_closed) co_return error;
@@ -28,7 +28,8 @@ asio::awaitable<std::error_code> converse(transports::Link& link, const std::str
     co_return std::error_code();
 }
 
-// `work` refers to its caller's variables, so it always runs to its end.
+// Runs `work` to its end, even when giving up, because it refers to its caller's variables. Giving
+// up closes `link`, which makes `work` end.
 std::error_code run(asio::io_context& io, transports::Link& link, asio::awaitable<std::error_code> work,
                     WhyGiveUp why_give_up) {
     const auto no_memory = std::make_error_code(std::errc::not_enough_memory);

@@ -39,7 +39,7 @@ public:
     void wake();
 
 private:
-    std::shared_ptr<asio::io_context> io_;  // a name lookup may outlive us
+    std::shared_ptr<asio::io_context> io_;  // shared, because a name lookup may outlive us
     std::shared_ptr<transports::Link> link_;
 };
 

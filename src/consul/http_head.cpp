@@ -13,7 +13,8 @@ namespace memberlist::consul {
 namespace {
 
 constexpr std::string_view protocol_name = "HTTP/";
-// A stored field takes far more memory than its line, hence a limit. Ordinary answers have a dozen.
+// A stored field takes far more memory than its line, hence a limit. Ordinary answers have a dozen
+// fields.
 constexpr std::size_t fields_kept_max = 10'000;
 
 }  // namespace
@@ -30,8 +31,8 @@ Result<void> HeadReader::feed(std::string_view& text) {
         const std::size_t end = text.find('\n');
         line_ += text.substr(0, end);
         text.remove_prefix(end == text.npos ? text.size() : end + 1);
-        // The start of the line is checked at once, because a server that is not HTTP may never end
-        // it.
+        // The start of the status line is checked at once, because a server that does not speak
+        // HTTP may never end the line.
         if (expected_ == Expected::status_line &&
             !protocol_name.starts_with(std::string_view(line_).substr(0, protocol_name.size())))
             return not_http();

@@ -20,9 +20,10 @@ namespace memberlist::consul {
 struct HttpHead {
     bool is_version_1_0 = false;
     unsigned status = 0;
-    std::map<std::string, std::string> fields;  ///< By lower-case name; of repeats, the first.
+    /// The header fields by lower-case name. Of a repeated field, only the first value is kept.
+    std::map<std::string, std::string> fields;
 
-    // Empty if there is no such field.
+    // Returns the value of a header field, or an empty text if there is no such field.
     std::string field(const std::string& name) const;
 };
 

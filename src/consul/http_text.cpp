@@ -42,7 +42,8 @@ HttpAnswer answer_of(const HttpHead& head, std::string body) {
             .lacks_leader = head.field("x-consul-knownleader") == "false"};
 }
 
-// A head that Beast accepts, with only what tells it where the body and the connection end.
+// Builds a head that Beast's parser accepts, with only the fields that say where the body ends and
+// whether the connection stays open.
 std::string framing_of(const HttpHead& head) {
     std::string text =
         (head.is_version_1_0 ? "HTTP/1.0 " : "HTTP/1.1 ") + std::to_string(head.status) + " -\r\n";

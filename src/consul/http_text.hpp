@@ -13,22 +13,22 @@
 
 namespace memberlist::consul {
 
-// A PUT if it has a body, and otherwise a GET.
+// The request is a PUT if it has a body, and otherwise a GET.
 struct HttpRequest {
     std::string target;
     std::string body = {};
     Duration blocks_for{};  ///< How long the server may hold back its answer on purpose.
     /// How long each server may take beyond `blocks_for`. Consul itself waits 7 s for a leader.
     Duration timeout = std::chrono::seconds(15);
-    /// Whether other servers get the request if one may lack a leader.
+    /// Whether to try other servers if the one that we asked seems to have no leader.
     bool seeks_leader = true;
 };
 
 struct HttpAnswer {
     unsigned status = 0;
     std::string body = {};
-    std::optional<std::uint64_t> index = {};  ///< X-Consul-Index.
-    /// Consul 1.11 and later say if the token hides some results.
+    std::optional<std::uint64_t> index = {};  ///< The header X-Consul-Index.
+    /// Whether the token's ACLs hide some results. Only Consul 1.11 and later report this.
     bool is_filtered = false;
     std::string location = {};   ///< Where a redirect leads.
     Duration since_leader{};     ///< The header X-Consul-LastContact.
@@ -41,7 +41,8 @@ struct HttpAnswer {
 // then answers 500.
 bool may_lack_leader(const Error& error);
 
-// Errors: `limit_exceeded` if the body grows beyond `bytes_max`, and `malformed_message`.
+// Returns the answer with its body inflated, if it was gzip. Errors: `limit_exceeded` if the body
+// grows beyond `bytes_max`, and `malformed_message`.
 Result<HttpAnswer> decompressed(HttpAnswer answer, std::size_t bytes_max);
 
 // The status and the start of the body, for an error.
@@ -59,7 +60,8 @@ public:
     AnswerReader(const AnswerReader&) = delete;
     AnswerReader& operator=(const AnswerReader&) = delete;
 
-    // No bytes mean that the stream has ended. Returns nullopt while more is needed.
+    // Takes the next bytes of the answer; empty `bytes` mean that the stream has ended. Returns
+    // nullopt while more bytes are needed.
     Result<std::optional<HttpAnswer>> feed(BytesView bytes);
     // After the answer: whether its connection can carry another request.
     bool can_take_another() const;
@@ -70,7 +72,7 @@ private:
     struct Parser;
 
     HeadReader head_;
-    const std::unique_ptr<Parser> parser_;  // of the body
+    const std::unique_ptr<Parser> parser_;  // parses the body
     const std::size_t bytes_max_;
     std::string unread_;
     std::size_t fed_bytes_ = 0;

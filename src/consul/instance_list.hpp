@@ -14,7 +14,8 @@ struct InstanceList {
     std::set<std::string> skipped;
 };
 
-// `entries` is a list. Error: `malformed_message`, if Consul would not have written an entry so.
+// `entries` must be a JSON array. Error: `malformed_message`, if an entry does not have the form
+// that Consul writes.
 Result<InstanceList> read_instances(const Json& entries, serf::ConsulHealth worst_offered);
 
 }  // namespace memberlist::consul

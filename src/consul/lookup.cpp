@@ -13,16 +13,19 @@ namespace memberlist::consul {
 namespace {
 
 // How long a query may block. It is less than Consul's five minutes, because only an answer shows
-// that the connection works. Consul adds up to a sixteenth, and 1.22.4 cuts off an answer at 30 s.
+// that the connection works. Consul adds up to a sixteenth to this time, and Consul 1.22.4 cuts off
+// an answer at 30 s.
 constexpr std::chrono::seconds query_wait{25};
 // A stale query needs little time: a server answers it from its own copy at once, unless it hangs.
 constexpr std::chrono::seconds stale_timeout{3};
-// A token bucket: a few changes in a row arrive at once, and constant change is polled.
+// Queries are limited by a token bucket: a few changes in a row are fetched without delay, and a
+// list that changes constantly is fetched once per `query_interval`.
 constexpr int query_burst = 8;
 constexpr std::chrono::milliseconds query_interval{500};
 constexpr Backoff query_retries{.first = std::chrono::milliseconds(250), .longest = std::chrono::seconds(5)};
 
-// Our own servers pass a query for another datacenter on.
+// Returns our tags with `dc` set to the datacenter to ask about. Our own servers forward a query
+// for another datacenter.
 serf::Tags in_datacenter(serf::Tags tags, const std::string& datacenter) {
     if (!datacenter.empty()) tags["dc"] = in_lower_case(datacenter);
     return tags;
@@ -146,8 +149,9 @@ void Lookup::on_failure(TimePoint now, const Error& error) {
     due_ = now;
 }
 
-// The query does not block, so we learn at once when the outage is over. A plain query may be
-// answered with a copy, which is of use only to a program that still waits for its list.
+// Schedules a retry after a pause. The retry is no blocking query, so we learn at once when the
+// outage is over. A plain query may be answered with a copy, which is of use only to a program that
+// still waits for its list.
 void Lookup::retry_leader(TimePoint now) {
     query_.kind = is_known() ? Query::Kind::to_leader : Query::Kind::plain;
     due_ = now + query_retries.after(++failures_);

@@ -28,7 +28,8 @@ public:
     struct Outcome {
         Judgment judgment = Judgment::fail_over;
         bool is_news = false;  ///< The list differs, or is confirmed for the first time.
-        std::vector<std::string> newly_skipped = {};  ///< See InstanceList::skipped.
+        /// The instances that this answer adds to InstanceList::skipped, for their invalid port.
+        std::vector<std::string> newly_skipped = {};
     };
 
     // `tags` are those of our node.
@@ -39,7 +40,7 @@ public:
     TimePoint due() const { return due_; }
     Outcome on_answer(TimePoint now, const Result<HttpAnswer>& answer);
 
-    // An error until the first list has come.
+    // Returns the published list, or an error until the first list has come.
     Result<serf::ConsulInstances> instances(TimePoint now) const;
     const Result<void>& status() const { return status_; }
     // Whether a program may rely on the list, so that ConsulWatch::wait_until_known() returns.
@@ -51,7 +52,7 @@ private:
         none,
         unconfirmed,  // a server's copy that we have asked for
         allowed,      // a server's copy within the operator's `discovery_max_stale`
-        confirmed,    // a leader has vouched for it
+        confirmed,    // a list that a leader has vouched for
     };
 
     void assert_invariants() const;

@@ -11,8 +11,8 @@ struct Query {
         /// Names no consistency mode. The leader answers, unless the operator has set
         /// `discovery_max_stale`; then a server answers from its own copy.
         plain,
-        /// The leader answers at once. A new one does so while it still replays its log, and then
-        /// shows the past.
+        /// The leader answers at once. A new leader does so even while it still replays its log,
+        /// and may then return an outdated list.
         to_leader,
         /// The leader answers once it has replayed its log, and has asked a quorum whether it still
         /// leads (Consul: agent/consul/rpc.go ConsistentRead). That costs the servers more.
@@ -31,7 +31,7 @@ struct Query {
 
 // What judge() needs to know of an answer that holds a list of instances.
 struct Listing {
-    // Who has answered, according to the HTTP headers. That matters only for a plain query.
+    // Who has answered, according to the HTTP headers. The source matters only for a plain query.
     enum class Source : std::uint8_t { leader, copy, copy_without_leader };
 
     std::uint64_t index = 0;
@@ -44,7 +44,7 @@ enum class Judgment : std::uint8_t {
     publish_allowed,      ///< A server's copy, on which the operator lets programs rely.
     publish_unconfirmed,  ///< A server's copy, published for lack of anything better.
     ask_leader,           ///< The answer does not prove that the list is current.
-    ask_consistent,       ///< The answer may show the past, and so may the leader's next one.
+    ask_consistent,       ///< The answer may be outdated, and so may the leader's next answer.
     fail_over,            ///< The request has failed, and the next one chooses its server anew.
 };
 

@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds join_look_interval{20};
 constexpr std::chrono::seconds join_time{10};
 // How long a pass that has added a service may go on after stop().
 constexpr std::chrono::seconds last_pass_time{6};
-// So many syncs may find our node unlisted without a warning: Consul needs a moment to list it.
+// This many syncs may find our node unlisted without a warning: Consul needs a moment to list it.
 constexpr std::size_t quiet_failures = 3;
 
 }  // namespace
@@ -59,7 +59,8 @@ void Registrar::hurry_notes(TimePoint now) {
 void Registrar::stop(TimePoint now) { stopped_at_ = now; }
 
 // A service that reaches Consul after our node has left would stay in DNS without a check. So a
-// pass that has added one gets time to notice that, and to remove it.
+// pass that has added a service gets time to notice that the node is gone, and to remove the
+// service again.
 bool Registrar::gives_up(TimePoint now) const {
     if (!stopped_at_) return false;
     return !pass_ || !pass_->has_added || now >= *stopped_at_ + last_pass_time;
@@ -146,7 +147,7 @@ void Registrar::begin_pass(SyncStep kind, const serf::Member& self) {
     kind == SyncStep::sync ? catalog_.begin_sync(self, wanted_) : catalog_.begin_health_writes(self, wanted_);
 }
 
-// A node that leaves adds nothing, but may take back what it has just added.
+// A node that is leaving adds no services, but may still remove the ones that it has just added.
 std::optional<CatalogCall> Registrar::next_call(const NodeFacts& node) {
     for (const CatalogCall* call = nullptr; pass_ && (call = catalog_.next_call()) != nullptr;) {
         const bool adds = call->purpose == CatalogCall::Purpose::add_service;

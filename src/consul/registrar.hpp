@@ -34,7 +34,7 @@ public:
     struct Finished {};
     using Step = std::variant<CatalogCall, WaitUntil, Finished>;
 
-    // What the log, the metrics and the choice of a server need to know.
+    // Reports: the events that the log, the metrics and the choice of a server need to know of.
     struct Registered {};
     struct NewFailure {
         Error error;
@@ -53,7 +53,8 @@ public:
     // `services` have passed check_services().
     Registrar(TimePoint now, std::vector<serf::ConsulService> services, Catalog::Foreign foreign);
 
-    // See ConsulRegistration. If version() grows, next() should be called soon.
+    // These implement the functions of the same names in ConsulRegistration. If version() grows,
+    // next() should be called soon.
     Result<void> set_health(TimePoint now, std::string_view name, serf::ConsulHealth health,
                             std::string_view note);
     Result<void> update(const serf::ConsulService& service);

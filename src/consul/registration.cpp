@@ -74,8 +74,8 @@ public:
         return set;
     }
 
-    // The node learns the new tags under the lock, so it filters events by them before Consul shows
-    // them.
+    // The node gets the service's new tags while we hold the lock, so it already filters Consul's
+    // events by those tags when the catalog begins to show them.
     Result<void> update(const ConsulService& service) {
         const std::lock_guard lock(mutex_);
         if (auto updated = registrar_.update(service); !updated) return updated;
@@ -107,7 +107,7 @@ private:
                 .incarnation = list.local_node().incarnation};
     }
 
-    // Returns whether to go on.
+    // Performs the registrar's next step. Returns false once the registrar has finished.
     bool step() {
         const consul::NodeFacts facts = node_facts();
         std::unique_lock lock(mutex_);

@@ -14,9 +14,10 @@ inline constexpr const char* marker_value = "memberlist";
 
 struct WantedService {
     serf::ConsulService service;
-    std::string note = {};                  ///< The output of its check.
-    std::optional<TimePoint> expires = {};  ///< When its health ends, unless it is set again.
-    NoteSchedule next_note = {};            ///< Holds a later note, which no pass writes yet.
+    std::string note = {};  ///< The output of the service's check.
+    /// When the service turns critical, unless its health is set again before.
+    std::optional<TimePoint> expires = {};
+    NoteSchedule next_note = {};  ///< Holds a later note, which no pass writes yet.
 };
 
 WantedService wanted_from(TimePoint now, serf::ConsulService service);

@@ -31,8 +31,8 @@ class SyncSchedule {
 public:
     static constexpr Duration idle_pause = std::chrono::minutes(1);
 
-    // A new incarnation shows that the node has left or was taken for dead, so Consul may have
-    // removed its entries.
+    // Returns what to do now. A new incarnation shows that the node has left or was taken for dead,
+    // so Consul may have removed its entries.
     SyncStep next(TimePoint now, std::uint32_t incarnation, Owed owed);
     // After next() has said `wait`: when to ask it again.
     TimePoint next_deadline(TimePoint now, Owed owed) const;
@@ -44,7 +44,9 @@ private:
     TimePoint last_sync_{};
     std::optional<std::uint32_t> incarnation_;
     std::size_t failures_ = 0;
-    bool needs_second_look_ = false;  // sync again soon: Consul may act late on our supposed death
+    // Whether to sync again soon, because Consul may be late in acting on a rumor that our node
+    // died.
+    bool needs_second_look_ = false;
     // Writes are limited, because each goes through the servers' Raft log.
     RateLimit writes_{4, std::chrono::milliseconds(500)};
 };

@@ -9,7 +9,7 @@ namespace memberlist::consul {
 
 inline TimePoint now() { return TimePoint(std::chrono::steady_clock::now().time_since_epoch()); }
 
-// A condition variable overflows on Duration::max().
+// Clamps a timeout for a condition variable, which would overflow on Duration::max().
 inline Duration waitable(Duration time) {
     return std::clamp<Duration>(time, Duration::zero(), std::chrono::years(10));
 }

@@ -53,7 +53,7 @@ public:
     }
 
 private:
-    // Returns whether to go on.
+    // Waits for `pause`. Returns false if the watch has been stopped.
     bool sleep(Duration pause) {
         std::unique_lock lock(mutex_);
         return !changed_.wait_for(lock, consul::waitable(pause), [this] { return is_stopped_.load(); });
@@ -80,7 +80,8 @@ private:
         if (outcome.is_news && query_.on_change) notify();
     }
 
-    // A node that has just started knows no other servers yet, which is worth no warning.
+    // A node that has just started knows no other servers yet, so its first failures are not worth
+    // a warning.
     void log_status() {
         const Result<void>& status = lookup_.status();
         if (!status && !lookup_.instances({}) && consul::now() - started_ < std::chrono::milliseconds(500))
