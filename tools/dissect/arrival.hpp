@@ -25,10 +25,10 @@ enum class Missing {
 
 // Where a message stands in its direction of a connection.
 enum class StreamPosition {
-    opening,  ///< The first from the side that dialed.
-    answer,   ///< The first from the side that accepted.
-    unknown,  ///< The first that we see of a connection whose beginning we have missed.
-    later,    ///< It follows another arrival.
+    opening,  ///< The first message from the side that dialed.
+    answer,   ///< The first message from the side that accepted.
+    unknown,  ///< The first message seen on a connection whose beginning we have missed.
+    later,    ///< Any message after the first.
 };
 
 struct Arrival {
@@ -37,8 +37,9 @@ struct Arrival {
     SocketAddress to;
     WallTime time;
     Bytes bytes;
-    std::optional<std::string>
-        dialed_label;  ///< For a message without a label: that of its connection, if seen.
+    /// For a message without a label header: the label that the dialer sent on its connection, if
+    /// that was seen.
+    std::optional<std::string> dialed_label;
     Missing missing = Missing::nothing;
     StreamPosition position = StreamPosition::opening;
 };

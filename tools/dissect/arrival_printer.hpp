@@ -20,7 +20,8 @@ struct PrintOptions {
     bool verbose = false;  ///< In text output: print the tree below the line.
     bool is_terminal = output_is_terminal();
 
-    // Programs read the plain text in a pipe, so that has no content.
+    // How deeply to decode. Plain text in a pipe is read by programs, so it leaves out the decoded
+    // content of messages.
     TreeDepth depth() const {
         return json || verbose || is_terminal ? TreeDepth::content : TreeDepth::layers;
     }

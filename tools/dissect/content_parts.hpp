@@ -1,4 +1,4 @@
-// What the decoders of content use to fill it in.
+// Helpers with which the decoders fill in a Content (layer.hpp).
 #pragma once
 
 #include "dissect/field_trace.hpp"
@@ -21,7 +21,7 @@ inline bool admit_part(Content& content, TreeBudget& budget) {
     return false;
 }
 
-// The result is valid until the next part is added.
+// Appends an inner part to `content`. The returned reference is valid until the next part is added.
 inline Content& add_part(std::string kind, Content& content) {
     return content.inner.emplace_back(Content{std::move(kind)});
 }

@@ -37,7 +37,8 @@ Field make_field(std::string_view key, std::int64_t value) {
     return {std::string(key), value, {}, key == "State" ? state_note(value) : ""};
 }
 
-// Real nodes send short texts. The cut keeps a forged text from filling the output.
+// Keeps only the beginning of a long text, so that a forged one cannot fill the output. Real nodes
+// send short texts.
 Field make_field(std::string_view key, std::string_view value) {
     const auto shown = value.substr(0, Blob::kept_max);
     const std::string note =

@@ -66,7 +66,7 @@ private:
     msgpack::Reader reader_;
     TreeBudget& budget_;
     std::size_t entry_at_ = 0;  // offset of the key or value being read
-    std::string entry_;         // its name, for errors
+    std::string entry_;         // the name of that key or value, for errors
 };
 
 template <class Struct>

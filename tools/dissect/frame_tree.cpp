@@ -23,7 +23,8 @@ std::size_t weight_of(const Layer& tree) {
     return bytes;
 }
 
-// Returns the layer of the first frame in `rest`. A stream, or a problem, takes all of `rest`.
+// Returns the layer of the first frame in `rest`. If the frame opens a stream, or cannot be read,
+// its layer covers all of `rest`.
 Layer frame_layer(TreeReader& reader, transports::Framing framing, Slice rest) {
     Layer layer;
     layer.kind = framing == transports::Framing::dskit ? dskit_kind : alertmanager_kind;

@@ -9,8 +9,10 @@ namespace memberlist::tools {
 
 namespace {
 
-// A receiver tells the dialect by the token that it has sent. We try both: no basic record passes
-// for an extended one, because the magic bytes of its envelope are no valid time.
+// Decodes a batch in the extended or the basic dialect. A real receiver tells them apart by
+// comparing the returned token with the one it sent. This tool lacks that token, so it tries both.
+// A basic record is never mistaken for an extended one, because the magic bytes of its envelope
+// would be read as a time, and are not a valid one.
 std::optional<messaging::Batch> batch_of_any_dialect(BytesView frame) {
     if (frame.size() < sizeof(std::uint64_t)) return std::nullopt;
     const std::uint64_t returned = wire::read_u64(frame);
@@ -27,7 +29,8 @@ Content greeting_content(const messaging::Greeting& greeting) {
     return content;
 }
 
-// Has a field for each status code that occurs, with the number of its records.
+// Decodes a confirmation. The result has a field for each status code that occurs, whose value is
+// the number of records with that status.
 std::optional<Content> confirmation_content(BytesView frame) {
     const auto confirmation = messaging::decode_confirmation(frame);
     if (!confirmation || confirmation->statuses.size() > messaging::Batch::records_max) return std::nullopt;
@@ -46,7 +49,8 @@ bool is_piece(const messaging::Record& record) { return record.bytes_before + re
 }  // namespace
 
 std::optional<Content> KeptFrames::read(BytesView frame, StreamPosition position, TreeBudget& budget) {
-    // Magic bytes in a record, or the mark of a boot id, prove a frame wherever it stands.
+    // Two signs identify a frame at any position in the stream: the magic bytes of an envelope in a
+    // record of a batch, and a greeting whose boot id is marked as the extended dialect.
     const auto batch = batch_of_any_dialect(frame);
     if (batch && std::ranges::any_of(batch->records, has_envelope)) return batch_content(*batch, budget);
     if (const auto greeting = messaging::decode_greeting(frame)) {
@@ -96,7 +100,8 @@ std::optional<Bytes> KeptFrames::join(const messaging::Record& piece, std::uint6
     if (envelope.size() != piece.bytes_before) return std::nullopt;
     append(envelope, piece.envelope);
     if (piece.bytes_after == 0) return envelope;
-    // Only messages that their senders have abandoned can pile up like this.
+    // The bounds are reached only if senders have abandoned many messages, so forget all unfinished
+    // ones.
     if (unfinished_.size() == messages_max || held_bytes_ + envelope.capacity() > held_bytes_max) {
         unfinished_.clear();
         held_bytes_ = 0;

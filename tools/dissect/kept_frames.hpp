@@ -1,9 +1,9 @@
 // KeptFrames reads the frames of kept connections as content (docs/internals/topics.md), and joins
 // the messages that travel in pieces.
 //
-// A frame has no type byte, and a capture may lack the frames before it, so its form and position
-// tell what it is. Unfinished messages are forgotten beyond the bounds below; their pieces are
-// still shown. Not thread-safe.
+// A frame has no type byte, and a capture may lack the frames before it, so its kind is inferred
+// from its form and its position in the stream. Unfinished messages are forgotten if they exceed
+// the bounds below; their pieces are still shown. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -20,13 +20,14 @@ public:
     static constexpr std::size_t held_bytes_max = std::size_t{64} << 20;
     static constexpr std::size_t messages_max = 1'024;
 
-    // `frame`: the payload of a user message on a stream. Returns nothing if it is no frame.
+    // Decodes `frame`, the payload of a user message on a stream. Returns nothing if the payload is
+    // not a frame of a kept connection.
     std::optional<Content> read(BytesView frame, StreamPosition position, TreeBudget& budget);
 
 private:
     struct Unfinished {
         std::uint64_t number = 0;
-        Bytes envelope;  // as far as it has come
+        Bytes envelope;  // the pieces that have arrived so far
     };
 
     Content batch_content(const messaging::Batch& batch, TreeBudget& budget);
@@ -35,8 +36,10 @@ private:
     // Returns the envelope if this piece completes it.
     std::optional<Bytes> join(const messaging::Record& piece, std::uint64_t channel);
 
-    std::map<std::uint64_t, Unfinished> unfinished_;  // by channel, which has one at a time
-    std::size_t held_bytes_ = 0;                      // the capacity of all their envelopes
+    // The unfinished message of each channel. A channel has at most one at a time.
+    std::map<std::uint64_t, Unfinished> unfinished_;
+    // The total capacity of the envelopes in `unfinished_`.
+    std::size_t held_bytes_ = 0;
 };
 
 }  // namespace memberlist::tools

@@ -52,28 +52,31 @@ struct Field {
 struct Problem {
     std::size_t offset = 0;  ///< Where reading failed.
     Error error;
-    bool is_cut = false;  ///< The bytes are valid but incomplete, because the capture was cut
-                          ///< short.
+    /// The bytes are valid but incomplete, because the capture was cut short.
+    bool is_cut = false;
 };
 
-// What a payload or a member's metadata means to Serf, or to our topics and tables. Applications
-// may send any bytes there, so content has no problems, and never makes a tree broken.
+// The decoded meaning of a payload or of a member's metadata, as Serf or our topics and tables read
+// it. Applications may put any bytes there, so a Content never has a Problem, and never makes a
+// tree count as broken.
 struct Content {
     std::string kind;
     std::vector<Field> fields{};
     std::vector<Content> inner{};
-    std::size_t omitted = 0;  ///< Inner parts beyond the tree's budget.
-    bool is_guess = false;    ///< The bytes can be read like this, but may mean something else.
+    /// The number of inner parts left out because the TreeBudget was used up.
+    std::size_t omitted = 0;
+    bool is_guess = false;  ///< The bytes can be read like this, but may mean something else.
 };
 
 struct Layer {
     std::string kind;
     Place place;
     std::vector<Field> fields;
-    std::optional<Problem> problem;  ///< Why this layer or its content could not be read
-                                     ///< completely.
-    std::string unfolds;             ///< "plaintext" or "expansion" if the inner layers have their
-                                     ///< own bytes.
+    /// Why this layer, or what it contains, could not be read completely.
+    std::optional<Problem> problem;
+    /// Set if the offsets of the inner layers refer to bytes of their own. It names those bytes:
+    /// "plaintext", "expansion" (decompressed bytes) or "content" (of a transport's frame).
+    std::string unfolds;
     std::size_t unfolded_bytes = 0;
     std::vector<Layer> inner;
     std::optional<Content> content;

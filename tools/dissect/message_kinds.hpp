@@ -16,9 +16,9 @@ bool is_wrapper(std::string_view kind);
 
 inline constexpr std::string_view packet_kind = "packet";
 inline constexpr std::string_view stream_kind = "stream";
-inline constexpr std::string_view dskit_kind = "dskit";  // a frame of this transport
+inline constexpr std::string_view dskit_kind = "dskit";  // a frame of dskit's transport
 inline constexpr std::string_view alertmanager_kind = "alertmanager";
-inline constexpr std::string_view member_kind = "member";  // of a push/pull
+inline constexpr std::string_view member_kind = "member";  // one member listed in a push/pull
 inline constexpr std::string_view coordinate_kind = "serf-coordinate";
 inline constexpr std::string_view unknown_kind = "unknown";
 

@@ -163,8 +163,8 @@ void MessageTree::unfold_packet_compression(Slice message, std::size_t depth, La
     unfold_compression(message, std::min(limits_.decompressed_bytes, budget_.expansion_bytes), expansion,
                        layer);
     if (layer.problem) {
-        // As in frame: a failed expansion uses up the budget, so that a datagram cannot force any
-        // number of them.
+        // As in a node's PacketReader, a failed decompression uses up the budget, so that one
+        // datagram cannot force any number of attempts.
         const bool was_tried = wire::decode_compressed(message.bytes.subspan(1), limits_).has_value() &&
                                layer.problem->error.code != Errc::unknown_compression;
         if (was_tried) budget_.expansion_bytes = 0;

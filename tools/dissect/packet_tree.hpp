@@ -1,8 +1,8 @@
 // TreeReader decodes a datagram or a stream into a tree of layers, as far as it can be read.
 //
-// A node drops what it cannot read. These trees show it up to the point of failure, with the
-// reason. TreeReader uses only the decoding functions of the nodes (wire, MessageCipher). It
-// accepts any bytes and bounds memory and depth as frame does. Not thread-safe.
+// A node drops what it cannot read. These trees show such input up to the point of failure, with
+// the reason. TreeReader uses only the decoding functions of the nodes (wire, MessageCipher). It
+// accepts any bytes, and bounds memory and depth as the readers in src/frame do. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -35,7 +35,7 @@ public:
     TreeReader& operator=(const TreeReader&) = delete;
 
     Layer packet(BytesView datagram) { return packet(datagram, options_.limits); }
-    // The same for a transport that has other limits than UDP.
+    // Decodes a packet under `limits`, for a transport whose limits differ from those of UDP.
     Layer packet(BytesView datagram, const wire::Limits& limits);
 
     // Decodes one message of a stream. A reply has no label header of its own;
@@ -57,8 +57,8 @@ private:
     std::unique_ptr<KeptFrames> frames_;  // null if no content is decoded
     Nonces nonces_;
     std::vector<security::MessageCipher> ciphers_;  // one per key
-    std::string label_;                             // of the current input; part of the associated
-                                                    // data
+    // The label of the current input. Decryption needs it as part of the associated data.
+    std::string label_;
 };
 
 }  // namespace memberlist::tools

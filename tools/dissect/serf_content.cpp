@@ -13,8 +13,8 @@ namespace {
 
 using SerfType = serf::MessageType;
 
-// Decoded lists take many times their size, so larger input is left alone. Serf's messages fit into
-// a datagram, and its tags into 512 bytes.
+// Decoded lists take many times the memory of their encoding, so larger input is not decoded.
+// Serf's messages fit into a datagram, and its tags into 512 bytes.
 constexpr std::size_t serf_message_bytes_max = 65'536;
 constexpr std::size_t serf_tags_bytes_max = 4'096;
 constexpr std::size_t serf_depth_max = 8;
@@ -26,7 +26,8 @@ bool has_serf_type(BytesView message, SerfType type) {
 
 enum class Likeness { none, partial, exact };
 
-// Compares the keys of a map with the fields of `Message`. The decoder accepts any map, as Go does.
+// Compares the keys of a map with the fields of `Message`. Successful decoding alone proves
+// nothing, because the decoder accepts any map, as Go's does.
 template <class Message>
 Likeness likeness_to(BytesView body) {
     constexpr auto names = std::apply([](const auto&... field) { return std::array{field.key...}; },
@@ -71,7 +72,7 @@ class SerfMessages {
 public:
     explicit SerfMessages(TreeBudget& budget) : budget_(budget) {}
 
-    // Any message but a relay, so that relays cannot nest.
+    // Decodes any Serf message except a relay message, so that relay messages cannot nest.
     std::optional<Content> direct(BytesView message) {
         if (message.empty()) return std::nullopt;
         switch (static_cast<SerfType>(message[0])) {
@@ -285,7 +286,8 @@ std::optional<Content> serf_state_content(BytesView state, TreeBudget& budget) {
 }
 
 std::optional<Content> serf_tags_content(BytesView metadata, BytesView versions, TreeBudget& budget) {
-    // decode_tags() would take any other metadata for a role, and malformed tags for none.
+    // Check the magic byte and read the map here. serf::decode_tags() would interpret any other
+    // metadata as a role, and malformed tags as an empty set.
     static const std::uint8_t magic = serf::encode_tags({}).front();
     if (metadata.empty() || metadata.size() > serf_tags_bytes_max || metadata[0] != magic)
         return std::nullopt;
@@ -294,7 +296,7 @@ std::optional<Content> serf_tags_content(BytesView metadata, BytesView versions,
     map.read_from(reader);
     if (reader.has_failed()) return std::nullopt;
     Content content = tags_content(map.tags, budget);
-    // Serf announces the delegate versions from 2 up to 4 or more.
+    // A Serf node announces 2 as its lowest delegate version, and 4 or more as its highest.
     const bool speaks_serf = versions.size() > 4 && versions[3] == 2 && versions[4] >= 4;
     content.is_guess = !speaks_serf || !reader.rest().empty();
     return content;

@@ -32,7 +32,8 @@ bool begins_like_message(BytesView bytes) {
         case MessageType::user:
         case MessageType::compress:
         case MessageType::error: {
-            // One to five fields. The members inside a push/pull have seven.
+            // A message begins with a msgpack map of one to five fields. That rules out a member
+            // inside a push/pull, which has seven.
             const bool has_map = message[1] >= 0x81 && message[1] <= 0x85;
             const bool has_field_name = (message[2] & 0xe0) == 0xa0 && message[3] >= 'A' && message[3] <= 'Z';
             return has_map && has_field_name;
@@ -41,7 +42,8 @@ bool begins_like_message(BytesView bytes) {
     }
 }
 
-// The size of what dskit's or Alertmanager's transport puts before a stream, if `bytes` begin so.
+// Returns the size of the prefix that dskit's or Alertmanager's transport puts before a stream, or
+// 0 if `bytes` do not begin with such a prefix.
 std::size_t opening_bytes(BytesView bytes) {
     const auto framing = transports::framing_of(bytes);
     const BytesView opening = framing ? transports::stream_opening(*framing) : BytesView();
@@ -52,7 +54,8 @@ std::size_t opening_bytes(BytesView bytes) {
 bool begins_like_transport(BytesView bytes) {
     const auto framing = transports::framing_of(bytes);
     if (framing != transports::Framing::dskit) return framing || transports::begins_with_tls(bytes);
-    // One byte proves little, so the sender's address must follow its length.
+    // dskit's type byte alone proves little. So also require that the text after the length byte
+    // begins like the sender's address.
     return bytes.size() > 2 && (bytes[2] == '[' || (bytes[2] >= '0' && bytes[2] <= '9'));
 }
 
@@ -62,7 +65,8 @@ void StreamSplitter::on_bytes(WallTime time, BytesView segment) {
     if (segment.empty()) return;
     last_time_ = time;
     const bool has_gap = current_.missing != Missing::nothing;
-    // Go writes its label by itself, so the message behind a label is no new beginning.
+    // Go sends the label header in a write of its own. The segment after it continues the same
+    // message, although it looks like the beginning of a new one.
     const bool holds_only_label = !label_.empty() && held().size() == label_.size() + 2;
     const bool is_lost = has_gap || (lacks_beginning() && !holds_only_label) || (is_kept_ && is_unreadable());
     if (is_lost && begins_like_message(segment)) {
@@ -94,7 +98,8 @@ std::optional<Arrival> StreamSplitter::next() {
 }
 
 std::optional<Arrival> StreamSplitter::flush() {
-    // A capture of headers alone shows no stream.
+    // Return nothing for a stream without any payload bytes, as in a capture of headers only,
+    // unless a message is known to be lost.
     const bool has_lost_message =
         current_.missing != Missing::nothing && current_.position == StreamPosition::later;
     if (held().empty() && !has_lost_message && current_.missing != Missing::segments) {
@@ -121,7 +126,8 @@ void StreamSplitter::measure() {
     if (size) message_bytes_ = opening + size->value_or(0);
     if (const auto split = wire::split_stream_label(message); split && *split && !(*split)->label.empty())
         label_ = (*split)->label;
-    // So few bytes may yet turn out to be an opening, and then must be measured anew.
+    // With so few bytes, the input may still turn out to be the prefix that a transport puts before
+    // a stream. So measure from the start again next time.
     if (held().size() < transports::stream_opening(transports::Framing::alertmanager).size()) extent_.reset();
 }
 
@@ -137,7 +143,8 @@ Arrival StreamSplitter::take(std::size_t bytes) {
         buffer_ = Bytes();
         taken_ = 0;
     }
-    if (message.missing == Missing::beginning) label_.clear();  // it only looked like one
+    // Without the message's beginning, what looked like a label was arbitrary bytes.
+    if (message.missing == Missing::beginning) label_.clear();
     if (message.position == StreamPosition::later && !label_.empty()) message.dialed_label = label_;
     current_.position = StreamPosition::later;
     current_.missing = Missing::nothing;

@@ -115,7 +115,8 @@ std::optional<Content> topic_content(BytesView message, TreeBudget& budget) {
     if (const auto number = messaging::decode_number_message(message)) return number_content(*number);
     const auto envelope = messaging::decode_topic_envelope(message);
     if (!envelope) {
-        // A cluster without topics may send these bytes for its own ends.
+        // This is only a guess: a cluster that does not use topics may send the same magic bytes
+        // for its own purposes.
         return Content{.kind = "malformed-envelope",
                        .fields = {{"Error", envelope.error().message(), {}, {}}},
                        .is_guess = true};

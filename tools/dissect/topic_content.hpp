@@ -9,7 +9,8 @@ namespace memberlist::tools {
 
 // Returns nothing if `message` does not begin like an envelope.
 std::optional<Content> topic_content(BytesView message, TreeBudget& budget);
-// The same for the first piece of a message, of which only the envelope's head can be read.
+// Like topic_content(), for the first piece of a message, of which only the envelope's head can be
+// read.
 std::optional<Content> topic_head_content(BytesView piece);
 
 // Returns "accepted", "no-handler" and so on, or "unknown".

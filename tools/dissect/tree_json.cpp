@@ -42,7 +42,8 @@ void add_fields(const std::vector<Field>& fields, Json& json) {
     for (const Field& field : fields) by_name[field.name] = std::visit(ValueJson{}, field.value);
 }
 
-// An ordered object copies all its values, however deep, whenever it grows.
+// Returns an object with room reserved for its keys, because an ordered_json object copies all its
+// values, however deep, whenever it grows.
 Json object_of_kind(const std::string& kind) {
     constexpr std::size_t keys_max = 8;
     Json json = Json::object();

@@ -73,7 +73,7 @@ struct ValueText {
     std::string operator()(const std::vector<double>& numbers) const { return list_text(numbers); }
 };
 
-// Texts are names, except for those of ERROR messages.
+// Shortens text to the length shown for names, except in a field "Error", which may be longer.
 std::string value_text(const Field& field) {
     return std::visit(ValueText{field.name == "Error" ? error_bytes_shown : name_bytes_shown}, field.value);
 }
@@ -88,7 +88,7 @@ std::string place_columns(const std::optional<Place>& place) {
     return text.data();
 }
 
-// Names of unknown fields and of tags come from the network.
+// Escapes the field's name, because the names of unknown fields and of tags come from the network.
 std::string name_text(const Field& field) {
     const std::string quoted = render_text(field.name, name_bytes_shown, TextForm::quoted);
     return quoted.substr(1, quoted.size() - 2);

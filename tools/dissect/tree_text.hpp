@@ -18,7 +18,7 @@ std::string summary(const Layer& tree);
 // break before it. Long lists are shortened, but every message of a batch is shown.
 std::string content_outline(const Layer& tree);
 
-// "127.0.0.1", "\"node-a\"", "0a0b (2 bytes)", "nil"
+// Returns a value as text, such as `127.0.0.1`, `"node-a"`, `0a0b (2 bytes)` or `nil`.
 std::string value_text(const Value& value);
 
 }  // namespace memberlist::tools
