@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
+
 namespace memberlist::serf {
 
 FieldScan::FieldScan(std::span<const std::string_view> names, BytesView input) : names_(names), rest_(input) {
+    MEMBERLIST_ASSERT(names.size() <= names_max);
     const auto head = take();
     if (!head || head->kind == msgpack::ValueKind::nil) return;
     if (head->kind != msgpack::ValueKind::map) has_failed_ = true;

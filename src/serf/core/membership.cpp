@@ -4,6 +4,7 @@
 #include <iterator>
 #include <vector>
 
+#include "base/assert.hpp"
 #include "base/go_duration.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/filters.hpp"
@@ -141,6 +142,7 @@ bool Membership::on_leave_intent(TimePoint now, const LeaveIntent& intent) {
 }
 
 bool Membership::leave_was_announced(TimePoint now, const LeaveIntent& intent, MemberRecord& record) {
+    MEMBERLIST_ASSERT(intent.time > record.status_time);
     record.status_time = intent.time;
     record.leaving_since = now;
     const MemberStatus before = record.member.status;
@@ -161,6 +163,7 @@ bool Membership::leave_was_announced(TimePoint now, const LeaveIntent& intent, M
 
 // The member does not leave after all.
 void Membership::stay(MemberRecord& record) {
+    MEMBERLIST_ASSERT(record.member.status == MemberStatus::leaving);
     record.is_pruned = false;
     context_.members.set_status(record, MemberStatus::alive);
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <iterator>
 
+#include "base/assert.hpp"
 #include "base/reserve_room.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/internal_queries.hpp"
@@ -119,6 +120,7 @@ void OwnQueries::end(LamportTime time) {
     const auto query = open_.extract(time);
     if (query.empty()) return;
     const Open& ended = query.mapped();
+    MEMBERLIST_ASSERT(ended.reply_bytes <= reply_bytes_ && reply_bytes_ <= CoreLimits::reply_bytes);
     reply_bytes_ -= ended.reply_bytes;
     if (!ended.vote) {
         context_.outputs.push_back(DeliverReply{ended.id, {}});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/assert.hpp"
 #include "serf/core/codec.hpp"
 #include "serf/core/filters.hpp"
 
@@ -128,6 +129,7 @@ void ReceivedQueries::on_keys_saved(TimePoint now, const SaveKeys& change, const
 // Keeps a query until the application answers it. If too many queries are open, drops the one with
 // the latest deadline, because an attacker who wants to fill our memory chooses long timeouts.
 void ReceivedQueries::keep(TimePoint now, const QueryMessage& message, Open query) {
+    MEMBERLIST_ASSERT(deadlines_.size() <= open_.size() && open_.size() <= CoreLimits::open_queries);
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) close(deadlines_.begin()->second);
     if (open_.size() >= CoreLimits::open_queries) {
         context_.drop(Limit::open_queries);
@@ -140,6 +142,7 @@ void ReceivedQueries::keep(TimePoint now, const QueryMessage& message, Open quer
 
 void ReceivedQueries::close(Key key) {
     const auto query = open_.extract(key);
+    MEMBERLIST_ASSERT(!query.empty());
     deadlines_.erase({query.mapped().deadline, key});
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "serf/core/codec.hpp"
 
 namespace memberlist::serf {
@@ -136,6 +137,7 @@ void StateExchange::merge(TimePoint now, BytesView state, OldEvents old_events) 
 }
 
 void StateExchange::read_fields(Merge& merge, std::size_t& work) {
+    MEMBERLIST_ASSERT(merge.stage == Stage::fields && !merge.state.empty());
     const BytesView state(merge.state);
     const bool is_state = static_cast<MessageType>(state.front()) == MessageType::push_pull;
     if (!merge.scan) merge.scan = scan_state(state.subspan(1));
@@ -179,6 +181,7 @@ void StateExchange::advance(TimePoint now) {
     Merge& merge = merges_.front();
     merge_slice(now, merge);
     if (merge.stage == Stage::end) {
+        MEMBERLIST_ASSERT(held_bytes_ >= merge.state.size() + sizeof(Merge));
         held_bytes_ -= merge.state.size() + sizeof(Merge);
         merges_.pop_front();
     }
@@ -246,6 +249,7 @@ StateExchange::List StateExchange::open_array(BytesView array) {
 }
 
 void StateExchange::apply_name(TimePoint now, Merge& merge) {
+    MEMBERLIST_ASSERT(merge.stage == Stage::left_members || merge.stage == Stage::lone_leaves);
     std::string_view name;
     --merge.list.left;
     merge.list.reader.read(name);
@@ -298,6 +302,7 @@ void StateExchange::apply_status_time(TimePoint now, Merge& merge) {
 
 // Continues to scan the next slot or event of the list. Returns its fields once all are found.
 std::optional<FieldScan> StateExchange::scan_element(Merge& merge, std::size_t& work) {
+    MEMBERLIST_ASSERT((merge.stage == Stage::slots || merge.stage == Stage::events) && merge.list.left > 0);
     const BytesView rest = merge.list.reader.rest();
     if (!merge.scan) merge.scan = merge.stage == Stage::slots ? scan_slot(rest) : scan_event(rest);
     if (!merge.scan->advance(work)) return std::nullopt;
