@@ -1,6 +1,6 @@
 // AcceptLoop: waits for the clients of a listening socket, with standalone Asio or with Boost's.
 //
-// A client that cannot be taken, for example because too many files are open, keeps the socket
+// A client that cannot be accepted, for example because too many files are open, keeps the socket
 // readable. The loop then pauses instead of spinning. All calls come from the socket's thread.
 #pragma once
 

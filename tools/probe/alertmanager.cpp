@@ -6,7 +6,8 @@ namespace memberlist::tools {
 
 namespace {
 
-constexpr std::uint8_t field_1 = 0x0a;  // protobuf tags of fields with a length
+// The protobuf tags of fields 1 and 2, with the length-delimited wire type.
+constexpr std::uint8_t field_1 = 0x0a;
 constexpr std::uint8_t field_2 = 0x12;
 
 // Removes the first field from `bytes` and returns its content, if it has this tag and is whole.

@@ -7,12 +7,14 @@ namespace memberlist::tools {
 
 namespace {
 
-// `host_unreachable` is different: a host that is down causes it, and so do some firewalls.
+// Whether this host has no route to the node. `host_unreachable` does not count, because a host
+// that is down causes that error, and so do some firewalls.
 bool lacks_route(const Evidence& evidence) {
     return evidence.stream_failure == std::errc::network_unreachable;
 }
 
-// An address at which a member reaches the node is right, however odd it looks, as behind a NAT.
+// Looks for a fault in the address that the node advertises. If a member reaches the node there,
+// the address is right, however odd it looks, as behind a NAT.
 Cause cause_in_address(const Evidence& evidence) {
     if (evidence.answers_members == true) return Cause::none;
     const bool is_missed = evidence.answers_members == false;
@@ -26,7 +28,8 @@ Cause cause_in_address(const Evidence& evidence) {
     return Cause::none;
 }
 
-// A node reports an error in the way in which it sends everything: encrypted, or not.
+// Finds out how the node's key differs from ours. A node encrypts its error reply if it encrypts
+// everything else, so the way in which reading failed shows which side has a key.
 Cause cause_in_key(const Evidence& evidence) {
     if (evidence.remedy == Remedy::key_as_text) return Cause::key_is_text;
     if (evidence.remedy == Remedy::no_label) return Cause::needless_label;
@@ -34,7 +37,8 @@ Cause cause_in_key(const Evidence& evidence) {
     return evidence.stream_failure == Errc::not_encrypted ? Cause::needless_key : Cause::wrong_key;
 }
 
-// Members need connections to each other, but other hosts may be shut out on purpose.
+// Explains why we got no TCP connection. If members reach the node, a firewall may be shutting out
+// other hosts, such as this one, on purpose.
 Cause cause_without_connection(const Evidence& evidence) {
     if (evidence.answers_members == true)
         return evidence.is_asked_beside_member ? Cause::only_answers_pass : Cause::cut_off_from_here;

@@ -11,7 +11,7 @@
 
 namespace memberlist::tools {
 
-// What became of a question over TCP.
+// The outcome of sending a node a message over TCP and waiting for its answer.
 enum class StreamAnswer : std::uint8_t {
     none,            ///< There was no connection.
     refused,         ///< The host refused the connection: usually, no process listens.
@@ -28,38 +28,46 @@ inline bool is_listening(StreamAnswer answer) {
     return answer != StreamAnswer::none && answer != StreamAnswer::refused;
 }
 
-// Whether nothing came back, neither an answer nor a refusal. The system of a paused process
-// accepts connections only until their queue is full.
+// Whether nothing came back, neither an answer nor a refusal. A paused process can cause both
+// `silent` and `none`, because its system accepts connections only until the listen queue is full.
 inline bool has_timed_out(StreamAnswer answer) {
     return answer == StreamAnswer::none || answer == StreamAnswer::silent;
 }
 
-// What it means that a question over TCP has failed with this error, or with `timed_out`.
+// Classifies the error with which an exchange over TCP has failed. Pass `timed_out` if no answer
+// came in time.
 StreamAnswer stream_answer(const std::error_code& failure, bool was_connected);
 
-// A change of our settings after which a node answers that seemed to have another key.
+// A change to our settings that made a node answer, although it seemed to have another key.
 enum class Remedy : std::uint8_t {
     none,
-    key_as_text,  ///< The base64 text of our key serves as the key.
-    no_label      ///< Go before v0.3.0 knows no labels, and takes ours for a lack of encryption.
+    key_as_text,  ///< The node uses the base64 text of our key as its key, without decoding it.
+    /// The node answers if we send no label. Go's memberlist before v0.3.0 knows no labels, and
+    /// mistakes a labeled message for an unencrypted one.
+    no_label
 };
 
-// What a tool has not tested keeps its default.
+// What a tool has found out about a node. Fields that the tool has not tested keep their defaults.
 struct Evidence {
     // --- from asking the node ---
     StreamAnswer stream = StreamAnswer::none;
     std::error_code stream_failure = {};
     std::optional<bool> answers_packets = {};
-    bool has_other_name = false;  ///< It answers only pings that name no node.
+    bool has_other_name = false;  ///< The node answers only pings that name no node.
     Remedy remedy = Remedy::none;
 
     // --- from asking the other members ---
-    std::optional<bool> answers_members = {};  ///< One of them has pinged it for us with success.
-    bool is_asked_beside_member = false;       ///< One of them runs on this host.
-    bool is_alone_on_loopback = false;         ///< Its address is a loopback one, unlike theirs.
-    /// It runs on this host, which reaches them from another address than the node's.
+    /// Whether another member has successfully pinged the node for us.
+    std::optional<bool> answers_members = {};
+    /// Another member runs on the same host as this tool.
+    bool is_asked_beside_member = false;
+    /// The node has a loopback address, and another member does not.
+    bool is_alone_on_loopback = false;
+    /// The node runs on this host, but this host reaches the other members from an address other
+    /// than the node's.
     bool is_on_other_network = false;
-    /// This host has its IP address, too, as with a container bridge, and a member at its port.
+    /// This host also has the node's IP address, as with a container bridge, and another member on
+    /// this host uses the node's port.
     bool shares_address_with_member = false;
 };
 
@@ -78,11 +86,12 @@ enum class Cause : std::uint8_t {
     advertises_loopback,
     advertises_other_network,
     advertises_unroutable,
-    // A part of the traffic passes.
+    // Only some of the traffic gets through.
     udp_blocked,
     tcp_blocked,
     tcp_unanswered,
-    only_answers_pass,  ///< Its firewall admits packets only from where it has sent some.
+    /// The node's firewall admits packets only from addresses to which the node has sent some.
+    only_answers_pass,
     cut_off_from_here,
     // No node answers.
     closed_port,
@@ -90,7 +99,7 @@ enum class Cause : std::uint8_t {
     silence,
     stuck,
     other_program,
-    too_large  ///< For us; the node is not at fault.
+    too_large  ///< The answer exceeds a limit of this tool; the node is not at fault.
 };
 
 Cause cause_of(const Evidence& evidence);

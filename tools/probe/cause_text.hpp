@@ -7,14 +7,15 @@
 
 namespace memberlist::tools {
 
-// Both are whole sentences.
+// What is wrong, and what to do about it. Both fields hold whole sentences.
 struct Explanation {
     std::string problem;
     std::string advice;
 };
 
-// `place` is the node's address, and `error` says why it gave no proper answer over TCP. Causes
-// that only other members can reveal are worded by the doctor, which knows their names.
+// Explains `cause`. `place` is the node's address, and `error` says why it gave no proper answer
+// over TCP. Causes that only other members can reveal are not covered: the doctor explains those
+// itself, because it knows the members' names.
 Explanation explain_cause(Cause cause, const std::string& place, const std::string& error);
 
 }  // namespace memberlist::tools

@@ -66,7 +66,8 @@ std::vector<std::string> split_seeds(std::string_view text, bool requires_names)
     }
     if (seeds.empty()) seeds.emplace_back(text);
     seeds = hide_cloud_queries(std::move(seeds));
-    // A value in a cloud query may have commas, so what follows it must look like an address.
+    // A value in a cloud query may contain commas. So a piece after such a query is kept as a seed
+    // only if it looks like an address.
     const auto may_be_value = [](const std::string& seed) {
         return seed.find_first_of(".:") == seed.npos || !endpoint::Seed::parse(seed, 0);
     };

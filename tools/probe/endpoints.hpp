@@ -21,11 +21,13 @@ SocketAddress socket_address(const asio::ip::address& ip, std::uint16_t port);
 Result<std::vector<SocketAddress>> resolve(asio::io_context& io, const std::string& text,
                                            std::uint16_t default_port = 7946);
 
-// Splits seeds at their commas. A node's name may have commas, too, so "a,b/host" is ambiguous. It
-// stays one seed only if "a" cannot be a seed: it is no host, or the node `requires_names`.
+// Splits a list of seeds at its commas. A node's name may have commas, too, so "a,b/host" is
+// ambiguous. It stays one seed only if "a" cannot be a seed by itself: either "a" is not a valid
+// host, or `requires_names` is set.
 std::vector<std::string> split_seeds(std::string_view text, bool requires_names = false);
 
-// As resolve(), for all spellings of seeds, also several with commas. Fails if none has an address.
+// Like resolve(), but accepts every form of a seed, and several seeds separated by commas. Fails if
+// no seed has an address.
 Result<std::vector<SocketAddress>> resolve_nodes(const std::string& text, std::uint16_t default_port);
 
 }  // namespace memberlist::tools

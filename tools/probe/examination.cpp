@@ -9,7 +9,8 @@ namespace memberlist::tools {
 
 namespace {
 
-// It names no address of ours, so that the answer finds its way back through a NAT, too.
+// Encodes a ping without a source address. The node then answers to the address from which the
+// packet came, which also works through a NAT.
 Bytes trial_ping(std::string_view name) {
     const wire::Source source{.address = {}, .port = 0, .name = "memberlist-tools"};
     Bytes message;
@@ -36,7 +37,8 @@ Examination try_stream(const Contact& contact, std::string_view name) {
             failure.message()};
 }
 
-// Spreads the tries over the first half of the timeout, so that the last has time for its answer.
+// Whether the node answers a ping over UDP. The tries are spread over the first half of the
+// timeout, so that the last one has time for its answer.
 bool answers_packet(const Contact& contact, int tries) {
     asio::io_context io;
     bool is_answered = false;
@@ -66,7 +68,8 @@ Examination examine(const Contact& contact, std::string_view name) {
     }
     if (evidence.stream == StreamAnswer::understood && !name.empty())
         evidence.has_other_name = try_stream(contact, name).evidence.stream == StreamAnswer::closed;
-    // Loss must not look like blocked UDP. But a node that cannot read our packets logs each one.
+    // Send many packets, so that packet loss does not look like blocked UDP. But send only one if
+    // the node has not understood us over TCP, because a node logs each packet that it cannot read.
     const int tries = evidence.stream == StreamAnswer::understood ? 16 : 1;
     if (!contact.route.framing) evidence.answers_packets = answers_packet(contact, tries);
     return result;

@@ -26,7 +26,7 @@ struct Examination {
     std::string error;  ///< Why there was no proper answer over TCP.
 };
 
-// Sends up to three pings over TCP, and up to 16 over UDP if the route has it. `name` is the one
+// Sends up to three pings over TCP, and up to 16 over UDP if the route uses UDP. `name` is the name
 // that the node should have, or empty.
 Examination examine(const Contact& contact, std::string_view name);
 

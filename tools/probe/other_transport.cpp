@@ -36,8 +36,9 @@ void try_route(asio::io_context& io, const std::vector<SocketAddress>& addresses
     std::make_shared<StreamExchange>(io, config, std::move(handlers), route)->start(addresses, timeout);
 }
 
-// Alertmanager would read dskit's first bytes as a length of gigabytes, and allocate that much. It
-// waits after the opening of one of its own streams, whereas dskit hangs up.
+// Calls `proceed` unless the node seems to be an Alertmanager, which would read dskit's first bytes
+// as a length of gigabytes, and allocate that much. The test sends the opening of an Alertmanager
+// stream: an Alertmanager then waits for more, whereas dskit hangs up.
 asio::awaitable<void> unless_alertmanager(asio::io_context* io, SocketAddress address, Route route,
                                           Duration timeout, std::function<void()> proceed) {
     const auto link = std::make_shared<transports::Link>(io->get_executor());

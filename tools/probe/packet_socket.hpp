@@ -1,13 +1,15 @@
-// PacketSocket: sends packets to a node and reads what arrives, with the layers of the cluster.
+// PacketSocket: sends packets to a node and reads those that arrive, with the cluster's label and
+// encryption.
 //
 // It is bound to the local address that routes to the node, because a ping must carry an address
 // for the answer. It is not connected: a node with several addresses may answer from another one.
 // Single-threaded: everything happens on the thread that runs `io`.
 //
-// With another transport than UDP, it listens for the connections that bring the answers. Use it
-// there only if the user asks, and print way_back_warning(). Alertmanager dials under a lock that
-// all its packets need, and then keeps the connection (connection_pool.go borrowConnection). dskit
-// dials in one of its three writers (tcp_transport.go writeWorker).
+// With a transport other than UDP, the node answers by dialing us, so the PacketSocket listens for
+// those connections. Dialing can stall the node, so use it with such a transport only if the user
+// asks, and print way_back_warning(). Alertmanager dials under a lock that all its packets need,
+// and then keeps the connection (connection_pool.go borrowConnection). dskit dials in one of its
+// three writers (tcp_transport.go writeWorker).
 #pragma once
 
 #include <asio/ip/udp.hpp>
@@ -44,7 +46,7 @@ public:
     PacketSocket(const PacketSocket&) = delete;
     PacketSocket& operator=(const PacketSocket&) = delete;
 
-    // Where answers arrive.
+    // Returns the local address at which answers arrive.
     SocketAddress address() const;
     // Returns the packet that carries this message.
     Result<Bytes> pack(BytesView message);
@@ -59,7 +61,7 @@ private:
     void read(const SocketAddress& from, BytesView packet);
 
     asio::ip::udp::socket socket_;  // open only for UDP
-    // Both are null for UDP.
+    // `inbound_` and `outbound_` serve the other transports; both are null for UDP.
     std::shared_ptr<transports::Inbound> inbound_;
     std::shared_ptr<transports::Outbound> outbound_;
     transports::Framing framing_{};

@@ -14,7 +14,8 @@ struct Security {
     std::optional<std::string> label;  ///< Absent: any label is accepted.
 };
 
-// The label and keys as a node's configuration, without compression. The first key encrypts.
+// Returns the FrameConfig of a node with this label and these keys that does not compress what it
+// sends. The first key encrypts.
 frame::FrameConfig frame_config(const Security& security);
 
 }  // namespace memberlist::tools

@@ -46,7 +46,8 @@ asio::awaitable<void> StreamExchange::run(std::shared_ptr<StreamExchange> self,
     if (why.code) is_late ? self->handlers_.on_timeout() : self->handlers_.on_failure(why);
 }
 
-// If all addresses fail, the first one says why. Hosts often have another that nobody can reach.
+// Dials the addresses in turn. If all fail, returns the error of the first, because hosts often
+// have a further address that nobody can reach.
 asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddress> addresses,
                                                          Duration timeout) {
     const auto left = [end = std::chrono::steady_clock::now() + timeout] {
@@ -55,7 +56,8 @@ asio::awaitable<std::error_code> StreamExchange::connect(std::vector<SocketAddre
     std::error_code first;
     for (const SocketAddress& address : addresses) {
         link_ = std::make_shared<transports::Link>(io_.get_executor());
-        // A silent address leaves time for the others.
+        // Each address but the last gets a third of the remaining time, so that a silent address
+        // leaves time for the others.
         link_->expire_after(&address == &addresses.back() ? left() : left() / 3);
         const std::error_code error = co_await link_->dial_stream(address, route_);
         if (!error) {
@@ -73,7 +75,8 @@ asio::awaitable<Error> StreamExchange::converse() {
     Bytes bytes;
     if (const auto written = writer_.write(message, frame::StreamRole::dialed, bytes); !written)
         co_return written.error();
-    // A peer that refuses our certificate says so, and closes. So read even if writing fails.
+    // A peer that refuses our TLS certificate sends the reason, and then closes the connection. So
+    // with TLS, read even if writing fails.
     const std::error_code unsent = co_await link_->write(bytes);
     std::error_code error = route_.tls ? std::error_code() : unsent;
     while (!error) {
@@ -92,7 +95,8 @@ Result<bool> StreamExchange::take(BytesView bytes) {
     while (message && !message->has_value() && reader_.has_work()) message = reader_.feed({});
     if (!message && as_text(bytes).starts_with("HTTP/"))
         return Error{Errc::unknown_message_type, "it is an HTTP server"};
-    // With a key, the reader refuses all plain text, but another program's says nothing about keys.
+    // With a key, the reader refuses all plaintext as `not_encrypted`. If the type byte is not one
+    // of memberlist's, the answer is from another program, and says nothing about keys.
     if (!message && reader_.message_type() > static_cast<std::uint8_t>(wire::MessageType::error) &&
         message.error().code == Errc::not_encrypted)
         return Error{Errc::unknown_message_type, "the answer is not a message of memberlist"};

@@ -33,7 +33,7 @@ public:
         /// without one, `remote_error` if it answered with an error, or any error of the system, of
         /// TLS or of StreamReader.
         std::function<void(const Error& why)> on_failure;
-        /// The timeout has passed.
+        /// Called if the timeout passes without an answer.
         std::function<void()> on_timeout = [] {};
     };
 
@@ -41,8 +41,8 @@ public:
     StreamExchange(asio::io_context& io, const frame::FrameConfig& config, Handlers handlers,
                    transports::Route route = {});
 
-    // Tries the addresses of the node in turn until one accepts the connection. Call it once. One
-    // of the last three handlers is then called, once.
+    // Tries the addresses of the node in turn until one accepts the connection. Call it once.
+    // Exactly one of `on_answer`, `on_failure` and `on_timeout` is then called, once.
     void start(std::vector<SocketAddress> addresses, Duration timeout);
 
 private:

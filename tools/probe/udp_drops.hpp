@@ -9,11 +9,12 @@
 
 namespace memberlist::tools {
 
-// Returns the number for the sockets of this host that receive what is sent to `address`, since
-// they were opened. Absent if there are none, or if this is not Linux.
+// Returns the number of packets dropped, since they were opened, by this host's sockets that
+// receive what is sent to `address`. Absent if there are no such sockets, or if this is not Linux.
 std::optional<std::uint64_t> udp_buffer_drops(const SocketAddress& address);
 
-// The same from `table`, which has the form of /proc/net/udp or /proc/net/udp6.
+// Like udp_buffer_drops() above, but reads `table`, which has the form of /proc/net/udp or
+// /proc/net/udp6.
 std::optional<std::uint64_t> udp_buffer_drops(const SocketAddress& address, std::istream& table);
 
 }  // namespace memberlist::tools
