@@ -25,15 +25,17 @@ public:
             return count_drops(
                 [&] { context_.broadcasts.add(now, name, encoded_, urgency_of(message), waiter); });
         }
-        // It would block the queue for ever. The next push/pull carries it.
+        // A message that fits no packet would stay in the queue for ever, so drop it. The next
+        // push/pull carries the news instead.
         context_.broadcasts.remove(name);
         if (waiter) context_.broadcasts.finish_unsent(*waiter);
         context_.peer_log.drop(Errc::message_too_large, "news about a node does not fit a packet",
                                {{"node", name}, {"bytes", encoded_.size()}});
     }
 
-    // The same for an alive message that says what `member` does, in a fraction of the memory. A
-    // node that joins queues one for each member of the cluster.
+    // Like broadcast(), for an alive message whose fields equal those of `member`. The queue shares
+    // the description, which takes a fraction of the memory of an encoded copy. That matters
+    // because a node that joins queues an alive message for each member of the cluster.
     void broadcast_alive(TimePoint now, const Description& member, std::uint32_t name_hash,
                          const wire::Alive& alive, const std::optional<OpId>& waiter) {
         const std::size_t bytes = wire::encoded_size(alive);
@@ -46,9 +48,9 @@ public:
         });
     }
 
-    // The message queued about `name` refutes a suspicion. A node that misses it declares a running
-    // member dead, because Go refutes only once. So we make up for lost packets, unless the repeats
-    // would take the room of other news.
+    // Call it when the message queued about `name` refutes a suspicion. A node that misses the
+    // refutation declares a running member dead, because Go refutes only once. So while packets get
+    // lost, we send the message twice as often, unless the repeats would crowd out other news.
     void mark_refutation(std::string_view name) {
         constexpr double notable_loss = 0.05;
         if (context_.config.repeats_refutations && context_.answers.loss() > notable_loss &&
@@ -56,10 +58,10 @@ public:
             context_.broadcasts.send_twice_as_often(name);
     }
 
-    // The message queued about `name` announces a join. News of joins can overtake each other, so
-    // we may yet learn of a closer successor, which needs the message, too. Two transmissions, as
-    // with Config::local() below ten members, are used up by then. Go's aliveNode (state.go) has
-    // one limit for all messages.
+    // Call it when the message queued about `name` announces a join. News of joins can overtake
+    // each other, so we may yet learn of a closer successor in the gossip ring, which needs the
+    // message, too. A limit of two transmissions (Config::local() below ten members) would be used
+    // up by then, so we double it. Go's aliveNode (state.go) has one limit for all messages.
     void mark_join(std::string_view name) {
         if (context_.config.gossips_along_ring &&
             retransmit_limit(context_.config.retransmit_mult, context_.members.size()) <= 2)
@@ -88,7 +90,7 @@ private:
     }
 
     NodeContext& context_;
-    Bytes encoded_;  // reused
+    Bytes encoded_;  // scratch buffer, kept to avoid allocations
 };
 
 }  // namespace memberlist::core

@@ -9,12 +9,12 @@ namespace memberlist::core {
 
 namespace {
 
-// Go passes its delegate the same overhead.
+// The bytes that each user message adds to a packet. Go passes its delegate the same overhead.
 constexpr std::size_t user_message_overhead = wire::compound_part_overhead + wire::user_header_bytes;
 
-// The application comes first in one of this many packets. Go gives it the rest of each packet,
-// which is nothing for minutes in a large cluster in trouble. A share of each packet would not do:
-// a large message may not fit it.
+// The application's messages come first in one of this many packets. Go gives the application only
+// the room that is left in each packet, and in a large cluster in trouble none is left for minutes.
+// Reserving a share of each packet would not do: a large message may not fit the share.
 constexpr std::uint32_t application_turn = 4;
 
 // Returns false if `id` is not among `ids`.
@@ -63,8 +63,9 @@ bool Gossip::may_receive(TimePoint now, const Member& member) const {
            now - member.state_changed <= context_.config.gossip_to_the_dead_time;
 }
 
-// A stranger that has taken a dead member's address would adopt our members from alive messages, as
-// happens in Go. The member itself does not need them if the Reconnector looks for it.
+// Sends no alive messages to a dead member. A node of another cluster that has taken over the
+// address would adopt our members from them, as happens in Go. The member itself does not need them
+// if the Reconnector looks for it.
 void Gossip::withhold_members_from(const Member& receiver) {
     if (!context_.reconnects || receiver.state != NodeState::dead || receiver.is_alive_elsewhere) return;
     std::erase_if(messages_, [](BytesView message) {
@@ -72,8 +73,9 @@ void Gossip::withhold_members_from(const Member& receiver) {
     });
 }
 
-// Lets the successor have those of `messages_` that it has not got from us. The others stay there
-// for the first of `receivers`. Returns whether there were any.
+// Sends our successor those of `messages_` that it has not got from us yet. The other messages stay
+// in `messages_`, for the first of `receivers`. Returns whether any message was new to the
+// successor.
 bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Effects& out) {
     const MemberId successor = context_.successor.find().value_or(context_.self);
     if (successor == context_.self) return false;
@@ -90,15 +92,16 @@ bool Gossip::aim_taken(TimePoint now, Aim aim, std::span<MemberId> receivers, Ef
     } else {
         send_to(successor, fresh_, out);
     }
-    // A newcomer may not pass on what is older than its join, so the ring also goes on behind it.
+    // A successor that has just joined may not pass on messages older than its join. So our
+    // previous successor becomes one of the receivers, too, and the ring does not break.
     const MemberId displaced = context_.successor.displaced(now).value_or(successor);
     if (displaced != successor && receivers.size() > 1 && !move_to_front(displaced, receivers.subspan(1)))
         receivers[1] = displaced;
     return true;
 }
 
-// Returns false if the message was marked already. The application's messages have no other
-// identity than their bytes.
+// Records that `successor` gets `message`, and returns false if that was recorded already. Messages
+// are identified by their bytes, because the application's messages have no id.
 bool Gossip::mark_as_aimed(MemberId successor, BytesView message) {
     const std::uint64_t hash =
         siphash::hash<1, 3>({salt_, static_cast<std::uint64_t>(successor)}, as_text(message));
@@ -151,7 +154,8 @@ bool Gossip::understands_crc(const SocketAddress& to) const {
 }
 
 void Gossip::fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out) {
-    // Pings and acks leave each message a transmission for the successor, if a tick comes soon.
+    // If a gossip tick comes soon, pings and acks must not use up all transmissions of a message.
+    // One is saved for the tick, which sends it to our successor.
     const SwimConfig& config = context_.config;
     const bool is_tick_near = config.gossip_nodes > 0 && config.gossip_interval > 0s &&
                               config.gossip_interval < config.probe_interval;
@@ -203,8 +207,8 @@ void Gossip::fill_from_delegate(PacketRoom& room, Effects& out) {
     }
 }
 
-// Go sends such messages, in a packet that is larger than UDPBufferSize (broadcast.go
-// getBroadcasts). So a port may rely on that.
+// Go does not drop such messages: it sends them in a packet that is larger than UDPBufferSize
+// (broadcast.go getBroadcasts). An application ported from Go may rely on that, so we warn.
 void Gossip::warn_of_drops(TimePoint now) {
     if (unreported_drops_ == 0 || !drop_warnings_.take(now)) return;
     context_.log.warn(

@@ -1,8 +1,9 @@
-// Gossip: puts queued broadcasts into packets, into gossip packets of their own every interval and
-// behind other messages.
+// Gossip: puts queued broadcasts into packets. It sends gossip packets of their own every interval,
+// and fills the spare room behind other messages, such as pings and acks.
 //
 // Go sends every transmission of a message to a random member, so that some members get none. We
-// aim one at our Successor. As each node does the same, the message passes all members.
+// aim one transmission at our successor in a ring of all members (state/successor.hpp). As each
+// node does the same, the message passes all members.
 //
 // SWIM section 4.1 (piggybacking); Go: state.go gossip, net.go getBroadcasts. Not thread-safe.
 #pragma once
@@ -23,7 +24,8 @@ public:
 
     // Sends queued broadcasts to a few random members.
     void on_tick(TimePoint now, Effects& out);
-    // Nothing is queued. If the application sends the same bytes again, they are a new message.
+    // Call it when nothing is queued. Forgets which messages our successor has got, so that the
+    // same bytes count as a new message if the application sends them again.
     void on_idle() { ++salt_; }
     bool may_have_some() const {
         Delegate* const delegate = context_.questions.delegate;
@@ -33,8 +35,8 @@ public:
     // Call it regularly. Warns of the delegate's messages that did not fit, at most once a minute.
     void warn_of_drops(TimePoint now);
 
-    // Sends `message` to as many random members as a relayed one is gossiped to, each time in a
-    // packet of its own. Grafana's fork gossips large messages in such packets.
+    // Sends `message` to as many random members as a relayed message is gossiped to, each time in a
+    // packet of its own. Grafana's fork of memberlist gossips large messages in such packets.
     void pass_on_alone(const wire::UserData& message, Effects& out);
     // Sends as many of the encoded `messages` as fit a packet to a random member other than `from`.
     void hand_on(std::span<const Bytes> messages, const SocketAddress& from, Effects& out);
@@ -59,7 +61,8 @@ public:
         fill_behind({first_bytes, out.last_message_bytes()}, out);
     }
 
-    // A packet has arrived, or a deadline has passed: the next answers carry gossip.
+    // Call it when a packet has arrived or a deadline has passed. Resets the count of answer(), so
+    // that the next two answers carry gossip again.
     void begin_answers() { answers_ = 0; }
     // The same as send(), for an answer. One packet can ask for many answers, and name any address
     // for them, so only the first two of them carry gossip.
@@ -71,11 +74,12 @@ public:
     }
 
 private:
-    // The messages of a packet that may go to the successor.
+    // Which of a packet's messages may be redirected to our successor in the ring.
     enum class Aim : std::uint8_t { all, user_messages, none };
 
-    // For a packet that is not addressed to a known record. True only if a member that understands
-    // a CRC has the receiver's IP as its name (Go: rawSendMsgPacket).
+    // Whether a packet to `to` may have a CRC, when we have only the address and no member record.
+    // True only if a member that understands a CRC has the receiver's IP as its name (Go:
+    // rawSendMsgPacket).
     bool understands_crc(const SocketAddress& to) const;
     bool may_receive(TimePoint now, const Member& member) const;
     void withhold_members_from(const Member& receiver);
@@ -86,24 +90,27 @@ private:
         return retransmit_limit(context_.config.retransmit_mult, context_.members.size());
     }
     void fill_behind(std::initializer_list<std::size_t> message_bytes, Effects& out);
-    // Adds queued messages to the last packet opened. The application's usually come after ours.
+    // Adds queued messages to the last packet opened. The application's messages usually come after
+    // the membership messages.
     void fill(PacketRoom room, Effects& out);
     PacketRoom empty_packet_room() const;
     void fill_from_delegate(PacketRoom& room, Effects& out);
 
     NodeContext& context_;
-    std::uint32_t packets_ = 0;     // packets in which the application could send
-    std::size_t answers_ = 0;       // since begin_answers()
+    // Counts the packets in which the application could send, to give it its turn.
+    std::uint32_t packets_ = 0;
+    std::size_t answers_ = 0;       // answers sent since begin_answers()
     std::uint32_t piggybacks_ = 0;  // packets that have carried gossip since the last tick
-    // Digests of the messages that our successor has got. A digest replaces the one in its place,
-    // and a new salt voids all.
+    // A hash table with digests of the messages that our successor has got from us. A new digest
+    // overwrites the one in its slot, and changing `salt_` invalidates all digests.
     std::array<std::uint16_t, 1'024> aimed_{};
     std::uint64_t salt_ = 0;
-    Effects taken_;                       // reused
-    std::vector<BytesView> messages_;     // reused
-    std::vector<BytesView> fresh_;        // reused
-    std::vector<MemberId> receivers_;     // reused
-    std::uint64_t unreported_drops_ = 0;  // of the delegate's messages
+    Effects taken_;                    // scratch: the messages taken for one gossip packet
+    std::vector<BytesView> messages_;  // scratch: views of the messages to send
+    std::vector<BytesView> fresh_;     // scratch: the messages new to our successor
+    std::vector<MemberId> receivers_;  // scratch: the members picked as receivers
+    // Messages of the delegate that were dropped since the last warning.
+    std::uint64_t unreported_drops_ = 0;
     RateLimit drop_warnings_{1, std::chrono::minutes(1)};
 };
 

@@ -29,7 +29,8 @@ void InboundCheck::on_other_ack(std::uint32_t seq_no) {
 }
 
 void InboundCheck::on_packets_missed(TimePoint now, const Member& member) {
-    // This needs no test, and a socket that is bound to loopback could not send one.
+    // If we advertise a loopback address to a remote member, the cause is clear without a test
+    // ping. A socket that is bound to loopback could not send one anyway.
     const bool is_hidden_on_loopback =
         context_.self_member().address().ip.is_loopback() && !member.address().ip.is_loopback();
     if (is_hidden_on_loopback) return warn_of_address(now, member);
@@ -52,9 +53,10 @@ void InboundCheck::warn_of_address(TimePoint now, const Member& member) {
         {{"node", member.name()}, {"address", context_.self_member().address()}});
 }
 
-// A firewall that lets only answers in passes the members' packets, because our own pings open the
-// way. The only sign is that nobody connects. On average, one member per interval picks us for a
-// push/pull, so twenty intervals without any are no accident.
+// Warns if a firewall seems to block incoming connections. A stateful firewall still passes the
+// members' packets, because our own pings open the way, so the only sign is that nobody connects.
+// On average, one member per interval picks us for a push/pull, so twenty intervals without a
+// connection are no accident.
 void InboundCheck::on_push_pull_tick() {
     if (!is_address_proven_ || !context_.has_peers() || context_.counters.streams_accepted > 0) return;
     // The members' interval may be Go's default of 30 s, although ours is shorter.

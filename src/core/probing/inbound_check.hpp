@@ -24,9 +24,9 @@ public:
     void on_packet_ack() { is_address_proven_ = true; }
     // `member` has answered a probe over a stream. A packet may still follow.
     void on_stream_ack(const Member& member, Effects& out);
-    // That probe has ended without a packet.
+    // The probe of `member` has ended with an ack over a stream, but none in a packet.
     void on_packets_missed(TimePoint now, const Member& member);
-    // An ack that no other part of the node waits for.
+    // An ack has arrived that no other part of the node waits for. It may answer our test ping.
     void on_other_ack(std::uint32_t seq_no);
     void on_push_pull_tick();
 
@@ -39,7 +39,8 @@ private:
     unsigned tests_sent_ = 0;
     unsigned tests_answered_ = 0;
     RateLimit address_warnings_{1, std::chrono::minutes(1)};
-    Duration::rep ticks_without_streams_ = 0;  // of push/pull, while we had peers
+    // Push/pull ticks at which we had peers, but nobody had ever connected to us.
+    Duration::rep ticks_without_streams_ = 0;
 };
 
 }  // namespace memberlist::core

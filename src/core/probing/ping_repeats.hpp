@@ -5,7 +5,8 @@
 // the deviation is large, so the timeout suits the far ones, too.
 //
 // As long as no packets are lost, a silent member is probably gone, and Config::pings_per_probe
-// are enough. The more pings the latest answers took, the more a probe may send.
+// pings are enough. The more pings recent probes needed to get an answer, the more a probe may
+// send.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +23,7 @@ class PingRepeats {
 public:
     static constexpr std::size_t pings_max = 10;
 
-    // A member answered one of our pings itself.
+    // Updates the estimate with the round trip of a ping that a member has answered directly.
     void on_round_trip(Duration round_trip) {
         if (!smoothed_) {
             smoothed_ = round_trip;
@@ -41,7 +42,7 @@ public:
     // A probe was answered only over a stream.
     void on_stream_answer() { ++stream_answers_; }
 
-    // nullopt: no round trip has been measured yet.
+    // How long to wait for an ack. Returns nullopt if no round trip has been measured yet.
     std::optional<Duration> timeout() const {
         if (!smoothed_) return std::nullopt;
         return *smoothed_ + 4 * deviation_;
@@ -55,8 +56,8 @@ public:
 private:
     std::optional<Duration> smoothed_;
     Duration deviation_{};
-    double repeats_ = 0;              // smoothed
-    std::size_t stream_answers_ = 0;  // in a row
+    double repeats_ = 0;              // moving average of the repeats per answered probe
+    std::size_t stream_answers_ = 0;  // consecutive probes answered only over a stream
 };
 
 }  // namespace memberlist::core

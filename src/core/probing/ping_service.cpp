@@ -65,7 +65,8 @@ void PingService::on_indirect_ping(TimePoint now, const SocketAddress& from,
                    out);
 }
 
-// A member that has outlived a refusal is behind a firewall's rule.
+// Whether we may tell `prober` that the port of the member `name` is closed. A member that is still
+// alive after an earlier refusal is behind a firewall rule, so its refusals prove nothing.
 bool PingService::may_testify_about(std::string_view name, const IpAddress& prober) const {
     const auto id = context_.config.detect_closed_ports ? context_.members.find(name) : std::nullopt;
     if (!id || context_.members[*id].has_refused) return false;
@@ -149,8 +150,9 @@ bool PingService::ping_seed(TimePoint now, const SocketAddress& seed, Effects& o
     return true;
 }
 
-// The ack has used up a transmission of the seed's user messages, and our application may not pass
-// on what is older than its join. So we only borrow them: another member gets them from us.
+// Looks for our own alive message in a seed's gossip, and collects the user messages behind the
+// seed's ack. The ack has used up one transmission of each, and our application may not pass on
+// messages that are older than its join. So end_packet() forwards them to another member.
 void PingService::read_echo(const SocketAddress& from, const wire::PacketMessage& message) {
     const auto* const user = std::get_if<wire::UserData>(&message);
     if (user != nullptr && echo_) wire::encode(*user, borrowed_.emplace_back());
@@ -162,7 +164,7 @@ void PingService::read_echo(const SocketAddress& from, const wire::PacketMessage
     context_.acks.for_each(PingPurpose::seed, [&](PendingAck& ping) { ping.lists_us |= ping.peer == from; });
 }
 
-// Returns the ping's number.
+// Registers `ping` as awaiting its ack until `deadline`, and returns its sequence number.
 std::uint32_t PingService::await_ack(TimePoint deadline, PendingAck ping) {
     const std::uint32_t seq_no = context_.next_seq_no();
     ping.timeout = context_.timers.schedule(deadline, {TimerKind::ping_timeout, seq_no});
@@ -204,7 +206,7 @@ void PingService::cancel_all(std::error_code error, Effects& out) {
 
 void PingService::end(std::uint32_t seq_no, std::error_code error, Duration round_trip, Effects& out) {
     PendingAck& ping = *context_.acks.find(seq_no);
-    // First, so that the result is not lost if memory runs out.
+    // Push the result before removing the ping, so that it is not lost if memory runs out.
     if (ping.purpose == PingPurpose::application) out.push(Finish{ping.operation, error, round_trip});
     context_.timers.cancel(ping.timeout);
     context_.acks.remove(seq_no);

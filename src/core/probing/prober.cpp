@@ -10,11 +10,12 @@
 namespace memberlist::core {
 
 void Prober::on_tick(TimePoint now, Effects& out) {
-    // A round lasts for hours if the table is full of invented members. Newcomers cannot wait for
-    // its end.
+    // Gone members are usually forgotten once per pass of probes over all members. That takes hours
+    // if the table is full of invented members, and newcomers cannot wait so long for room.
     if (context_.needs_room && now >= next_forget_) start_to_forget(now);
     if (!round_) return start_next_round(now, out);
-    // A round that starts at this very instant to make up for an earlier tick serves this one too.
+    // Remember the tick until the current round ends. But if that round has started at this very
+    // instant, to make up for an earlier tick, it serves this tick too.
     if (round_->sent != now) tick_is_pending_ = true;
 }
 
@@ -39,7 +40,7 @@ void Prober::start_to_forget(TimePoint now) {
     context_.timers.cancel(forget_timer_);
     unseen_by_forget_ = context_.members.size();
     next_forget_ = now + context_.config.gossip_to_the_dead_time;
-    // Otherwise, the Reconnector sees to that.
+    // If healing is on, the Reconnector expires the former members instead.
     if (context_.config.heal_interval <= Duration::zero())
         context_.former.remove_lost_before(now - context_.config.heal_retention);
     forget_the_long_gone(now);
@@ -51,7 +52,8 @@ void Prober::start_to_forget(TimePoint now) {
 void Prober::forget_the_long_gone(TimePoint now) {
     constexpr std::size_t seen_per_step = 4'096;
     constexpr std::size_t removed_per_step = 1'024;
-    // Sending this much gossip takes minutes. Beyond it, a member's last news is forgotten with it.
+    // Sending this many queued messages takes minutes. If the queue is longer, the message about a
+    // removed member is dropped along with the member.
     constexpr std::size_t backlog_max = 4'096;
     constexpr Duration pause = std::chrono::milliseconds(1);
     MemberTable& members = context_.members;
@@ -94,7 +96,8 @@ void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
     const TimePoint direct_due = std::min(now + timeout, round.deadline);
     round.direct_timer = context_.timers.schedule(direct_due, {TimerKind::probe_direct, round.seq_no});
     round.verdict_timer = context_.timers.schedule(round.deadline, {TimerKind::probe_verdict, round.seq_no});
-    round_ = round;  // not before: a round without timers would never end
+    // Set only once the timers exist, because a round without timers would never end.
+    round_ = round;
     send_direct_ping(now, round.seq_no, out);
 }
 
@@ -106,7 +109,8 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
     schedule_repeat(now);
     const wire::Ping ping{.seq_no = seq_no, .node = target.name(), .source = source_of(context_)};
     const bool is_accused = target.state != NodeState::alive && context_.config.buddy_system;
-    // Gossip is sent a limited number of times, which a silent member must not use up.
+    // Only the first ping carries gossip. Each message is sent a limited number of times, and
+    // repeated pings to a silent member must not use those up.
     if (is_first && !is_accused) {
         if (!context_.config.detect_closed_ports) return gossip_.send(target.address(), ping, out);
         return gossip_.send(target.address(), ping, Witnesses::offer, out);
@@ -120,7 +124,7 @@ void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out)
         wire::Suspect{.incarnation = target.incarnation, .node = target.name(), .from = context_.local.name});
 }
 
-// Go never repeats a ping.
+// Schedules the next repeat of the direct ping, if one is allowed. Go never repeats a ping.
 void Prober::schedule_repeat(TimePoint now) {
     if (round_->packet_refused && round_->ping_count < PingRepeats::pings_max) {
         const Duration pause = context_.config.probe_timeout / static_cast<int>(PingRepeats::pings_max);
@@ -133,8 +137,9 @@ void Prober::schedule_repeat(TimePoint now) {
     const std::size_t allowed = repeats_.pings_allowed(usual_pings);
     if (usual_pings == 1 || round_->ping_count >= allowed) return;
     Duration shortest = (round_->deadline - round_->sent) / static_cast<int>(PingRepeats::pings_max);
-    // Two pings mean that nothing was lost recently, so the ack may only be slow. The one repeat
-    // can wait, as long as its ack can still spare us the helpers and the stream.
+    // If only two pings are allowed, nothing was lost recently, so the ack may just be slow. The
+    // one repeat can wait, as long as its ack still comes in time to spare us the indirect pings
+    // and the stream ping.
     if (allowed == 2) shortest = std::clamp(context_.config.probe_timeout * 3 / 4, shortest, 2 * shortest);
     const Duration overdue = repeats_.timeout().value_or(context_.config.probe_timeout / 2);
     const TimePoint due = now + std::max(shortest, overdue);
@@ -148,9 +153,13 @@ void Prober::on_ack_overdue(TimePoint now, Effects& out) {
     if (!round_->stream_refused) return;
     const Member& target = context_.members[round_->target];
     if (round_->helper_refused) {
-        pick_helpers(target);  // no suspicion follows, so a few lost packets must not decide
+        // The member is about to be declared dead without a suspicion, so ask further helpers: a
+        // few lost packets must not decide.
+        pick_helpers(target);
     } else {
-        witnesses_.pick(target, helpers_);  // the pings of other helpers would use up their gossip
+        // Ask only witnesses. Other helpers cannot confirm the refusal, and their pings would use
+        // up their gossip.
+        witnesses_.pick(target, helpers_);
     }
     ask_helpers(true, out);
 }
@@ -164,13 +173,15 @@ void Prober::on_direct_timeout(Effects& out) {
 
 void Prober::on_send_failed(const SocketAddress& to, Effects& out) {
     if (!round_ || round_->phase != Phase::direct || context_.members[round_->target].address() != to) return;
-    // We could not even send, so an answer by other ways does not prove our health.
+    // We could not even send the ping, so an ack through a helper or a stream must not improve our
+    // health score.
     round_->health_delta = 0;
     context_.timers.cancel(round_->direct_timer);
     ask_others(out);
 }
 
-// Go always picks among all members.
+// Picks the members to ask for indirect pings. If so configured, prefers those that have answered
+// us promptly. Go always picks among all members.
 void Prober::pick_helpers(const Member& target) {
     const std::size_t wanted = context_.config.indirect_checks;
     const auto can_help = [&](const Member& member) {
@@ -215,8 +226,9 @@ void Prober::ask_helpers(bool is_repeat, Effects& out) {
     }
 }
 
-// A member that has outlived a refusal is behind a firewall's rule. Without a witness, no verdict
-// can follow, so the probes stay as they are.
+// Whether a refused packet may shorten the probe of `member`. A member that is still alive after an
+// earlier refusal is behind a firewall rule. Without a witness, no early verdict can follow, so the
+// probe runs as usual.
 bool Prober::trusts_refusal_of(const Member& member) const {
     return member.has_answered && !member.has_refused && !context_.is_self(member.name()) &&
            witnesses_.exist_for(member);
@@ -242,8 +254,9 @@ void Prober::on_stream_refused(std::uint32_t seq_no) {
     round_->stream_refused = true;
 }
 
-// Our own refusal may come from a new firewall rule, and the helpers' silence from a pause or from
-// heavy loss.
+// Whether the target's port is certainly closed. A helper must confirm the refusal, because ours
+// may come from a new firewall rule. We also need a nack and little loss, because the helpers'
+// silence may come from a pause or from lost packets.
 bool Prober::has_found_port_closed() const {
     constexpr double loss_max = 0.3;
     return round_->stream_refused && round_->helper_refused && round_->nacks_received > 0 &&
@@ -334,7 +347,8 @@ void Prober::on_verdict_due(TimePoint now, Effects& out) {
     finish_round(now, delta, out);
 }
 
-// If helpers that should send a nack are silent, the fault is probably ours (Lifeguard: LHA-Probe).
+// How much a failed probe worsens our health score. If helpers that should send a nack are silent,
+// the fault is probably ours (Lifeguard: LHA-Probe).
 int Prober::health_lost(const Round& round) const {
     const int missing =
         static_cast<int>(round.nacks_expected - std::min(round.nacks_expected, round.nacks_received));
@@ -348,7 +362,8 @@ void Prober::finish_round(TimePoint now, int health_delta, Effects& out) {
     context_.timers.cancel(round_->verdict_timer);
     for (std::size_t i = 0; i < round_->ping_count; ++i) context_.acks.remove(round_->pings[i]);
     const TimePoint sent = round_->sent;
-    round_.reset();  // at once: a round without timers would never end
+    // Reset before anything can throw, because a round without timers would never end.
+    round_.reset();
     context_.adjust_health(health_delta);
     context_.metrics.sample("memberlist.probeNode", now - sent);
     if (tick_is_pending_) start_next_round(now, out);

@@ -7,9 +7,9 @@
 // round at any time. Rounds do not overlap: ticks that come due during a round start one more round
 // when it ends. Not thread-safe.
 //
-// With Config::detect_closed_ports and a witness, a refused packet skips the timeout. If the stream
-// is refused, too, and so is a helper, the helpers' nacks bring the verdict, and that is death. Go
-// ignores refusals.
+// With Config::detect_closed_ports and a witness (witnesses.hpp), a refused packet skips the
+// timeout. If the stream is refused, too, and a helper reports a refusal as well, the member is
+// declared dead as soon as the helpers' nacks are in. Go ignores refusals.
 #pragma once
 
 #include <array>
@@ -40,7 +40,8 @@ public:
     // `ping` belongs to the current round.
     void on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
                 Effects& out);
-    // Spares the first probe a repeat where round trips are long.
+    // Takes a seed's round trip as the first estimate. Where round trips are long, the first probe
+    // then does not repeat its ping too early.
     void on_seed_round_trip(Duration round_trip) {
         if (!repeats_.timeout()) repeats_.on_round_trip(round_trip);
     }
@@ -48,11 +49,11 @@ public:
     Duration round_trip_bound() const { return repeats_.timeout().value_or(Duration::zero()); }
     void on_stream_ack(const SocketAddress& dialed, Effects& out);
     void on_ping(const wire::Ping& ping) { witnesses_.on_ping(ping); }
-    // Ignored unless it belongs to the current round, or is a witness's offer.
+    // Ignores the nack unless it belongs to the current round, or is Witnesses::offer.
     void on_nack(TimePoint now, const wire::Nack& nack, Effects& out);
     // A packet to `to` could not be sent, so do not wait for the direct answer.
     void on_send_failed(const SocketAddress& to, Effects& out);
-    // The host at `to` says that nothing listens there. Anybody can forge that.
+    // The host at `to` says that nothing listens on that port. Anybody can forge such a report.
     void on_packet_refused(TimePoint now, const SocketAddress& to, Effects& out);
     void on_stream_refused(std::uint32_t seq_no);
 
@@ -104,13 +105,18 @@ private:
     std::optional<Round> round_;
     PingRepeats repeats_;
     Witnesses witnesses_{context_};
-    std::size_t unseen_by_forget_ = 0;  // members at the start of MemberTable::all()
+    // How many members at the start of MemberTable::all() forget_the_long_gone() has yet to
+    // examine.
+    std::size_t unseen_by_forget_ = 0;
     TimerId forget_timer_;
-    TimePoint next_forget_{};  // not before then, unless a probe round starts
+    // A full table starts no search for members to forget before this time. A new pass of probes
+    // over all members always starts one.
+    TimePoint next_forget_{};
     bool tick_is_pending_ = false;
-    RateLimit refusals_{16, context_.config.probe_interval};  // each costs a search
+    // Limits the refusals that we handle between rounds, because each costs a search of the table.
+    RateLimit refusals_{16, context_.config.probe_interval};
     RateLimit extra_rounds_{1, context_.config.probe_interval};
-    std::vector<MemberId> helpers_;  // reused
+    std::vector<MemberId> helpers_;  // scratch: the members asked for indirect pings
 };
 
 }  // namespace memberlist::core

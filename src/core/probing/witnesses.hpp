@@ -1,7 +1,7 @@
 // Witnesses: a few members that can confirm a closed port (Config::detect_closed_ports).
 //
-// A node with that setting says so behind the first ping of each probe, with a nack that Go
-// ignores. We keep the latest senders. Not thread-safe.
+// A node with that setting announces it by a special nack (`offer`) behind the first ping of each
+// probe. Go ignores that nack. We remember the latest members that sent one. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,8 @@
 
 namespace memberlist::core {
 
-// A firewall's rule between two hosts refuses all nodes of the prober's host alike.
+// Whether a refusal that `witness` sees is independent of the one that `prober` sees. A firewall
+// rule between two hosts refuses all nodes on the prober's host alike.
 inline bool sees_independently(const IpAddress& witness, const IpAddress& prober, const IpAddress& target) {
     return witness != prober || target == prober;
 }
@@ -47,7 +48,8 @@ public:
     }
 
 private:
-    // If the id has passed to another member, that one is merely asked in vain.
+    // Whether the member `id` can confirm that the port of `target` is closed. If the id has since
+    // been reused for another member, that member is merely asked in vain.
     bool can_testify(MemberId id, const Member& target) const {
         if (!context_.members.contains(id)) return false;
         const Member& witness = context_.members[id];

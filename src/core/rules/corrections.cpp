@@ -20,7 +20,8 @@ void Corrections::correct_false_death(TimePoint now, const wire::Source& source,
 
 void Corrections::correct_accuser(TimePoint now, Member& gone, std::string_view accuser, Effects& out) {
     if (gone.state != NodeState::left && !gone.has_refused) return;
-    // A younger leave is still being gossiped; in a large cluster, many nodes would correct one.
+    // A recent leave is still being gossiped. In a large cluster, many nodes would otherwise
+    // correct the same accuser.
     if (now - gone.state_changed < context_.config.probe_interval) return;
     const auto receiver = context_.members.find(accuser);
     if (!receiver || context_.is_self(accuser) || context_.members[*receiver].is_gone()) return;

@@ -35,29 +35,30 @@ public:
     // gossip may miss a member, and then nobody would confirm that member's own suspicion.
     void announce_verdict(const Member& dead, Effects& out);
 
-    // Tells `suspect` that we suspect it, after we took that from a push/pull and gossiped nothing.
-    // Its accuser may have used up its gossip while it was cut off. No node passes on a suspicion
-    // of itself, so we do not become a further accuser.
+    // Tells `suspect` that we suspect it, after we took the suspicion from a push/pull and gossiped
+    // nothing. The accuser may have used up its gossip while the suspect was cut off. No node
+    // passes on a suspicion of itself, so we do not become a further accuser.
     void warn_suspect(TimePoint now, Member& suspect, Effects& out);
 
     // Sends a live member both versions of its record, ours and `theirs`, if they differ at the
-    // same incarnation; the member refutes the wrong one. One version stems from an earlier run of
-    // the member, or from an accusation that overtook its own message. Go keeps both until their
-    // owners meet the member itself in a push/pull. Pass records from push/pulls only: after
-    // gossip, half the cluster would correct one member at once.
+    // same incarnation; the member refutes the wrong one. One version stems from before a restart
+    // of the member, or from an accusation that overtook the member's own message. Go keeps both
+    // versions until their holders meet the member itself in a push/pull. Pass records from
+    // push/pulls only: after gossip, half the cluster would correct one member at once.
     void report_divergence(TimePoint now, MemberId id, const wire::PushNodeState& theirs, Effects& out);
 
 private:
     bool is_at(const Member& member, const wire::NilableBytes& address, std::uint16_t port) const;
     bool contradicts(const Member& member, const wire::PushNodeState& theirs) const;
     bool fits_a_packet(const wire::Alive& alive) const;
-    // Whether a correction about `member` may be sent now. Takes one from the interval's allowance.
+    // Whether a correction about `member` may be sent now. If so, counts it against the rate
+    // limits.
     bool may_correct(TimePoint now, Member& member);
     void tell(const Member& gone, const Member& receiver, Effects& out);
 
     NodeContext& context_;
-    // A push/pull between two halves of a cluster may list hundreds of members. Gossip corrects the
-    // rest.
+    // Limits the members that we send corrections about. A push/pull between two halves of a
+    // cluster may list hundreds of outdated members; gossip corrects the rest.
     RateLimit subjects_{32, context_.config.probe_interval};
 };
 

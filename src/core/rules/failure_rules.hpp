@@ -38,7 +38,8 @@ public:
 
     // The member's suspicion has run out: it becomes dead, or unreachable if so configured.
     void on_suspicion_timeout(TimePoint now, MemberId id, Effects& out);
-    // The member's suspicion has lasted so long that we may have missed its refutation.
+    // The member's suspicion has lasted so long that we may have missed its refutation. Fetches the
+    // member's own record with a push/pull (a "look").
     void on_look_due(TimePoint now, MemberId id, Effects& out);
     // Our probe has shown that the member's process, at this incarnation, has ended.
     void on_port_closed(TimePoint now, MemberId id, std::uint32_t incarnation, Effects& out);
@@ -49,7 +50,8 @@ public:
     bool remove_failed_node(TimePoint now, std::string_view name, Effects& out);
     // Ends the member's suspicion, if any: the member is alive or gone.
     void end_suspicion(Member& member);
-    // See DisputedMembers. `members`: how many the list has that raises the dispute.
+    // Notes that the member lists of our joins disagree on whether `name` is alive (see
+    // DisputedMembers). `members` is the size of the list that raises the dispute.
     void on_disputed(TimePoint now, std::string_view name, std::size_t members);
 
 private:
@@ -62,7 +64,7 @@ private:
     void reschedule_suspicion(MemberId id);
     void confirm_suspicion(TimePoint now, MemberId id, const wire::Suspect& suspect);
     SuspicionTimeouts timeouts() const;
-    // `accuser` is absent if unknown.
+    // `accuser` is nullopt if the suspicion comes from a peer's table, which names no accuser.
     void start_suspicion(TimePoint now, MemberId id, std::uint32_t incarnation,
                          std::optional<std::string_view> accuser, Effects& out);
     void plan_look(TimePoint now, MemberId id);

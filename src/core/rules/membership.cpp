@@ -10,13 +10,14 @@ namespace memberlist::core {
 
 namespace {
 
-// How often a name conflict is reported for each member. It lasts until an operator renames a node,
-// so this need not be quick; it is the usual interval of push/pulls, which bring most of them.
+// How often a name conflict is reported for each member. A conflict lasts until an operator renames
+// a node, so reports need not be frequent. This is the usual interval of push/pulls, which bring
+// most conflicting claims.
 constexpr Duration conflict_interval = std::chrono::seconds(30);
 
-// Forged messages can shorten a member's record or have it forgotten, and invented members then
-// take its place. One part in this many of `limits.members` and `limits.members_bytes` is for
-// members that have answered us, so that they can return.
+// One eighth of `limits.members` and `limits.members_bytes` is reserved for members that have
+// answered us, so that they can always return. Otherwise, forged messages could shorten a member's
+// record or have it forgotten, and invented members could then take its room.
 constexpr std::size_t reserved_part = 8;
 
 }  // namespace
@@ -41,7 +42,8 @@ void Membership::on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin o
     const HashedName name = context_.members.hashed(alive.node);
     const auto known = context_.members.find(name);
     on_alive(now, alive, name.hash, known, origin, out, waiter);
-    // Only gossip brings joins out of order. A push/pull brings them together.
+    // Only gossip brings joins out of order, so only here is a join marked for extra transmissions.
+    // A push/pull brings all joins together.
     if (!known && origin == AliveOrigin::peer && context_.members.find(name))
         broadcaster_.mark_join(alive.node);
 }
@@ -135,10 +137,10 @@ bool Membership::has_bounded_fields(const wire::Alive& alive) {
     return false;
 }
 
-// Go admits such a node. From then on every push/pull in the cluster fails, for as long as the node
-// answers pings. A known member that changes to versions that do not fit keeps the record that we
-// have: an upgraded member stays in contact for as long as it answers, and a forgery changes
-// nothing.
+// Refuses a node whose protocol versions do not fit ours. Go admits such a node, and from then on
+// every push/pull in the cluster fails, for as long as the node answers pings. A known member that
+// changes to such versions keeps the record that we have: an upgraded member stays in contact for
+// as long as it answers, and a forgery changes nothing.
 bool Membership::has_compatible_versions(const Claim& claim) {
     if (!claim.versions || claim.versions == last_compatible_) return true;
     auto reason = incompatibility(*claim.versions, context_.local.versions);
@@ -161,7 +163,8 @@ bool Membership::has_incarnation(const wire::Alive& alive) {
     return false;
 }
 
-// Go believes any incarnation. A member at the last one cannot refute the next suspicion.
+// Go believes any incarnation, although a member at the highest possible incarnation cannot refute
+// the next suspicion.
 bool Membership::has_believable_incarnation(const wire::Alive& alive, AliveOrigin origin,
                                             const std::optional<MemberId>& known) {
     const IncarnationPolicy& policy = context_.incarnations;
@@ -177,7 +180,8 @@ bool Membership::has_believable_incarnation(const wire::Alive& alive, AliveOrigi
 }
 
 bool Membership::admits(const Claim& claim, AliveOrigin origin) {
-    // Without versions there is no node to ask about, only a message about us to refute.
+    // A claim without versions gets here only if it is about us. It must be refuted, so the
+    // admission policy is not asked.
     if (context_.questions.admission == nullptr || !claim.versions) return true;
     const std::error_code refusal =
         call_back_or(CallbackKind::admission_policy, make_error_code(Errc::refused_by_policy), [&] {
@@ -191,8 +195,8 @@ bool Membership::admits(const Claim& claim, AliveOrigin origin) {
     return origin == AliveOrigin::ourselves;  // we need our own record
 }
 
-// Our own record needs no permission. Go requires it; a node that is outside its own networks then
-// has no record of itself.
+// Whether `allowed_networks` admits the claimed address. Our own record needs no permission. Go
+// checks its own record too, so a Go node outside its own networks has no record of itself.
 bool Membership::may_be_at(const Claim& claim, AliveOrigin origin, const std::optional<MemberId>& known) {
     if (origin == AliveOrigin::ourselves) return true;
     if (!known) return context_.addresses.admits_member(claim.message.node, claim.address);
@@ -230,8 +234,8 @@ bool Membership::fits_the_table(const Claim& claim, const std::optional<MemberId
 
 Membership::AddressVerdict Membership::judge_address(TimePoint now, Member& member, const Claim& claim,
                                                      Effects& out) {
-    // Compared by meaning. Go sees a conflict between the 4-byte and the 16-byte form of an IPv4
-    // address.
+    // The 4-byte and the 16-byte form of an IPv4 address compare equal here. Go sees a conflict
+    // between them.
     if (member.address() == claim.address) return AddressVerdict::same;
     const Duration reclaim_time = context_.config.dead_node_reclaim_time;
     const bool can_reclaim = member.state == NodeState::dead && reclaim_time > Duration::zero() &&
@@ -246,8 +250,9 @@ Membership::AddressVerdict Membership::judge_address(TimePoint now, Member& memb
     return AddressVerdict::refused;
 }
 
-// Go reports each conflicting message. As long as two nodes have one name, each push/pull with
-// either of them brings another.
+// Reports a name conflict at most once per `conflict_interval`. Go reports each conflicting
+// message, and as long as two nodes have one name, each push/pull with either of them brings
+// another.
 void Membership::report_conflict(TimePoint now, Member& member, const Claim& claim, Effects& out) {
     context_.counters.count<&Stats::name_conflicts>();
     if (context_.is_self(member.name())) context_.own_name.on_conflict();
@@ -276,7 +281,7 @@ bool Membership::is_news(const Member& member, const Claim& claim, AddressVerdic
         return verdict == AddressVerdict::moves || incarnation > member.incarnation;
     }
     // A message about us at our incarnation and with our content is our own, coming back. With
-    // other content it stems from an earlier run of ours.
+    // other content, it stems from our previous process, before a restart.
     const bool is_echo =
         as_text(claim.message.meta.bytes) == as_text(member.meta()) && claim.versions == member.versions();
     return incarnation > member.incarnation || (incarnation == member.incarnation && !is_echo);
@@ -313,7 +318,7 @@ void Membership::adopt(TimePoint now, MemberId id, const Claim& claim, const std
                                  waiter);
     if (member.state == NodeState::suspect) broadcaster_.mark_refutation(member.name());
 
-    // Reported before the table changes, so that both agree if memory runs out.
+    // Queue the event before changing the table, so that both agree if memory runs out.
     const bool meta_changed = fresh && as_text(member.meta()) != as_text(claim.message.meta.bytes);
     report_change(now, member, claim, meta_changed, out);
     failure_rules_.end_suspicion(member);
@@ -359,7 +364,8 @@ bool Membership::has_answered_at(const Claim& claim, const std::optional<MemberI
     return context_.lost.has_answered_at(claim.message.node, claim.address);
 }
 
-// Even a member that has left since: the leave may have been forged.
+// Whether the claim may use the reserved part of the table, because the member has answered us at
+// that address. That holds even if it has left since, because the leave may have been forged.
 bool Membership::may_use_reserve(const Claim& claim, const std::optional<MemberId>& known) const {
     return has_answered_at(claim, known) ||
            context_.former.has_answered_at(claim.message.node, claim.address);

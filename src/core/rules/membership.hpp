@@ -33,10 +33,10 @@ public:
     struct Conflict {
         std::string name;
         SocketAddress claimant;
-        std::uint64_t claims = 0;       ///< Since `told`.
-        std::optional<TimePoint> told;  ///< When it was last reported as news.
+        std::uint64_t claims = 0;       ///< How often the name has been claimed since `told`.
+        std::optional<TimePoint> told;  ///< When the conflict was last reported as news.
 
-        // Whether it is new, or was last reported as news at least an hour ago.
+        // Whether the conflict is new, or was last reported as news at least an hour ago.
         bool is_news(TimePoint now) const { return !told || now - *told >= std::chrono::hours(1); }
         void tell(TimePoint now) {
             claims = 0;
@@ -82,8 +82,8 @@ public:
 
     void on_alive(TimePoint now, const wire::Alive& alive, AliveOrigin origin, Effects& out,
                   const std::optional<OpId>& waiter = std::nullopt);
-    // The same for a caller that has looked up the member. `name_hash`: of its name; `known`:
-    // nullopt if we do not know it.
+    // An overload for a caller that has already looked up the member. `name_hash` is the hash of
+    // its name, and `known` is nullopt if it is not in the table.
     void on_alive(TimePoint now, const wire::Alive& alive, std::uint32_t name_hash,
                   const std::optional<MemberId>& known, AliveOrigin origin, Effects& out,
                   const std::optional<OpId>& waiter = std::nullopt);
@@ -100,9 +100,10 @@ private:
         std::uint32_t name_hash;
         SocketAddress address;
         std::optional<ProtocolVersions> versions;
-        // `known`: the versions that we know, if the message has none.
+        // The claimed description. Takes the versions from `known` if the message has none.
         Description::Fields fields(const ProtocolVersions& known) const;
-        // With at most `meta_limit` bytes of the metadata: a message about us may have any size.
+        // The claim as a Node. Cuts the metadata to `meta_limit` bytes, because the size of a
+        // message about ourselves has not been checked.
         Node to_node(std::size_t meta_limit) const;
     };
 
@@ -139,7 +140,8 @@ private:
     FailureRules& failure_rules_;
     Corrections& corrections_;
     NameConflicts conflicts_;
-    std::optional<ProtocolVersions> last_compatible_;  // mostly, all members have the same
+    // Caches the last versions found compatible. Usually all members have the same versions.
+    std::optional<ProtocolVersions> last_compatible_;
     RateLimit metadata_warnings_{1, std::chrono::minutes(1)};
 };
 

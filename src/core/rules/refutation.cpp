@@ -21,7 +21,8 @@ void Refutation::refute(TimePoint now, std::uint32_t accused) {
     // keyed by name and does.
     broadcaster_.broadcast(now, self.name(), answer);
     broadcaster_.mark_refutation(self.name());
-    // Not before: if there was no memory for the answer, the next accusation must still count.
+    // Update our record only after the refutation is queued. If memory runs out before that, the
+    // next accusation must not look outdated.
     self.incarnation = answer.incarnation;
     context_.adjust_health(+1);
     context_.counters.count<&Stats::refutations>();

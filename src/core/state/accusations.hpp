@@ -19,12 +19,13 @@ class Accusations {
 public:
     static constexpr std::size_t accusers_max = 64;
 
-    // O(accusers_max). Allocates nothing for a name that is listed already.
+    // Counts one accusation by `accuser`. O(accusers_max). Allocates nothing for a name that is
+    // listed already.
     void count(std::string_view accuser);
 
-    // All accusations so far. Changes whenever the list does.
+    // The number of accusations so far. It changes whenever list() does.
     std::uint64_t total() const { return total_; }
-    // In no particular order.
+    // The accusers and their counts, in no particular order.
     const std::vector<AccuserCount>& list() const { return list_; }
 
 private:

@@ -10,7 +10,7 @@
 
 namespace memberlist::core {
 
-// Holds views into the record that it was made from; valid until that record changes.
+// Holds views into the member record that it was made from, and is valid until that record changes.
 class AliveMessage {
 public:
     // Upper bound of a message without its name and metadata: keys, numbers, the longest address,

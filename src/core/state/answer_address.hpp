@@ -7,7 +7,8 @@
 
 namespace memberlist::core {
 
-// The address that we advertise. Holds views into our own record; valid until that changes.
+// The source to name in our pings: the address that we advertise. The result holds views into our
+// own record, and is valid until that record changes.
 inline wire::Source source_of(const NodeContext& context) {
     const Member& self = context.self_member();
     return {.address = self.address().ip.wire_bytes(), .port = self.address().port, .name = self.name()};

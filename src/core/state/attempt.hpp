@@ -1,4 +1,5 @@
-// Attempt: how far we have come with an address that we would like to join unasked.
+// Attempt: the progress of an automatic attempt to join the node at an address. A "look" is a
+// push/pull that only fetches that node's member list, so that we can decide whether to join.
 #pragma once
 
 #include <cstdint>
@@ -9,19 +10,20 @@ namespace memberlist::core {
 
 // Why we know the address.
 enum class AddressOrigin : std::uint8_t {
-    failed_member,       ///< It has failed in this run.
-    alive_in_snapshot,   ///< It was alive when our last run ended, and may have left since.
-    failed_in_snapshot,  ///< It had failed by then.
+    failed_member,       ///< A member there has failed since our process started.
+    alive_in_snapshot,   ///< A member there was alive before our restart, and may have left since.
+    failed_in_snapshot,  ///< A member there had failed before our restart.
     failed_seed,         ///< A seed's address, at which a member has failed.
     former_seed,         ///< A seed's address, whose member has left or may be gone.
 };
 
 enum class AttemptStage : std::uint8_t {
-    first_look,   ///< No look at the address has ended yet.
-    second_look,  ///< One has. For a member of a snapshot, this is the last resort.
-    routine,      ///< Several have.
-    settling,     ///< The node there gets time to join another cluster, if it is meant for one.
-    settled,      ///< That time is over.
+    first_look,  ///< No look at the address has ended yet.
+    /// One look has ended. For a member from Serf's snapshot, this stage is the last resort.
+    second_look,
+    routine,   ///< Several looks have ended.
+    settling,  ///< The node there gets time to join another cluster, if it is meant for one.
+    settled,   ///< The time for settling is over.
 };
 
 class Attempt {
@@ -30,7 +32,7 @@ public:
         return is_waiting() && now >= settles_at_ ? AttemptStage::settled : stage_;
     }
     bool is_untried() const { return stage_ == AttemptStage::first_look; }
-    // Whether the last look has asked for another one.
+    // Whether the last look has postponed the decision until the node there has settled.
     bool is_waiting() const { return stage_ == AttemptStage::settling; }
     std::uint32_t looks() const { return looks_; }
 
@@ -39,8 +41,8 @@ public:
         stage_ = is_untried() ? AttemptStage::second_look : AttemptStage::routine;
         ++looks_;
     }
-    // A look has asked for another one at `time`. Returns when that is due: looks in between do not
-    // postpone it.
+    // Ends a look that postpones the decision until `time`. Returns when the deciding look is due;
+    // further looks in between do not move that time.
     TimePoint wait_until(TimePoint time) {
         if (!is_waiting()) settles_at_ = time;
         stage_ = AttemptStage::settling;

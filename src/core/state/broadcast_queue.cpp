@@ -12,7 +12,8 @@ namespace memberlist::core {
 
 namespace {
 
-// Tier 0 is news about ourselves. After it come two tiers for each number of transmissions.
+// Lower tiers are sent first. Tier 0 is news about ourselves. Then come two tiers, prompt and
+// patient, for each number of transmissions so far. Old news comes last.
 std::uint32_t tier_of(Urgency urgency, std::uint32_t transmits) {
     if (urgency == Urgency::own) return 0;
     constexpr std::uint32_t first_old_tier = 1U << 31;
@@ -36,7 +37,7 @@ std::string_view BroadcastQueue::name_of(const Item& item) const {
     return as_text({text.bytes.data(), text.name_bytes});
 }
 
-// Valid until the next call.
+// Returns the encoded message. The view is valid until the next call.
 BytesView BroadcastQueue::message_of(const Item& item) {
     if (item.text != none) return {texts_[item.text].message(), item.message_bytes};
     encoded_.clear();
@@ -167,8 +168,8 @@ void BroadcastQueue::take(PacketRoom& room, std::uint32_t transmit_limit,
     std::uint32_t tier = 0;
     SendOrder::Position next;
     while (room.parts > 0 && room.bytes > room.part_overhead) {
-        // The longest message of this tier that fits; the newest of equally long ones. Mostly, it
-        // follows the one before.
+        // Find the longest message of this tier that fits, and the newest of equally long ones.
+        // Usually it directly follows the message taken last, so no search is needed.
         const auto fits = static_cast<std::uint32_t>(room.bytes - room.part_overhead);
         if (fits < shortest_) break;
         const Place* found = order_.at(next);
@@ -230,14 +231,14 @@ void BroadcastQueue::unlink(const Item& item) {
     (item.newer == none ? newest_ : items_[item.newer].older) = item.older;
 }
 
-// Removes an item that is in the order, and reports its waiter.
+// Removes an item that is still in `order_`, and reports its waiter.
 void BroadcastQueue::drop(std::uint32_t item) {
     order_.erase(place_of(item));
     finish(items_[item]);
     erase(item);
 }
 
-// Removes an item that is no longer in the order.
+// Removes an item that is no longer in `order_`.
 void BroadcastQueue::erase(std::uint32_t item) {
     unlink(items_[item]);
     release(item, name_of(items_[item]).size());

@@ -49,8 +49,9 @@ private:
     std::array<std::uint8_t, 128> near_;
 };
 
-// Go has no urgency. In a large cluster in trouble, suspicions then crowd out the shorter
-// refutations that would end them, and our own refutation or leave waits behind everything else.
+// How early a queued message is sent. Go has no urgency. In a large Go cluster in trouble,
+// suspicions thus crowd out the shorter refutations that would end them, and a node's own
+// refutation or leave waits behind everything else.
 enum class Urgency : std::uint8_t {
     own,      ///< News about ourselves: sent first, however often it has been sent.
     prompt,   ///< Alive messages and leaves.
@@ -60,16 +61,16 @@ enum class Urgency : std::uint8_t {
 
 // The room that is left in a packet.
 struct PacketRoom {
-    std::size_t bytes = 0;          ///< For messages including their overhead.
-    std::size_t part_overhead = 0;  ///< Added by each message.
-    std::size_t parts = 0;          ///< Messages that still fit by count.
+    std::size_t bytes = 0;          ///< Bytes left for messages, including their overhead.
+    std::size_t part_overhead = 0;  ///< Bytes that each message takes besides its own.
+    std::size_t parts = 0;          ///< How many more messages the packet may hold.
 };
 
 class BroadcastQueue {
 public:
     struct Limits {
-        std::size_t messages;                 ///< At least 1.
-        std::size_t bytes = 2 * 1024 * 1024;  ///< Of all messages and their names.
+        std::size_t messages;                 ///< The most messages in the queue; at least 1.
+        std::size_t bytes = 2 * 1024 * 1024;  ///< The most bytes of all messages and their names.
         // At LAN settings, 2 MiB take over half an hour to gossip among 10,000 members, so a
         // push/pull brings anything beyond them sooner.
     };
@@ -112,18 +113,18 @@ public:
         if (!sent_.empty()) put_back_sent();
     }
 
-    // Reports an operation as finished whose message cannot be queued at all.
+    // Reports `waiter` as finished although its message could not be queued at all.
     void finish_unsent(OpId waiter);
 
     // Appends to `out` the operations finished since the last call.
     void take_finished(std::vector<OpId>& out);
     bool has_finished() const { return !finished_.empty(); }
 
-    // Call these between packets only.
+    // The number of queued messages. Call this and the next accessors only between packets.
     std::size_t size() const { return items_.size(); }
     // Bytes of the queued messages and their names.
     std::size_t bytes() const { return bytes_; }
-    // The same without those of Urgency::old.
+    // Like bytes(), but without the messages of Urgency::old.
     std::size_t news_bytes() const { return bytes_ - old_bytes_; }
     // When the oldest message was added.
     std::optional<TimePoint> oldest() const {
@@ -146,27 +147,28 @@ private:
         std::size_t name_bytes;
         std::optional<OpId> waiter;
     };
-    // The message is either in `texts_`, or given by `member` and `incarnation`.
+    // A queued message. It is either stored in `texts_`, or is an alive message that is encoded
+    // from `member` and `incarnation` each time that it is sent.
     struct Item {
         Description member = Description::none();
         std::uint32_t incarnation = 0;
         std::uint32_t text = none;
         std::uint32_t name_hash = 0;
         std::uint32_t message_bytes = 0;
-        // Set by enqueue().
+        // enqueue() sets the fields from here on.
         std::uint64_t id = 0;  // the newer, the higher
         TimePoint added{};
         std::uint32_t transmits = 0;
         Urgency urgency{};
         std::uint8_t rounds = 1;  // multiplies the transmit limit
-        // The items before and after it by age.
+        // Links to the neighboring items in a list of all items, ordered by age.
         std::uint32_t older = none;
         std::uint32_t newer = none;
     };
 
     std::string_view name_of(const Item& item) const;
     BytesView message_of(const Item& item);
-    // Both return an item, or `none`.
+    // find() and claim_item() return an index into `items_`, or `none`.
     std::uint32_t find(const HashedName& name) const;
     std::uint32_t claim_item(const HashedName& name, std::size_t message_bytes, Urgency urgency);
     void enqueue(std::uint32_t item, TimePoint now, Urgency urgency);
@@ -182,17 +184,19 @@ private:
     Limits limits_;
     Slots<Item> items_;
     Slots<Text> texts_;
-    Bytes encoded_;  // reused for alive messages
+    Bytes encoded_;  // scratch buffer for encoding alive messages
     NameIndex by_name_;
-    SendOrder order_;          // of all items except those in `sent_`
-    std::vector<Place> sent_;  // in the current packet; end_packet() returns them to `order_`
+    SendOrder order_;  // the send order of all items not in `sent_`
+    // The items sent in the current packet. end_packet() returns them to `order_`.
+    std::vector<Place> sent_;
     std::uint32_t oldest_ = none;
     std::uint32_t newest_ = none;
-    std::vector<OpId> finished_;  // has room for the waiters of all queued messages
-    std::size_t waiters_ = 0;     // of queued messages
+    // Operations for take_finished(). Its capacity covers the waiters of all queued messages.
+    std::vector<OpId> finished_;
+    std::size_t waiters_ = 0;  // how many queued messages have a waiter
     std::size_t bytes_ = 0;
-    std::size_t old_bytes_ = 0;  // part of `bytes_`
-    std::size_t shortest_ = 0;   // no queued message is shorter; one as long may be gone
+    std::size_t old_bytes_ = 0;  // the part of `bytes_` with Urgency::old
+    std::size_t shortest_ = 0;   // a lower bound on the size of queued messages
     std::uint64_t next_id_ = 0;
     std::uint64_t dropped_ = 0;
 };

@@ -43,7 +43,7 @@ public:
         if (block_ != nullptr && block_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) free();
     }
 
-    // Whether one is a copy of the other.
+    // Whether both descriptions share one block of memory, because one is a copy of the other.
     bool is_shared_with(const Description& other) const { return block_ == other.block_; }
 
     std::string_view name() const { return {text(), block_->name_bytes}; }

@@ -1,9 +1,9 @@
 // IncarnationPolicy: the incarnations that we believe.
 //
-// Go believes any. There, one message at the last incarnation kills a member for good, because
-// nobody can contradict it. Here a claim must leave its subject incarnations to refute with, and
-// must not be further ahead than the operator allows. `known` is the subject's incarnation in our
-// table, 0 if it is not in the table. Not thread-safe.
+// Go believes any incarnation. There, one message at the highest possible incarnation kills a
+// member for good, because nobody can contradict it. Here a claim must leave its subject higher
+// incarnations to refute with, and must not be further ahead than the operator allows. `known` is
+// the subject's incarnation in our table, 0 if it is not in the table. Not thread-safe.
 #pragma once
 
 #include <cstdint>

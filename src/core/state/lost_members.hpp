@@ -4,8 +4,8 @@
 // The others may never have existed; they only help to recognize our own cluster (ClusterCheck).
 //
 // Bounded: when the list is full, a new member replaces a random one that has not answered us. If
-// all have, it replaces any of them, or is dropped if it has not answered us itself. Not
-// thread-safe.
+// all listed members have answered, a new member that has answered replaces any of them, and one
+// that has not is dropped. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -30,9 +30,9 @@ struct LostMember {
     SocketAddress address;
     std::uint32_t incarnation = 0;
     TimePoint lost{};
-    bool has_answered = false;  ///< It has answered us from `address`.
-    TimePoint next_try = {};    ///< Not to be tried before then.
-    bool has_left = false;      ///< Only in NodeContext::former.
+    bool has_answered = false;  ///< The member has answered us from `address`.
+    TimePoint next_try = {};    ///< The member is not dialed before this time.
+    bool has_left = false;      ///< It left and did not fail. Set only in NodeContext::former.
     AddressOrigin origin = AddressOrigin::failed_member;
     Attempt attempt{};
 
@@ -49,7 +49,8 @@ public:
     void add(LostMember member, Rng& rng);
     // The member is back. Ignores a name that is not in the list.
     void remove(std::string_view name);
-    // The member has left at `incarnation`. Ignored if that was before it was lost.
+    // Removes a member that has left at `incarnation`, unless the member had a higher incarnation
+    // when it was lost.
     void remove_left(std::string_view name, std::uint32_t incarnation);
     void remove_if(FunctionRef<bool(const LostMember&)> is_forgotten);
     void remove_lost_before(TimePoint time) {
@@ -71,17 +72,17 @@ public:
     }
     std::span<const LostMember> all() const { return members_; }
     std::size_t size() const { return members_.size(); }
-    // Members that have answered us.
+    // How many of the lost members have answered us.
     std::size_t answered() const { return answered_; }
 
-    // Members that have answered us and that we may try now.
+    // How many of the lost members have answered us and may be tried now.
     std::size_t due(TimePoint now) const;
-    // Picks a random one of these, and prefers those that were lost last. Earlier losses may be
-    // many and hardly ever come back; they must not keep the others waiting. Null if nobody is due.
-    // Valid until the next change.
+    // Picks at random one of the members that due() counts, and prefers those that were lost last.
+    // Members lost earlier may be many and hardly ever come back; they must not keep the others
+    // waiting. Returns null if nobody is due. The pointer is valid until the next change.
     LostMember* pick(TimePoint now, Rng& rng);
 
-    // Positions by name, for tests of the buckets.
+    // The index by name, so that tests can inspect its hash buckets.
     const NameTable<std::size_t>& by_name() const { return by_name_; }
 
 private:
@@ -91,7 +92,7 @@ private:
     std::size_t members_max_;
     std::vector<LostMember> members_;  // members that have answered us come first
     std::size_t answered_ = 0;
-    NameTable<std::size_t> by_name_;  // positions
+    NameTable<std::size_t> by_name_;  // maps a name to its index in `members_`
 };
 
 }  // namespace memberlist::core

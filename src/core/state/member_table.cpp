@@ -48,7 +48,7 @@ void MemberTable::remove(MemberId id) {
     --end(Part::left);
     by_name_.erase(member.name(), static_cast<std::uint32_t>(id));
     members_.erase(static_cast<std::uint32_t>(id));
-    by_name_.shrink();  // the list of ids stays as it is: it is small
+    by_name_.shrink();  // `all_` is small, so it keeps its capacity
 }
 
 void MemberTable::describe(MemberId id, Description description) {
@@ -139,7 +139,8 @@ void pick_random(const MemberTable& members, std::span<const MemberId> candidate
     for (std::size_t draw = 0; draw < std::min(draws, draws_max) && out.size() < wanted; ++draw)
         consider(candidates[rng.below(candidates.size())]);
     if (draws <= draws_max) return;
-    // Hardly anybody passes. Looking at everybody once is much faster than drawing further.
+    // Random draws have found too few members that pass. Looking at each candidate once is much
+    // faster than drawing further.
     const std::size_t live = members.live_count();
     const std::size_t first = rng.below(live);
     for (std::size_t i = 0; i < candidates.size() && out.size() < wanted; ++i)

@@ -33,24 +33,25 @@ enum class MemberId : std::uint32_t {};
 struct Member : CompactNode {
     explicit Member(Description description_) : CompactNode{std::move(description_)} {}
 
-    // For callers that keep a copy.
+    // The public part of the record, for callers that keep a copy of it.
     const CompactNode& as_node() const { return *this; }
 
     // Declared first, so that they fill the padding of CompactNode.
     bool has_answered = false;            ///< See NodeContext::note_answer().
-    bool is_alive_elsewhere : 1 = false;  ///< It is dead here, but a peer has called it alive.
-    bool has_refused : 1 = false;         ///< It has refused a probe, and not answered since.
+    bool is_alive_elsewhere : 1 = false;  ///< Dead in our table, but a peer has called it alive.
+    bool has_refused : 1 = false;         ///< Its host refused a probe; no direct ack since.
     bool has_returned : 1 = false;        ///< It was suspect or dead before it became alive.
     bool has_refuted : 1 = false;         ///< It was suspect before it became alive.
 
     std::unique_ptr<Suspicion> suspicion;  ///< While the state is suspect; otherwise null.
     TimerId suspicion_timer;
-    TimePoint next_correction{};  ///< No correction about it before then.
-    TimePoint next_conflict{};    ///< No report of a name conflict before then.
+    TimePoint next_correction{};  ///< We send no correction about this member before this time.
+    /// We report no conflict over this member's name before this time.
+    TimePoint next_conflict{};
 
-    // Owned by MemberTable.
-    std::uint32_t position = 0;     ///< In MemberTable::all().
-    std::uint32_t probe_round = 0;  ///< The last one in which it had its turn.
+    // Only MemberTable writes these two fields.
+    std::uint32_t position = 0;     ///< The member's index in MemberTable::all().
+    std::uint32_t probe_round = 0;  ///< The last round in which it had its turn to be probed.
 };
 static_assert(sizeof(Member) == 64, "a large cluster has very many of them");
 
@@ -65,10 +66,10 @@ public:
         return insert(std::move(description), name_hash, rng);
     }
     MemberId insert(Description description, std::uint32_t name_hash, Rng& rng);
-    // Makes room for the names of `members` members at once. A table that grows by itself needs
-    // long steps for that.
+    // Makes room in the name index for `members` members at once. Letting the index grow by itself
+    // would make single steps of the node take long.
     void expect(std::size_t members) { by_name_.reserve(std::max(members, size())); }
-    // Frees that room if far fewer have come.
+    // Frees the room that expect() has made, if far fewer members have come.
     void expect_no_more() { by_name_.shrink(); }
     // Invalidates `id`. The caller must have canceled the member's timers.
     void remove(MemberId id);
@@ -111,7 +112,8 @@ public:
     std::span<const MemberId> live_and_dead() const { return until(Part::dead); }
     std::span<const MemberId> all() const { return all_; }
 
-    // Gives a random live member its turn. nullopt: all have had theirs in this round.
+    // Picks a random live member that has not been probed in this round, and marks it as probed.
+    // Returns nullopt once all live members have had their turn.
     std::optional<MemberId> next_to_probe(Rng& rng);
     void start_round();
 
@@ -131,7 +133,7 @@ public:
     const NameIndex& by_name() const { return by_name_; }
 
 private:
-    // Keys, numbers, address and versions.
+    // The size of a push/pull entry without name and metadata: keys, numbers, address and versions.
     static constexpr std::size_t fixed_bytes_per_member = 80;
 
     // `all_` consists of these parts, in this order. Live members are `probed` if they have had
@@ -148,7 +150,7 @@ private:
 
     Slots<Member> members_;  // by MemberId
     std::vector<MemberId> all_;
-    std::array<std::size_t, 4> ends_{};  // of each Part in `all_`
+    std::array<std::size_t, 4> ends_{};  // where each Part ends in `all_`
     std::uint32_t round_ = 1;
     NameIndex by_name_;
     std::array<std::size_t, 4> counts_{};  // by NodeState

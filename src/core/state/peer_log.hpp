@@ -1,7 +1,7 @@
 // PeerLog: counts and logs what peers made us drop, refuse or correct.
 //
-// Between two calls of renew(), say() and the functions built on it have a LogLimit. Lines that
-// drop() logs at debug level are not limited. Not thread-safe.
+// Between two calls of renew(), a LogLimit caps how much say() and the functions built on it may
+// log. Lines that drop() logs at debug level are not limited. Not thread-safe.
 #pragma once
 
 #include <initializer_list>
@@ -50,7 +50,7 @@ public:
 
     // The sender of the message being handled; nullopt between messages.
     const std::optional<SocketAddress>& sender() const { return sender_; }
-    // Marks a message from `from` as being handled for as long as it lives.
+    // While a Handling object exists, sender() returns `from`.
     class Handling {
     public:
         Handling(PeerLog& peer_log, const SocketAddress& from) : peer_log_(peer_log) {

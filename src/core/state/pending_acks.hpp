@@ -18,8 +18,8 @@ namespace memberlist::core {
 
 enum class PingPurpose : std::uint8_t {
     probe,
-    leave,        ///< It follows our leave, to confirm its arrival.
-    relay,        ///< Another node has asked for it.
+    leave,        ///< The ping follows our leave, to confirm that the leave has arrived.
+    relay,        ///< Another node has asked for the ping (an indirect ping).
     application,  ///< Memberlist::ping().
     seed,         ///< Its ack may prove that a node has accepted our join (JoinEcho).
     joiner,       ///< It verifies the address of a member, usually one that has joined us.
@@ -30,8 +30,8 @@ struct PendingAck {
     TimePoint sent{};
     SocketAddress peer{};  ///< The address that we pinged; for a relay, the one that asked.
     MemberId joiner{};
-    OpId operation{};  ///< Of a leave or the application.
-    // Of a relay.
+    OpId operation{};  ///< Set for the purposes `leave` and `application`.
+    // The next three fields are for the purpose `relay`.
     std::uint32_t requested_seq_no = 0;
     bool wants_nack = false;
     std::optional<SocketAddress> watched{};  ///< We tell `peer` if this address refuses a packet.
@@ -71,7 +71,7 @@ public:
         const auto found = pings_.find(seq_no);
         return found == pings_.end() ? nullptr : &found->second;
     }
-    // `visit` adds and removes nothing.
+    // Calls `visit` for each ping with this purpose. `visit` must not add or remove pings.
     template <class Visit>
     void for_each(PingPurpose purpose, Visit visit) {
         if (count(purpose) == 0) return;

@@ -1,9 +1,9 @@
 // PingNumbers: the sequence numbers of our pings. Go: Memberlist.nextSeqNo.
 //
-// An ack is accepted if it repeats the number of a ping, so nobody else must be able to guess the
-// number that the receiver was sent. The numbers are a counter, encrypted by a Feistel network of
-// four rounds (Luby and Rackoff, 1988) with SipHash, so none repeats within 2^32 pings. Go numbers
-// its pings from 1, so anyone who receives one ping can forge the ack to the next.
+// An ack is accepted if it repeats the number of a ping, so only the receiver of the ping may be
+// able to know that number. The numbers are a counter, encrypted by a Feistel network of four
+// rounds (Luby and Rackoff, 1988) with SipHash, so none repeats within 2^32 pings. Go numbers its
+// pings from 1, so anyone who receives one ping can forge the ack to the next.
 #pragma once
 
 #include <array>

@@ -95,7 +95,7 @@ void SendOrder::erase(Position& position) noexcept {
     List& list = lists_[number];
     list.erase(list.begin() + offset(--position.end));
     --size_;
-    // Looks for lists to merge only now and then, because that takes longer than the rest.
+    // Look for lists to merge only now and then, because that takes longer than the erasure itself.
     if (list.size() > places_per_list / 2 || list.size() % 8 != 0) return;
     if (remove_if_empty(number) || merge_with_next(number) || (number > 0 && merge_with_next(number - 1)))
         position = {};

@@ -1,9 +1,9 @@
 // SendOrder: sorts the queued broadcasts for sending, by lowest tier, then longest, then newest.
 //
-// It consists of sorted lists of at most 128 places each. A change moves places in only one or two
-// lists, however many broadcasts are queued. Neighbors can be taken out and put back together,
-// which takes hardly longer than for one. Only insert() allocates; if that fails, nothing changes.
-// Not thread-safe.
+// It consists of sorted lists of at most 128 entries (Place) each. A change moves entries in only
+// one or two lists, however many broadcasts are queued. Neighboring entries can be taken out and
+// put back together, which takes hardly longer than for a single entry. Only insert() allocates; if
+// that fails, nothing changes. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -43,7 +43,7 @@ public:
 
     // Finds the first place at `wanted` or after it.
     Position seek(const Place& wanted) const;
-    // Null if there is none.
+    // The place at `position`, or null if the position points to none.
     const Place* at(const Position& position) const {
         return position.end == 0 ? nullptr : &lists_[position.list][position.end - 1];
     }
@@ -51,8 +51,8 @@ public:
     // The last place. The order must not be empty.
     const Place& last() const { return lists_.front().front(); }
 
-    // Inserts at least the first of `places`, and those after it for which the order has no other
-    // place in between. Returns how many.
+    // Inserts the first of `places`, and as many of the following ones as fit directly behind it,
+    // with no existing place in between. Returns how many were inserted.
     std::size_t insert(std::span<const Place> places);
     void insert(Place place) {
         const bool is_first =
@@ -66,8 +66,8 @@ public:
             insert({&copy, 1});
         }
     }
-    // Erases the place at `position`, which then points to the next one, or to none if the next one
-    // must be sought.
+    // Erases the place at `position`. Afterwards `position` points to the next place, or to none if
+    // the caller has to seek() the next place.
     void erase(Position& position) noexcept;
     // `place` must have been inserted.
     void erase(const Place& place) noexcept;

@@ -32,11 +32,13 @@ inline AccuserId accuser_id(const HashKey& key, std::string_view name) {
 class Suspicion {
 public:
     // If no confirmations are wanted, the timeout is `min` from the start. The first accuser never
-    // counts as a confirmation; if `accuser` is absent, the first one is still to come.
+    // counts as a confirmation. If `accuser` is absent, the first one passed to confirm() takes
+    // that role.
     Suspicion(SuspicionTimeouts timeouts, std::uint32_t confirmations_wanted,
               std::optional<AccuserId> accuser, TimePoint started);
 
-    // Returns whether `from` is new and still wanted. If so, gossip its accusation.
+    // Adds the accuser `from`, and returns true, if it is new and more confirmations are wanted.
+    // The caller then gossips the accusation.
     bool confirm(AccuserId from);
     // Makes the timeout `min`, however few confirmations come.
     void shorten_fully() { timeouts_.max = timeouts_.min; }
@@ -47,13 +49,13 @@ public:
     }
     std::uint32_t confirmations_wanted() const { return confirmations_wanted_; }
 
-    TimerId look_timer;  ///< Until we look at the member's own record, if we do.
+    TimerId look_timer;  ///< Fires when we are to fetch the suspect's own record, if we plan to.
 
 private:
     SuspicionTimeouts timeouts_;
     std::uint32_t confirmations_wanted_;
     TimePoint started_;
-    std::vector<AccuserId> accusers_;  // the first one confirms nothing
+    std::vector<AccuserId> accusers_;  // the first accuser does not count as a confirmation
 };
 
 // How long a suspicion lasts in a cluster of `members` (Go: state.go suspectNode, util.go

@@ -13,8 +13,9 @@ namespace memberlist::core {
 
 using namespace std::chrono_literals;
 
-// Of its base, it holds the fields that have a row in api/settings.hpp, and `allowed_networks`. The
-// others keep their defaults: the protocol owns none of the application's objects.
+// Of the base class Config, only `allowed_networks` and the fields that have a row in
+// api/settings.hpp are filled in. The other fields keep their defaults, because the protocol owns
+// none of the application's objects.
 struct SwimConfig : Config {
     /// Replaces a port of 0 (Go: BindPort).
     std::uint16_t default_port = 7946;
@@ -37,7 +38,7 @@ struct SwimConfig : Config {
     bool verifies_new_members = true;
     /// Sends our record directly to a member that accuses us, at most twice per probe interval.
     bool answers_accusers = true;
-    /// Lets about five nodes look at a suspect's own record when its suspicion stays open.
+    /// Lets about five nodes fetch a suspect's own record with a push/pull if its suspicion lasts.
     bool looks_at_suspects = true;
     /// Gossips a refutation twice as often while our pings get lost and little else is queued.
     bool repeats_refutations = true;
@@ -59,7 +60,7 @@ struct SwimConfig : Config {
     // Bounds that Go does not have, besides `limits`.
     std::size_t name_bytes_max = 512;
     std::size_t meta_bytes_max_received = 1'024;
-    /// Six bytes today. Bytes behind them are passed on unread.
+    /// A version vector has six bytes today. Any further bytes are passed on unread.
     std::size_t version_vector_bytes_max = 64;
     std::size_t lost_members_max = 4'096;
     /// The work of one step on a push/pull. More members or entries take further steps, and the
@@ -75,17 +76,18 @@ struct SwimConfig : Config {
     /// Honest refutations need no more, and a forger needs 8,192 messages for the rest of the way.
     std::uint32_t incarnation_step_max = 8;
 
-    /// The secret of all tables whose keys come from the network. It changes nothing but speed.
+    /// The secret hash key of all tables whose keys come from the network. Its value affects only
+    /// speed.
     HashKey hash_key;
-    /// The secret of our ping numbers; absent: they count from 1, as Go's, and anybody can guess
-    /// them.
+    /// The secret key that makes our ping numbers unpredictable. If it is absent, they count from
+    /// 1, as in Go, and anybody can guess them.
     std::optional<HashKey> ping_key;
 };
 
 // How long we wait for an answer that may spare us a stream, before we open the stream.
 inline Duration shortcut_timeout(const SwimConfig& config) { return config.probe_timeout / 5; }
 
-// Ourselves.
+// The identity of this node.
 struct LocalNode {
     std::string name;
     /// The address that we advertise.
@@ -94,7 +96,8 @@ struct LocalNode {
     std::uint32_t first_incarnation = 1;
 };
 
-// Go's limit for a sender. The metadata of other members may be longer.
+// The most metadata that a node may announce, as in Go. Metadata that we receive from other members
+// may be longer.
 inline constexpr std::size_t meta_bytes_max = 512;
 
 // Switches off the measures against false deaths (docs/differences-from-go.md). The node then

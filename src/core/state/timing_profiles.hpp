@@ -33,18 +33,21 @@ inline void use_local_timing(Config& config) {
     config.gossip_to_the_dead_time = 15s;
 }
 
-// Go would lose members at this pace. docs/differences-from-go.md says why we do not.
+// With timings this fast, Go would declare healthy members dead. docs/differences-from-go.md says
+// why we do not.
 inline void use_fast_timing(Config& config) {
     using namespace std::chrono_literals;
     config.probe_interval = 200ms;
     config.probe_timeout = 100ms;
     config.gossip_interval = 50ms;
-    config.doubt_early_verdicts = true;  // even a short partition leaves stale verdicts now
+    // At this pace, even a short partition leaves stale dead messages behind.
+    config.doubt_early_verdicts = true;
 }
 
 inline void use_own_cluster(Config& config) {
     config.has_own_key = config.require_label = config.doubt_early_verdicts = true;
-    // Otherwise, a crashed member at a new address stays out until it is forgotten.
+    // Without a reclaim time, a crashed member that returns at a new address stays out until its
+    // old record is forgotten.
     if (config.dead_node_reclaim_time == Duration::zero())
         config.dead_node_reclaim_time = std::chrono::seconds(1);
 }

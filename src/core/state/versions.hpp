@@ -24,7 +24,7 @@ inline std::array<std::uint8_t, 6> version_bytes(const ProtocolVersions& v) {
     return {v.protocol_min, v.protocol_max, v.protocol, v.delegate_min, v.delegate_max, v.delegate};
 }
 
-// Whether a version vector says what we know.
+// Whether the version vector from a message equals the `known` versions.
 inline bool repeats_versions(const ProtocolVersions& known, BytesView vector) {
     return vector.size() >= 6 &&
            known == ProtocolVersions{vector[0], vector[1], vector[2], vector[3], vector[4], vector[5]};

@@ -41,8 +41,8 @@ void ClusterCheck::read(const wire::PushNodeState& node, const SocketAddress& ad
         lists_our_side_ = true;
         lists_us_as_alive_ = is_listed_as(NodeState::alive);
     } else if (is_in_table && context_.members[*id].state == NodeState::alive) {
-        // One that has gone there may have moved from that cluster to ours, unless we had it before
-        // the partition.
+        // A member that is alive here but gone in the other node's list may have moved from that
+        // cluster to ours. It counts as evidence only if we had it before the partition.
         if (is_listed_as(NodeState::dead))
             oldest_witness_ = std::min(oldest_witness_, context_.members[*id].state_changed);
         if (is_listed_as(NodeState::alive) || is_listed_as(NodeState::suspect)) lists_our_side_ = true;

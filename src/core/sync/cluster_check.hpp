@@ -1,12 +1,13 @@
-// ClusterCheck: reads the member list of a node that we look at, for decide_join().
+// ClusterCheck: judges from a node's member list whether the node belongs to our cluster. The
+// result goes to decide_join().
 //
 // A departed member's address may now belong to another node, even to one with the same name, and
 // several hosts may have moved to another cluster together. The node belongs to our cluster if the
 // table in its reply lists
 //   - us, or another member that is alive on our side, at the address that we know, or
 //   - no stranger: only the member that we expect, and others that have failed or left here.
-// Beside strangers, departed members prove nothing, unless the node has no member of our name and
-// its Serf remembers one. Go has no counterpart.
+// If the list also has strangers, departed members prove nothing, unless the node has no member of
+// our name and its Serf remembers one. Go has no counterpart.
 #pragma once
 
 #include <optional>
@@ -40,10 +41,12 @@ private:
     const std::string name_;
     const SocketAddress address_;
     const bool had_peers_;
-    std::size_t next_ = 0;                     // the entry to read next
-    std::set<SocketAddress> unlisted_failed_;  // only while we are alone
-    // Since when we have had a member that the node lists as dead, and when we last lost one that
-    // it lists.
+    std::size_t next_ = 0;  // the entry to read next
+    // The addresses of our failed members that the reply has not listed so far. Filled only if we
+    // have no peers.
+    std::set<SocketAddress> unlisted_failed_;
+    // `oldest_witness_`: the earliest time since which a member has been alive here that the other
+    // node lists as dead. `latest_loss_`: when we last lost a member that the other node lists.
     TimePoint oldest_witness_ = TimePoint::max();
     std::optional<TimePoint> latest_loss_;
     bool lists_us_as_alive_ = false;

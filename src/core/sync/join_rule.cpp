@@ -4,10 +4,12 @@ namespace memberlist::core {
 
 namespace {
 
-// A failed member whose address the node lists is in its cluster already, or has been replaced. Any
-// other one may be behind a partition. We give these up only for a cluster that has some of our
-// members, and only once we have stopped gossiping to them. Serf's members would go on dialing
-// us, so without healing, that cluster must have one of the members that failed.
+// Whether other members of our cluster could follow us into the node's cluster, and so merge the
+// two. A failed member whose address the node lists is in the node's cluster already, or has been
+// replaced. Any other failed member may be behind a partition. We give such members up only for a
+// cluster that has some of our members, and only once we have stopped gossiping to them. Serf's
+// members would go on dialing us, so without healing, that cluster must have one of the members
+// that failed.
 bool could_others_follow(const Findings& found, const OurSide& us) {
     if (us.has_peers || found.had_peers) return true;
     const bool is_familiar = us.heals ? found.verdict != ClusterMatch::foreign : found.lists_failed;
@@ -36,11 +38,12 @@ JoinDecision decide_join(AddressOrigin origin, const Findings& found, const OurS
     if (found.verdict == ClusterMatch::alone)
         return is_from_snapshot && stage == AttemptStage::first_look ? JoinDecision::join : once_settled;
 
-    // There are strangers. Only a node that has nothing but its snapshot has an excuse: it cannot
-    // know who has joined its cluster meanwhile.
+    // The list has strangers. We may join them only if we have restarted from a snapshot and have
+    // no peers, because then we cannot know who has joined our cluster meanwhile.
     if (!is_from_snapshot || us.has_peers) return JoinDecision::stay_apart;
     if (found.verdict == ClusterMatch::ambiguous) return JoinDecision::join_in_doubt;
-    // If it has no seeds either, it takes whoever is at a member's address once, as Go always does.
+    // If we have no seeds either, we try once to join whoever is at a member's address, as Go
+    // always does.
     if (!us.has_seeds && origin == alive_in_snapshot && stage == AttemptStage::second_look)
         return JoinDecision::join_as_last_resort;
     return JoinDecision::stay_apart;

@@ -21,14 +21,17 @@ struct LocalState {
     std::shared_ptr<const Bytes> relayed;
     /// The message so far; complete once PushPull::encode() has returned true.
     Bytes message;
-    /// Lists the members by their ids, so that most parts of the message equal those of the last.
+    /// Whether to list the members in the order of their ids and cut the message into parts. Most
+    /// parts then equal those of the previous message, and need not be compressed again.
     bool is_in_parts = false;
-    std::vector<std::size_t> part_ends;  ///< In `message`; the header is the first part.
+    /// Where each part ends in `message`. The header is the first part.
+    std::vector<std::size_t> part_ends;
 
-    // Progress. Members that are removed meanwhile are left out; new ones are not added.
+    // The progress of the encoding. Members that are removed meanwhile are left out; new ones are
+    // not added.
     bool has_begun = false;
-    std::vector<MemberId> members;  // at the beginning
-    std::size_t next = 0;           // in `members`
+    std::vector<MemberId> members;  // all members when the encoding began
+    std::size_t next = 0;           // index of the next one to encode
     std::size_t encoded = 0;
     std::size_t header_bytes = 0;
     Bytes user_state;
@@ -52,9 +55,11 @@ public:
     // refuted an accusation since we last merged its state. We may have missed a forced leave of
     // ourselves, and members ignore our own leave until our Lamport clock has passed that one.
     void catch_up_after_refutation(TimePoint now, Effects& out);
-    // A node that misses a tick lacks CPU time. Its extra push/pulls would pile up, so they wait.
+    // Postpones the extra push/pulls if the tick is late. A node that misses a tick lacks CPU time,
+    // so they would pile up.
     void on_gossip_tick(TimePoint due, TimePoint now);
-    // As long as the queue roughly fits a packet, all news travels in every one.
+    // Whether more news is queued than fits a packet. Below that size, every packet carries all the
+    // news.
     bool is_gossip_slow() const { return context_.broadcasts.news_bytes() > context_.budget.packet_bytes(); }
     // Whether catch_up() has work even if nothing is queued.
     bool is_catching_up() const { return last_round_ && last_round_->is_needed; }
@@ -91,7 +96,7 @@ private:
     void measure_local_state(std::size_t bytes) const;
     void begin(LocalState& state);
     static void correct_header(LocalState& state);
-    // How long gossip takes to send this much once.
+    // How long gossip takes to send `bytes` bytes once.
     Duration gossip_time(std::size_t bytes) const;
 
     NodeContext& context_;
@@ -99,12 +104,16 @@ private:
     /// The pause before the next extra exchange, in thousandths of the mean. Nodes fall behind
     /// together, and must not catch up in step.
     std::int64_t jitter_ = draw_jitter();
-    std::size_t user_state_bytes_ = 0;       // of our last state
-    std::size_t peer_state_bytes_ = 0;       // of the largest that a peer has sent lately
-    std::uint64_t news_when_caught_up_ = 0;  // SwimCounters::news() at that time
+    std::size_t user_state_bytes_ = 0;  // size of the application's part of our last state
+    // The size of the largest application state that a peer has sent lately.
+    std::size_t peer_state_bytes_ = 0;
+    // SwimCounters::news() when a peer's table last told us nothing new.
+    std::uint64_t news_when_caught_up_ = 0;
     TimePoint next_catch_up_{};
-    TimePoint next_check_{};               // of an exchange although there has been no news
-    std::optional<LastRound> last_round_;  // while we catch up
+    // When an extra exchange is due even if there has been no news.
+    TimePoint next_check_{};
+    // The exchange that ends the catching up. Set only while we catch up.
+    std::optional<LastRound> last_round_;
     std::uint64_t refutations_when_merged_ = 0;
     TimePoint next_after_refutation_ = TimePoint::min();
 };

@@ -5,16 +5,18 @@
 // fetches the table at the member's address. If decide_join() allows it, the second is a join,
 // so that merge policies are asked on both sides.
 //
-// A member that failed in this run is tried only at an address at which it has answered us.
-// Otherwise, anybody who can forge an alive and a dead message could make us dial any address. The
-// members of a cluster take turns, with at most one attempt each per interval.
+// A member that has failed since our process started is tried only at an address at which it has
+// answered us. Otherwise, anybody who can forge an alive and a dead message could make us dial any
+// address. The members of a cluster take turns, with at most one attempt each per interval.
 //
-// A member of the previous run is tried once without waiting for a turn, or groups that restart
-// together could stay apart, and again and again while we are alone. Up to 32 of these attempts
-// overlap, but only one join runs at a time, because they may lead to several clusters.
+// A member known from before our restart is tried once without waiting for a turn, or groups that
+// restart together could stay apart. While we are alone, it is tried again and again. Up to 32 of
+// these attempts overlap, but only one join runs at a time, because the attempts may lead to
+// several clusters.
 //
-// A seed's address gets the same decision and stages once it may have been reused. Its push/pulls
-// belong to the join that wants it, which has to prove its success and report to the application.
+// Once a seed's address may have been reused, it gets the same decision and stages. The push/pulls
+// with a seed are made by the join that wants the seed, because that join has to prove its success
+// and report to the application.
 //
 // src/core/README.md has the remaining rules. Not thread-safe.
 #pragma once
@@ -40,31 +42,34 @@ public:
     explicit Reconnector(NodeContext& context) : context_(context) {}
 
     void attach(TimePoint now, const LayerConfig& config);
-    // Asked for each decision, because a keyring can get its first key at any time.
+    // `credentials` is called for each decision, because a keyring can get its first key at any
+    // time.
     void set_credentials(std::function<Credentials()> credentials) { credentials_ = std::move(credentials); }
     Duration interval() const { return interval_; }
 
-    // Once per interval().
+    // Call it once per interval(). Forgets members lost long ago, and may begin an attempt.
     void on_tick(TimePoint now, Effects& out);
-    // Begins the next attempt that needs no turn, if one is due.
+    // Begins the next urgent attempt, if one is due. Urgent attempts do not wait for our turn among
+    // the members.
     void on_urgent_due(TimePoint now, Effects& out);
     // The first push/pull of an attempt has ended.
     void on_checked(TimePoint now, const StartPushPull& check, ClusterMatch verdict, Effects& out);
-    // The second one has ended, in whatever way.
+    // The second push/pull of an attempt, the join, has ended, successfully or not.
     void on_join_over();
-    // We were alone, and have joined a seed by ourselves. If its cluster may be another one, we
-    // forget the members that we had, or we would lead them into it.
+    // We were alone, and have joined a seed automatically. If the seed's cluster may be another
+    // one, we forget our former members, or healing would lead them into that cluster.
     void on_joined_alone();
 
     // --- for the background joins of seeds ---
     SeedAddresses& seeds() { return seeds_; }
     bool needs_look(const SocketAddress& seed) const;
-    // Returns whether the join may go on. Error: `refused_by_policy`.
+    // Decides from a seed's member list whether the join may go on. If not, returns the error
+    // `refused_by_policy`.
     Result<void> on_seed_checked(TimePoint now, const SocketAddress& address, const Findings& found);
     void on_seed_silent(const SocketAddress& address) { seeds_.at(address).attempt.on_look_over(); }
-    // When a seed has settled, and is worth another look.
+    // The time at which a seed that was given time to settle should be checked again, if any.
     std::optional<TimePoint> next_seed_look() const { return next_seed_look_; }
-    // Returns true once when that time has come.
+    // Returns true, only once, when the time of next_seed_look() has come.
     bool take_seed_look(TimePoint now);
 
 private:
@@ -87,8 +92,10 @@ private:
     bool has_seeds_ = false;
     bool trusts_failed_addresses_ = false;
     std::function<Credentials()> credentials_ = [] { return Credentials(); };
-    std::set<std::string, std::less<>> open_checks_;  // the names of their members
-    std::optional<JoinDecision> open_join_;           // what has led to the join that is under way
+    // The names of the lost members whose first push/pull is under way.
+    std::set<std::string, std::less<>> open_checks_;
+    // The decision that has led to the join under way, if there is one.
+    std::optional<JoinDecision> open_join_;
     SeedAddresses seeds_;
     std::optional<TimePoint> next_seed_look_;
     TimerId urgent_timer_;

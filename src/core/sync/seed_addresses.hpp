@@ -1,5 +1,6 @@
 // SeedAddresses: which of the seeds' IP addresses may have passed to another cluster. Part of the
-// Reconnector. A host name has no entry, because what it resolves to is the operator's word.
+// Reconnector. A host name has no entry, because we trust the operator to keep it pointing at our
+// cluster.
 #pragma once
 
 #include <algorithm>
@@ -13,14 +14,14 @@ namespace memberlist::core {
 class SeedAddresses {
 public:
     enum class History : std::uint8_t {
-        never_reached,  ///< The address is the operator's word, too.
-        reached,        ///< No member has gone since.
-        may_be_reused,  ///< We look before we join.
+        never_reached,  ///< We have never reached the seed, so we trust the operator's choice.
+        reached,        ///< We have reached the seed, and no member has gone since.
+        may_be_reused,  ///< We check the member list at the address before we join.
     };
     struct Seed {
         History history = History::never_reached;
         Attempt attempt;
-        bool has_warning = false;  ///< The log has said that we stay apart.
+        bool has_warning = false;  ///< We have already warned that we do not join this seed.
     };
 
     void add(const SocketAddress& address) { seeds_.try_emplace(address); }
@@ -28,8 +29,9 @@ public:
         History& history = seeds_[address].history;
         if (history == History::never_reached) history = History::reached;
     }
-    // A seed may advertise another address than the one that we dial, so any member may have been
-    // the one that we reached.
+    // A member has failed or left. Marks every seed that we have reached as possibly reused: a seed
+    // may advertise another address than the one that we dial, so any member may have been that
+    // seed.
     void on_member_gone(const SocketAddress& gone) {
         for (auto& [address, seed] : seeds_) {
             if (address == gone) seed = {};

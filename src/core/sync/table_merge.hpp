@@ -22,30 +22,30 @@ namespace memberlist::core {
 
 class TableMerge {
 public:
-    // `join`: two clusters may meet, so the application's merge policy is asked. `role`: ours on
-    // the stream of the push/pull.
+    // `join`: two clusters may meet, so the application's merge policy is asked. `role`: whether we
+    // dialed or accepted the stream of the push/pull.
     TableMerge(bool join, StreamRole role) : join_(join), role_(role) {}
 
-    // What the peer's table holds under our name, if it has a readable record of us. Complete when
-    // the merge is.
+    // What the peer's table holds under our name, if it has a readable record of us. Valid once the
+    // merge is complete.
     const std::optional<OwnRecord>& own_record() const { return own_record_; }
-    // Whether the peer's table holds anybody but us. Complete when the merge is.
+    // Whether the peer's table holds anybody but us. Valid once the merge is complete.
     bool lists_others() const { return lists_others_; }
-    // Whether the peer lists us as a member, or has joined us. Then its table is all that there is
-    // to know of a cluster that we belong to. Complete when the merge is.
+    // Whether the peer lists us as a member, or has joined us. If so, we have seen the full member
+    // list of a cluster that we belong to. Valid once the merge is complete.
     bool is_from_our_cluster() const {
         const bool has_joined_us = join_ && role_ == StreamRole::accepted;
         if (!lists_others_ || (own_record_ && !own_record_->is_here)) return false;
         return has_joined_us || (own_record_ && own_record_->is_live());
     }
-    // Whether any entry changed a member or made us refute. Complete when the merge is.
+    // Whether any entry changed a member or made us refute. Valid once the merge is complete.
     bool had_news() const { return had_news_; }
-    // In a join, the member at the other end of the stream. If it dialed us, this is a guess: the
-    // only member that it lists, or the first at its IP address that has not answered us. Complete
-    // when the merge is.
+    // In a join, the member at the other end of the stream. If the peer dialed us, this is a guess:
+    // the only member that it lists, or the first at its IP address that has not answered us. Valid
+    // once the merge is complete.
     std::optional<MemberId> join_partner() const { return join_ ? partner_ : std::nullopt; }
-    // Of an incomplete merge: whether only the application's state is left, which must wait until
-    // the events so far have been reported.
+    // Whether only the application's state is left to merge, which must wait until the events so
+    // far have been reported. Meaningful only while the merge is incomplete.
     bool awaits_events() const { return stage_ == Stage::user_state; }
 
 private:
@@ -65,26 +65,28 @@ private:
     std::optional<OwnRecord> own_record_;
     bool lists_others_ = false;
     bool had_news_ = false;
-    bool is_first_list_ = false;  // that this node gets
-    // Of a reply to our join, by MemberId: the members that it has as alive, and whom no earlier
-    // reply has lacked.
+    bool is_first_list_ = false;  // this is the first member list that this node gets
+    // Used for a reply to our join, and indexed by MemberId. True for the members that this reply
+    // lists as alive, and that no earlier reply has lacked.
     std::vector<bool> agreed_;
 
-    // The check.
+    // What Stage::check has found.
     bool has_compatible_ = false;
     std::optional<Error> incompatible_;  // the first live entry that does not fit us
     std::vector<Node> peers_;            // for the merge policy
     std::size_t peer_bytes_ = 0;
 
-    // By MemberId: `unseen`, `seen`, or `first_repeated` plus the position of the newest
-    // further entry. Empty until an entry differs from what we know.
+    // `marks_` tracks the members that the table lists more than once. By MemberId, it holds
+    // `unseen`, `seen`, or `first_repeated` plus the position of the newest further entry. It is
+    // empty until an entry differs from what we know.
     static constexpr std::uint32_t unseen = 0;
     static constexpr std::uint32_t seen = 1;
     static constexpr std::uint32_t first_repeated = 2;
     std::vector<std::uint32_t> marks_;
     bool has_repeated_ = false;
-    std::size_t repeated_in_order_ = 0;  // applied although an earlier entry named the member
-    std::size_t skipped_ = 0;            // in this slice
+    // Entries that were applied although an earlier entry had named the same member.
+    std::size_t repeated_in_order_ = 0;
+    std::size_t skipped_ = 0;  // repeated entries dropped in this slice
 };
 
 class TableMerger {
