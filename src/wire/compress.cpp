@@ -18,7 +18,7 @@ namespace memberlist::wire {
 namespace {
 
 constexpr std::size_t raw_bytes_max = std::numeric_limits<std::uint32_t>::max();
-constexpr std::size_t raw_head_bytes_max = 5;  // of data from 64 KiB
+constexpr std::size_t raw_head_bytes_max = 5;  // the msgpack head of 64 KiB of data or more
 constexpr std::size_t empty_raw_bytes = 1;
 constexpr std::size_t lz4_size_bytes = 4;
 // The most that one byte of a block can expand to: lz4's own bound on its ratio.
@@ -31,8 +31,8 @@ std::size_t wrapper_bytes(std::uint8_t algorithm) {
     return 1 + 1 + 5 + algorithm_bytes + 4;
 }
 
-// The most bytes of data for which the COMPRESS message is smaller than `message_bytes`; nullopt if
-// there are none.
+// The largest size of compressed data for which the whole COMPRESS message is still smaller than
+// `message_bytes`; nullopt if no size is small enough.
 std::optional<std::size_t> data_bytes_max(std::uint8_t algorithm, std::size_t message_bytes) {
     struct RawForm {
         std::size_t head_bytes;
@@ -105,10 +105,11 @@ struct Compressor::State {
     LzwEncoder lzw;
     Bytes data;
 
-    // wrap() in progress.
+    // The state of the begin_wrap() that is in progress.
     Compression method = Compression::none;
     BytesView message;
-    std::size_t data_start = 0;  // in the output; 0 before the wrapper has been written
+    // Where the compressed data begins in the output; 0 before the wrapper has been written.
+    std::size_t data_start = 0;
     KnownParts parts;
     std::size_t next_part = 0;
 
@@ -155,8 +156,9 @@ void Compressor::begin_wrap(Compression method, BytesView message, KnownParts pa
     state_->next_part = 0;
 }
 
-// The data goes directly into the output, although the size of its length field is known only at
-// the end. The longest form is right for all data that is too large to be moved.
+// The compressed data goes directly into the output, although the size of its length field is known
+// only at the end. We leave room for the longest field. Only data below 64 KiB needs a shorter
+// field, and is cheap to move.
 bool Compressor::advance_wrap(std::size_t bytes, Bytes& out) {
     if (state_->data_start == 0) {
         encode(Compressed{algorithm_of(state_->method), {}}, out);
@@ -200,7 +202,7 @@ bool Compressor::wrap_if_smaller(Compression method, BytesView message, Bytes& o
 // Go: util.go decompressBuffer.
 Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out,
                         const Decompressor* other) {
-    // Without a job, which would allocate the dictionary.
+    // LZW is decoded directly, because a DecompressJob would allocate the dictionary on the heap.
     if (compressed.algorithm == algorithm_lzw) return lzw_decode(compressed.data, output_max, out);
     const auto outcome =
         DecompressJob(compressed, output_max, other).advance(std::numeric_limits<std::size_t>::max(), out);
@@ -234,7 +236,7 @@ Result<bool> DecompressJob::expand_other(Bytes& out) const {
                  "cannot decompress unknown algorithm " + std::to_string(compressed_.algorithm)};
 }
 
-// Only the output's memory is prepared in slices.
+// Only growing the output buffer is done in slices. The LZ4 block is decompressed in one step.
 Result<bool> DecompressJob::advance_lz4(std::size_t bytes, Bytes& out) {
     const auto claimed = lz4_claimed_size(compressed_.data, output_max_);
     if (!claimed) return claimed.error();

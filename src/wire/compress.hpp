@@ -28,14 +28,14 @@ enum class Compression : std::uint8_t { none, lzw, lz4 };
 inline constexpr std::uint8_t algorithm_lzw = 0;
 inline constexpr std::uint8_t algorithm_lz4 = 0xC4;
 
-// The parts at the beginning of a message that LZW may have compressed before.
+// The leading parts of a message whose LZW codes may be cached from an earlier message.
 struct KnownParts {
-    std::shared_ptr<LzwBlocks> blocks;  // null: none
-    std::vector<std::size_t> ends;      // ascending
+    std::shared_ptr<LzwBlocks> blocks;  // the cache; null if there is none
+    std::vector<std::size_t> ends;      // where each part ends, in ascending order
 };
 
 // Compresses messages. Keeps its dictionary between calls, so that it allocates nothing in the
-// steady state. The method `none` is asserted against. Not thread-safe.
+// steady state. The method must not be Compression::none. Not thread-safe.
 class Compressor {
 public:
     Compressor();
@@ -45,8 +45,9 @@ public:
 
     // Appends a COMPRESS message around `message`, even if that is larger. Used for streams.
     void wrap(Compression method, BytesView message, Bytes& out);
-    // The same in slices. `message` must stay valid until advance_wrap() has returned true, and the
-    // compressor must not be used for anything else in between.
+    // Like wrap(), but the work is done in slices by advance_wrap(). `message` must stay valid
+    // until advance_wrap() has returned true, and the compressor must not be used for anything else
+    // in between.
     void begin_wrap(Compression method, BytesView message, KnownParts parts = {});
     // Compresses up to `bytes` more, at least 1. Returns true once the COMPRESS message is
     // complete. Call it with the same `out` each time.
@@ -70,15 +71,15 @@ private:
 Result<void> decompress(const Compressed& compressed, std::size_t output_max, Bytes& out,
                         const Decompressor* other = nullptr);
 
-// The same in slices. Not thread-safe.
+// Does the work of decompress() in slices. Not thread-safe.
 class DecompressJob {
 public:
     // The data of `compressed`, and `other`, must outlive the job.
     DecompressJob(const Compressed& compressed, std::size_t output_max, const Decompressor* other = nullptr);
 
-    // Does at least one step, and more up to `bytes` of output. Returns true once the output is
-    // complete; it must not be used before. Call it with the same `out` each time. Errors: those of
-    // decompress().
+    // Decompresses up to `bytes` more bytes of output, but always makes some progress. Returns true
+    // once the output is complete; the output must not be used before. Call it with the same `out`
+    // each time. Errors: those of decompress().
     Result<bool> advance(std::size_t bytes, Bytes& out);
     // Whether the first byte of the output is right even before the output is complete.
     bool writes_in_order() const { return lzw_.has_value(); }
@@ -91,11 +92,12 @@ private:
     std::size_t output_max_;
     const Decompressor* other_;
     std::optional<LzwDecoder> lzw_;
-    std::optional<std::size_t> lz4_start_;  // of the output in `out`, once it has been sized
+    // Where the LZ4 output begins in `out`. Set by the first slice.
+    std::optional<std::size_t> lz4_start_;
 };
 
-// The size that `data` claims for its block, after all checks that are possible before anything is
-// allocated.
+// The decompressed size that the LZ4 `data` claims. Makes all checks of that size that are possible
+// before anything is allocated.
 Result<std::size_t> lz4_claimed_size(BytesView data, std::size_t output_max);
 // The room that wrapping a message of this size with LZ4 needs.
 std::size_t lz4_wrapped_bytes_max(std::size_t message_bytes);

@@ -13,14 +13,16 @@ namespace memberlist::wire {
 
 namespace {
 
-// Members with unknown fields take longer than others, up to 6 ns per byte.
+// Bounds a slice by bytes as well as by members, because members with unknown fields take longer
+// than others, up to 6 ns per byte.
 constexpr std::size_t slice_bytes_max = 1024 * 1024;
 
 // Decodes `body` as a `Message`, one alternative of `Variant`. In place, because copying a message
 // takes nearly as long as decoding it.
 template <class Message, class Variant>
 Result<Variant> decode_as(BytesView body, const Limits& limits) {
-    // Copying a temporary would wait until each of its fields has been stored.
+    // Copy a static blank. Copying a fresh temporary would stall the CPU until each of its fields
+    // has been stored.
     static const Lasting<Result<Variant>> blank{Variant(std::in_place_type<Message>)};
     Result<Variant> decoded(blank.value());
     msgpack::Reader reader(body, limits.msgpack_depth);
@@ -61,7 +63,8 @@ Result<bool> PushPullDecoder::advance(std::size_t nodes_max) {
     for (; nodes_max > 0 && nodes_left_ > 0 && has_time(); --nodes_max, --nodes_left_) {
         msgpack::read_struct(reader_, message_.nodes.emplace_back());
         if (reader_.has_failed()) return reader_.failure();
-        // No node accepts a name of this length either, and hashing a longer one would stall it.
+        // Cut huge names, because hashing them would stall the node. No node accepts a name of even
+        // this length, so the entry is still refused.
         constexpr std::size_t name_bytes_kept = std::size_t{1} << 20;
         std::string_view& name = message_.nodes.back().name;
         name = name.substr(0, name_bytes_kept);

@@ -27,11 +27,11 @@ Result<StreamMessage> decode_stream_message(BytesView message, const Limits& lim
 // Decodes the body of a COMPRESS message; `body` starts after the type byte.
 Result<Compressed> decode_compressed(BytesView body, const Limits& limits = {});
 
-// A PUSH_PULL message on its way into a value, in slices. Not thread-safe.
+// Decodes a PUSH_PULL message in slices. Not thread-safe.
 class PushPullDecoder {
 public:
-    // `body`: the message without its type byte. It and `limits` must outlive this object and the
-    // value.
+    // `body` is the message without its type byte. `body` and `limits` must outlive this object and
+    // the decoded message.
     PushPullDecoder(BytesView body, const Limits& limits);
 
     // Decodes up to `nodes_max` more members, about 0.15 µs each. Returns true when everything is

@@ -30,8 +30,8 @@ struct LabeledBytes {
 // Splits the header from a packet. `malformed_label` if it is truncated or its label is empty.
 Result<LabeledBytes> split_label(BytesView packet);
 
-// The same for the start of a growing stream buffer. nullopt while the buffer is empty or the
-// header incomplete.
+// Like split_label(), for the start of a growing stream buffer. Returns nullopt while the buffer is
+// empty or the header incomplete.
 Result<std::optional<LabeledBytes>> split_stream_label(BytesView buffer);
 
 // Builds the `malformed_label` error for a `carrier` ("packet" or "stream") that ended inside its

@@ -9,7 +9,7 @@
 namespace memberlist::wire {
 
 struct Limits {
-    // --- Go's (memberlist v0.7) ---
+    // --- limits that Go has, too (memberlist v0.7) ---
     std::size_t label_bytes = 255;
     std::size_t datagram_bytes = 65'536;
     /// The encrypted payload of a stream.
@@ -22,8 +22,8 @@ struct Limits {
     /// Nesting depth of values under an unknown key, as in go-msgpack v2.1.5.
     std::size_t msgpack_depth = 1'022;
 
-    // --- ours: Go has none ---
-    /// Buf of a COMPRESS message on a stream.
+    // --- limits that Go does not have ---
+    /// The compressed data (the field Buf) of a COMPRESS message on a stream.
     std::size_t compressed_bytes = 40 * 1024 * 1024;
     /// A complete plaintext stream message.
     std::size_t stream_message_bytes = 64 * 1024 * 1024;

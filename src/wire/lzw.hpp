@@ -13,7 +13,7 @@
 
 namespace memberlist::wire {
 
-// Keeps its dictionary of 64 KiB between calls. Not thread-safe.
+// Compresses with LZW. Keeps its dictionary of 64 KiB between calls. Not thread-safe.
 class LzwEncoder {
 public:
     LzwEncoder();
@@ -23,12 +23,13 @@ public:
 
     // Appends the compressed form of `input` to `out`.
     void encode(BytesView input, Bytes& out);
-    // The same, but stops as soon as the output exceeds `output_max` bytes; then restores `out` and
-    // returns false.
+    // Like encode(), but stops as soon as the output exceeds `output_max` bytes; then restores
+    // `out` and returns false.
     bool encode_within(BytesView input, std::size_t output_max, Bytes& out);
 
-    // Appends a part of a stream that ends with clear codes at a byte's border. Further blocks or a
-    // whole stream may follow it. Go never writes such codes, but reads them.
+    // Appends `input` as a block: a part of an LZW stream that is padded with clear codes up to a
+    // byte boundary. Further blocks or a whole stream may follow it. Go never writes such padding,
+    // but reads it.
     void encode_block(BytesView input, Bytes& out);
 
     // The same as encode(), in slices. `input` must stay valid until advance() has returned true.
@@ -42,11 +43,12 @@ private:
     std::unique_ptr<State> state_;
 };
 
-// Remembers the blocks of a message that is sent again and again with few changes. Not thread-safe.
+// Caches the compressed blocks of a message that is sent again and again with few changes. Not
+// thread-safe.
 class LzwBlocks {
 public:
-    // Appends the block for `input`, which is the message's part number `index`. Returns whether it
-    // was remembered.
+    // Appends the compressed block for `input`, which is the message's part number `index`. Returns
+    // whether the block came from the cache.
     bool append_block(std::size_t index, BytesView input, Bytes& out);
 
 private:
@@ -61,8 +63,8 @@ private:
 
 // A lower bound on the compressed size of any input of `input_bytes` bytes.
 std::size_t lzw_bytes_min(std::size_t input_bytes);
-// The same for this input. For one of up to 256 bytes, it is close to the compressed size, and is
-// found much sooner.
+// A lower bound on the compressed size of `input`. For an input of up to 256 bytes, the bound is
+// close to the real size, and is found much faster than by compressing.
 std::size_t lzw_bytes_min_of(BytesView input);
 
 // Appends the decompressed `input` to `out`, at most `output_max` bytes. Bytes after the end code
@@ -72,7 +74,7 @@ std::size_t lzw_bytes_min_of(BytesView input);
 // - `limit_exceeded`: the output would exceed `output_max`.
 Result<void> lzw_decode(BytesView input, std::size_t output_max, Bytes& out);
 
-// The same in slices. Allocates its dictionary of 64 KiB. Not thread-safe.
+// Does the work of lzw_decode() in slices. Allocates its dictionary of 64 KiB. Not thread-safe.
 class LzwDecoder {
 public:
     // `input` must outlive this object.
@@ -81,9 +83,9 @@ public:
     LzwDecoder(LzwDecoder&&) noexcept;
     LzwDecoder& operator=(LzwDecoder&&) noexcept;
 
-    // Does at least one step, and more up to `bytes` of output or as many codes. Returns true once
-    // the output is complete; it must not be used before. Call it with the same `out` each time.
-    // 256 KiB take about 1 ms.
+    // Goes on for up to `bytes` bytes of output or as many codes, but always makes some progress.
+    // Returns true once the output is complete; the output must not be used before. Call it with
+    // the same `out` each time. 256 KiB take about 1 ms.
     Result<bool> advance(std::size_t bytes, Bytes& out);
 
 private:

@@ -15,12 +15,12 @@ namespace {
 
 using namespace lzw;
 
-// An output up to this size is not measured first.
+// Up to this much output is expanded right away. The size of any further output is measured first.
 constexpr std::size_t unmeasured_bytes_max = 256 * 1024;
-// How much memory the output fills in advance.
+// Bounds on the spare room that is added each time that the output buffer grows.
 constexpr std::size_t spare_bytes_min = 2 * 1024;
 constexpr std::size_t spare_bytes_max = 256 * 1024;
-// A code that is read alone takes as long as this many bytes of output.
+// For the work limit: a code read on the slow path takes as long as this many bytes of output.
 constexpr std::size_t slow_code_cost = 2;
 // Most repetitions are short. Copying a fixed number of bytes is fastest, and later output
 // overwrites the excess.
@@ -37,7 +37,7 @@ class CodeReader {
 public:
     explicit CodeReader(BytesView input) : input_(input) {}
 
-    // nullopt if the input ends inside the next code.
+    // Returns the next code without consuming it, or nullopt if the input ends inside that code.
     std::optional<std::uint32_t> peek(unsigned width) const {
         if (input_.size() * 8 - bit_ < width) return std::nullopt;
         std::uint32_t bits = 0;
@@ -45,7 +45,7 @@ public:
             bits |= std::uint32_t{input_[bit_ / 8 + i]} << 8 * i;
         return bits >> bit_ % 8 & ((1u << width) - 1);
     }
-    // The same without a check, for positions before those that quick_end() returns.
+    // Like peek(), but without a bounds check. Use it only at positions before quick_end().
     std::uint32_t peek_quickly(unsigned width) const {
         const std::uint8_t* const at = input_.data() + bit_ / 8;
         const std::uint32_t bits =
@@ -75,7 +75,7 @@ struct Entry {
     std::uint32_t size;
 };
 
-// Output that is appended to what `out` already holds. Positions count from there.
+// The decoder's output, appended to what `out` already holds. Positions count from `start`.
 class Expansion {
 public:
     Expansion(Bytes& out, std::size_t start, std::size_t bytes_max)
@@ -87,19 +87,19 @@ public:
     std::size_t room() const { return room_; }
     static std::size_t cost(std::size_t /*codes*/, std::size_t bytes) { return bytes; }
 
-    // Writes the expansion of `code` to `at`.
+    // Writes the bytes that `code` stands for at position `at` of the output.
     void write(std::size_t at, std::uint32_t code, Entry entry) {
         if (room_ < at + entry.size) make_room(at + entry.size);
         if (code < clear_code) {
             begin_[at] = static_cast<std::uint8_t>(code);
             return;
         }
-        // The last byte of the source may be the first one that is written.
+        // Source and target may overlap by one byte, so the last byte is copied after the others.
         const std::uint8_t* const source = begin_ + entry.position;
         std::memmove(begin_ + at, source, entry.size - 1);
         begin_[at + entry.size - 1] = source[entry.size - 1];
     }
-    // The same where there is room for a chunk more.
+    // Like write(), but copies whole chunks. There must be room for a chunk beyond the expansion.
     void write_quickly(std::size_t at, std::uint32_t code, Entry entry) const {
         const std::uint8_t* const source =
             code < clear_code ? literals.data() + code : begin_ + entry.position;
@@ -129,12 +129,12 @@ private:
     Bytes& out_;
     std::size_t start_;
     std::size_t bytes_max_;
-    // The output that exists: where it begins, and its size.
+    // The part of `out_` that is ours to write: where it begins, and its size.
     std::uint8_t* begin_ = nullptr;
     std::size_t room_ = 0;
 };
 
-// Output that is only measured.
+// Takes the place of Expansion when the output is only measured. Writes nothing.
 class Measurement {
 public:
     explicit Measurement(std::size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -182,13 +182,14 @@ struct Progress {
 
 enum class Stop : std::uint8_t { work_done, end_code, output_full, input_ends, invalid_code };
 
-// Expands codes, or measures their expansion. A copy continues where the original has stopped for
-// lack of room.
+// Reads codes, and either expands them or measures their expansion, depending on the Output. When a
+// Reading has stopped for lack of room, a copy of it can continue from there.
 class Reading {
 public:
     explicit Reading(BytesView input) : progress_(input) {
         std::fill_n(entries_.begin(), clear_code, Entry{0, 1});
-        // Too large for any output, so that read_quickly() stops there.
+        // Give the clear and end codes a size too large for any output, so that read_quickly()
+        // stops at them.
         entries_[clear_code] = entries_[end_code] = {0, std::numeric_limits<std::uint32_t>::max()};
     }
     Reading(const Reading& other) : progress_(other.progress_) {
@@ -236,11 +237,12 @@ private:
         return Stop::work_done;
     }
 
-    // Does the same for many codes, but stops before anything that takes more than a copy: a new
-    // width, a code that is not in the dictionary, or the end of the input, output or work.
+    // The fast path of read_code(), for many codes in a row. Stops before anything that takes more
+    // than a copy: a new width, a code that is not in the dictionary, or the end of the input,
+    // output or work.
     template <class Output>
     void read_quickly(Output output, std::size_t& work_left) {
-        // Copies, which the compiler can keep in registers.
+        // Work on local copies, which the compiler can keep in registers.
         const unsigned width = progress_.width;
         CodeReader codes = progress_.codes;
         std::uint32_t highest = progress_.highest;
@@ -271,7 +273,8 @@ private:
     }
 
     Progress progress_;
-    std::array<Entry, code_count> entries_;  // written before any code can refer to it
+    // Not initialized: each entry is written before any code can refer to it.
+    std::array<Entry, code_count> entries_;
 };
 
 // Expands up to 256 KiB without knowing the size. If there is more, the rest is measured first,
@@ -321,9 +324,9 @@ private:
 
     std::size_t output_max_;
     std::size_t expansion_bytes_;       // the most that may be written to `out`
-    std::optional<std::size_t> start_;  // of the output in `out`
+    std::optional<std::size_t> start_;  // where the output begins in `out`
     Reading reading_;
-    std::unique_ptr<Reading> measured_;  // while the rest of the output is being measured
+    std::unique_ptr<Reading> measured_;  // set while the rest of the output is measured
 };
 
 }  // namespace

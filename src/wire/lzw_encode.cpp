@@ -17,7 +17,8 @@ using namespace lzw;
 // The last code is never assigned: reaching it clears the dictionary (Go: writer.go incHi).
 constexpr std::uint32_t highest_code = code_count - 1;
 
-// With the initial clear and the end code.
+// The size of a stream of `codes` codes of the minimum width, plus the initial clear code and the
+// end code.
 constexpr std::size_t bytes_of_narrow_codes(std::size_t codes) { return ((codes + 2) * width_min + 7) / 8; }
 
 // Writes codes to memory with room for `bytes_max` bytes plus `slack_bytes` for a final flush.
@@ -34,7 +35,8 @@ public:
     void put(std::uint32_t code) {
         bits_ |= code << bit_count_;
         bit_count_ += width_;
-        // Always four bytes, which is faster than one or two. The next code overwrites the excess.
+        // Always store four bytes, which is faster than choosing between one and two. The next code
+        // overwrites the excess.
         cursor_[0] = static_cast<std::uint8_t>(bits_);
         cursor_[1] = static_cast<std::uint8_t>(bits_ >> 8);
         cursor_[2] = static_cast<std::uint8_t>(bits_ >> 16);
@@ -66,7 +68,7 @@ public:
         while (bit_count_ > 0) put(clear_code);
     }
 
-    // put() has already written the last byte.
+    // Includes a partly filled last byte in the output. put() has already stored that byte.
     void pad_last_byte() {
         if (bit_count_ > 0) ++cursor_;
     }
@@ -156,14 +158,16 @@ public:
         is_started_ = false;
     }
 
-    // Appends at most `output_max` bytes. Stops early if they do not suffice; is_over() then.
+    // Compresses up to `bytes` more input, and appends at most `output_max` bytes. If that is too
+    // little room, stops early, and is_over() returns true.
     bool advance(std::size_t bytes, std::size_t output_max, Bytes& out) {
         MEMBERLIST_ASSERT(bytes > 0);
         const auto piece = rest_.first(std::min(bytes, rest_.size()));
         const bool is_last = piece.size() == rest_.size();
         const std::size_t start = out.size();
         const std::size_t bytes_max = std::min(output_max, encoded_bytes_max(piece.size()));
-        // Only what is written takes memory, so the bound for the whole input may be generous.
+        // Reserve the worst case for the whole input. That is cheap, because only pages that are
+        // written take memory.
         if (!is_last) out.reserve(start + encoded_bytes_max(rest_.size()) + CodeWriter::slack_bytes);
         out.resize(start + bytes_max + CodeWriter::slack_bytes);
         writer_.continue_at(out.data() + start, bytes_max);
@@ -185,7 +189,7 @@ private:
             prefix_ = piece.front();
             piece = piece.subspan(1);
         }
-        // Copies, which the compiler can keep in registers.
+        // Work on local copies, which the compiler can keep in registers.
         CodeWriter writer = writer_;
         std::uint32_t prefix = *prefix_;
         for (const std::uint8_t byte : piece) {
@@ -234,7 +238,7 @@ private:
 
     Dictionary dictionary_;
     CodeWriter writer_;
-    BytesView rest_;                       // of the input
+    BytesView rest_;                       // the input that is still to be compressed
     std::optional<std::uint32_t> prefix_;  // the code of the longest match so far
     bool is_started_ = false;
     bool is_block_ = false;
@@ -288,8 +292,9 @@ std::size_t lzw_bytes_min(std::size_t input_bytes) {
     return bytes_of_narrow_codes(codes);
 }
 
-// A code stands only for text that has occurred before, so a new code begins within each pair of
-// bytes that has not. Pairs that share a slot count once, which keeps the result a lower bound.
+// A code stands only for text that has occurred before. So wherever a pair of adjacent bytes occurs
+// for the first time, a new code begins at its second byte. Pairs that share a hash slot count
+// once, which keeps the result a lower bound.
 std::size_t lzw_bytes_min_of(BytesView input) {
     constexpr std::size_t examined_max = 256;  // longer inputs usually shrink
     if (input.empty() || input.size() > examined_max) return lzw_bytes_min(input.size());

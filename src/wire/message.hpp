@@ -97,7 +97,7 @@ struct Dead {
     friend bool operator==(const Dead&, const Dead&) = default;
 };
 
-// In front of a user message's payload in a packet: the type byte.
+// The bytes in front of a user message's payload in a packet: only the type byte.
 inline constexpr std::size_t user_header_bytes = 1;
 
 struct UserData {
@@ -134,8 +134,8 @@ struct PushPull {
     }
 };
 
-// A compressed message: COMPRESS without its type byte. This is a layer, so neither variant below
-// contains it.
+// The body of a COMPRESS message, without its type byte. Compression is a layer around other
+// messages, so this is part of neither PacketMessage nor StreamMessage.
 struct Compressed {
     std::uint8_t algorithm = 0;
     BytesView data;

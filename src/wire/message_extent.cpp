@@ -17,7 +17,7 @@ namespace {
 
 // What a type byte says about the size of its value.
 struct ValueSize {
-    std::uint8_t bytes = 0;  // 0: the bytes after the type byte say more
+    std::uint8_t bytes = 0;  // 0 if the type byte alone does not give the size
     std::uint8_t children = 0;
 };
 
@@ -90,9 +90,9 @@ Result<bool> MessageExtent::skip_values(BytesView buffer) {
     return position_ <= buffer.size();
 }
 
-// Works on copies, which the compiler can keep in registers. Members are skipped whole, because
-// most look alike: where the keys are known, the CPU need not read a value's size before it looks
-// at the next value.
+// Works on local copies, which the compiler can keep in registers. The entries of a push/pull are
+// skipped whole, because most look alike: where the keys are known, the CPU need not read a value's
+// size before it looks at the next value.
 void MessageExtent::skip_plain_values(BytesView buffer) {
     const bool has_members = stage_ == Stage::push_pull_nodes;
     std::uint64_t position = position_;
@@ -116,7 +116,7 @@ void MessageExtent::skip_plain_values(BytesView buffer) {
 }
 
 Result<void> MessageExtent::finish_stage(BytesView buffer) {
-    // Both headers directly follow the type byte.
+    // The header of a push/pull or of a user message directly follows the type byte.
     const auto head = buffer.first(static_cast<std::size_t>(position_)).subspan(1);
     msgpack::Reader reader(head, limits_->msgpack_depth);
     if (stage_ == Stage::push_pull_header) {

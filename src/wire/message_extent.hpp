@@ -39,9 +39,11 @@ private:
     };
 
     Result<void> begin(std::uint8_t type);
-    // True if no value is missing and all bytes of the last one have arrived.
+    // Skips the values of this stage. Returns true once no value is missing and all bytes of the
+    // last one have arrived.
     Result<bool> skip_values(BytesView buffer);
-    // Skips the values whose type byte gives their size: nearly all.
+    // The fast path: skips values whose size follows from their type byte, as it does for nearly
+    // all.
     void skip_plain_values(BytesView buffer);
     Result<void> finish_stage(BytesView buffer);
     std::uint64_t size_min() const;
@@ -50,7 +52,8 @@ private:
 
     const Limits* limits_;
     Stage stage_ = Stage::type;
-    // Everything before it is accounted for; may lie beyond the buffer.
+    // The offset up to which the message has been measured. It may lie beyond the bytes that have
+    // arrived.
     std::uint64_t position_ = 0;
     // Msgpack values from position_ to the end of the stage, including nested ones.
     std::uint64_t values_missing_ = 0;

@@ -22,7 +22,8 @@ struct UserStreamHeader {
     std::int64_t payload_bytes = 0;
 };
 
-// Both leave `reader` positioned after the header. The detail of `limit_exceeded` is Go's text.
+// Both functions leave `reader` positioned after the header. A `limit_exceeded` error has the same
+// text as in Go.
 Result<PushPullHeader> read_push_pull_header(msgpack::Reader& reader, const Limits& limits);
 Result<UserStreamHeader> read_user_stream_header(msgpack::Reader& reader, const Limits& limits);
 
