@@ -5,10 +5,11 @@
 namespace memberlist::frame {
 namespace {
 
-// Copied at once.
+// A buffer of up to this size is copied in one go when it grows.
 constexpr std::size_t small_bytes = 1024 * 1024;
-// Copying starts when an eighth of the memory is left. It is complete in time if each byte that
-// arrives in there moves at least eight, and the arrived ones themselves.
+// Copying to the next buffer starts when an eighth of the capacity is left. To finish in time, each
+// byte that arrives from then on must move at least eight bytes, including the new bytes
+// themselves. We move twice as many.
 constexpr std::size_t spare_part = 8;
 constexpr std::size_t copied_per_byte = 2 * spare_part;
 

@@ -11,7 +11,8 @@ namespace memberlist::frame {
 
 class ArrivedBytes {
 public:
-    // Takes time for the bytes of `data`, not for those that are already there.
+    // Appends `data`. The time taken depends on the size of `data`, not on the bytes already
+    // stored.
     void append(BytesView data, const SpareBuffers& buffers = {});
     // Releases the memory.
     void clear(const SpareBuffers& buffers = {});
@@ -23,7 +24,8 @@ private:
     void copy_to_next(std::size_t bytes);
 
     Bytes current_;
-    Bytes next_;  // begins with the same bytes; empty most of the time
+    // The next, larger buffer, with a copy of the start of `current_`. Empty most of the time.
+    Bytes next_;
 };
 
 }  // namespace memberlist::frame

@@ -4,7 +4,7 @@
 
 namespace memberlist::frame {
 
-// Go: util.go decompressBuffer, which knows only LZW. The text begins like Go's.
+// Go: util.go decompressBuffer, which knows only LZW. Our error text begins like Go's.
 Result<wire::Compressed> read_compressed(const FrameConfig& config, BytesView body) {
     auto compressed = wire::decode_compressed(body, config.limits);
     if (compressed && compressed->algorithm == wire::algorithm_lz4 && !config.accepts_lz4()) {

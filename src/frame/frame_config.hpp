@@ -18,33 +18,34 @@ namespace memberlist::frame {
 struct FrameConfig {
     /// At most 255 bytes; empty: no label.
     std::string label;
-    /// Refuses inbound labels; something in front of us has removed them. `label` still goes into
-    /// the associated data.
+    /// Expects no label on inbound traffic, because something in front of us has removed it, and
+    /// refuses traffic that has one. `label` still goes into the associated data of the encryption.
     bool skip_inbound_label_check = false;
     bool accept_any_label = false;
     wire::Compression compression = wire::Compression::lzw;
     /// Whether to decompress LZ4. Absent: only if `compression` is lz4.
     std::optional<bool> accept_lz4;
-    /// Otherwise, the size up to which a stream's message may use LZ4 if a key authenticates it.
+    /// Even if LZ4 is not accepted in general, an encrypted stream message may use it up to this
+    /// decompressed size.
     std::size_t sealed_lz4_bytes = 0;
-    /// For other algorithms; may be null.
+    /// Decompresses algorithms other than LZW and LZ4; may be null.
     Decompressor decompressor;
-    /// Null: never encrypt.
+    /// The encryption keys. If null, we never encrypt.
     std::shared_ptr<const Keyring> keyring;
-    /// False: accept plaintext although there are keys.
+    /// If false, we accept plaintext although there are keys.
     bool verify_incoming = true;
-    /// False: send plaintext although there are keys.
+    /// If false, we send plaintext although there are keys.
     bool verify_outgoing = true;
     security::EncryptionVersion encryption = security::EncryptionVersion::plain;
     /// The size of the packets that we fill with gossip; at most PacketBudget::datagram_bytes_max.
-    /// What we accept has limits of its own.
+    /// Incoming packets are bounded by `limits` instead.
     std::size_t packet_bytes_max = 1400;
     wire::Limits limits;
     /// How much of a large stream message one call handles, at least 1: so many bytes are
     /// decompressed, half as many compressed, or four times as many encrypted, decrypted or copied.
     /// With the default, each takes about 1 ms.
     std::size_t slice_bytes = 256 * 1024;
-    /// For the forms that a stream message takes on its way.
+    /// Reusable buffers for the intermediate forms of a stream message, such as the compressed one.
     SpareBuffers buffers{};
 
     // Raises the limits on incoming packets, for a transport that is not UDP.

@@ -17,7 +17,7 @@ public:
 
     explicit PacketBudget(const FrameConfig& config);
 
-    // --- now, with encryption on or off ---
+    // --- sizes that hold now, and change when encryption is turned on ---
     // Bytes that label and encryption add to a datagram, at most. Go deducts the 29 bytes of
     // encryption even while outgoing encryption is off; we leave them to gossip.
     std::size_t outer_layers() const;
@@ -33,7 +33,7 @@ public:
     // `message_too_large`.
     Result<void> check_datagram_payload(std::size_t bytes) const;
 
-    // --- at any time: room for the seal is set aside as soon as there is a keyring ---
+    // --- sizes that always hold: with a keyring, even an empty one, they allow for encryption ---
     // The longest message that may be queued for gossip: it fits a packet of its own.
     std::size_t gossip_message_bytes_max() const;
     // The longest payload of a user message that may be queued for gossip.
@@ -44,7 +44,7 @@ public:
 
 private:
     std::size_t packet_bytes_max_;
-    std::size_t label_bytes_;                 // including its header; 0 without a label
+    std::size_t label_bytes_;                 // the label with its header; 0 without one
     std::size_t seal_bytes_;                  // added by encryption while there is a key
     std::shared_ptr<const Keyring> keyring_;  // null: we never encrypt
 };

@@ -105,7 +105,8 @@ void PacketReader::dispatch(BytesView message, std::size_t depth, Pass& pass) {
         case wire::MessageType::error:
         case wire::MessageType::has_label: break;
     }
-    pass.on_drop(wire::decode_packet_message(message).error());  // it refuses all of these
+    // No packet may hold a message of this type. The decoder refuses it, and supplies the error.
+    pass.on_drop(wire::decode_packet_message(message).error());
 }
 
 void PacketReader::expand_compound(BytesView body, std::size_t depth, Pass& pass) {

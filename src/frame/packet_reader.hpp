@@ -1,8 +1,8 @@
 // PacketReader: takes a datagram apart into its messages; the mirror of PacketWriter.
 //
 // Removes label, encryption and CRC (of the outermost plaintext layer only), then compounds and
-// compressions, nested in any way up to the limits. Not thread-safe. Its callbacks must not call
-// it.
+// compressions, nested in any way up to the limits. Not thread-safe. The callbacks of read() must
+// not call the reader again.
 #pragma once
 
 #include <deque>
@@ -38,8 +38,8 @@ private:
     const FrameConfig& config_;
     security::MessageCipher& cipher_;
     Bytes plaintext_;
-    // One buffer per depth, reused. A deque, because the outer buffers are being read while it
-    // grows.
+    // One buffer of decompressed bytes per nesting depth, reused. It is a deque because the buffers
+    // of the outer layers are still being read while it grows.
     std::deque<Bytes> expansions_;
 };
 

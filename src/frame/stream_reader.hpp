@@ -42,7 +42,8 @@ public:
     // long as the peer takes to read an answer.
     void give_back_memory();
 
-    // Hands over the decrypted bytes if they end with `part` of the message, and else a copy of
+    // Returns a buffer that ends with `part`, a view into the message. If the decrypted or
+    // decompressed bytes end with `part`, hands over that whole buffer; otherwise returns a copy of
     // `part`. The message's views must not be used afterwards.
     Bytes take_ending_with(BytesView part);
 
@@ -52,7 +53,8 @@ public:
         return std::exchange(announced_bytes_, std::nullopt);
     }
 
-    // The same length, at any later time. Zero for a message that is not encrypted.
+    // The length announced by the header of an encrypted message, however often it is asked for.
+    // Zero for a message that is not encrypted.
     std::size_t sealed_bytes() const { return sealed_bytes_; }
 
     // The type of the message inside encryption and compression, once it is known.
@@ -83,7 +85,8 @@ private:
         done
     };
 
-    // Each moves to the next stage if it has the bytes it needs, and otherwise does nothing.
+    // Each take_...() function moves to the next stage if the bytes that it needs have arrived, and
+    // otherwise does nothing.
     Result<void> take_label();
     Result<void> take_type();
     Result<void> take_sealed_length();
@@ -109,10 +112,10 @@ private:
     Stage stage_;
     bool answers_error_ = false;
     bool is_keep_request_ = false;
-    std::optional<std::size_t> announced_bytes_;  // not taken yet
+    std::optional<std::size_t> announced_bytes_;  // until take_announced_bytes() is called
     std::optional<std::uint8_t> message_type_;
     std::size_t sealed_bytes_ = 0;
-    std::size_t label_bytes_ = 0;  // of the label header at the start of received_
+    std::size_t label_bytes_ = 0;  // size of the label header at the start of `received_`
     wire::MessageExtent extent_;
     std::optional<security::OpenJob> opening_;
     std::optional<wire::DecompressJob> expanding_;

@@ -21,16 +21,17 @@ inline constexpr std::size_t sealed_header_bytes = 5;
 // What is authenticated along with a sealed message.
 Bytes associated_data(BytesView sealed_header, std::string_view label);
 
-// One message on its way into the bytes of a stream, in slices. Releases each intermediate form as
-// soon as the next one is complete. Not thread-safe.
+// Turns one message into the bytes of a stream, in slices. Releases each intermediate form as soon
+// as the next one is complete. Not thread-safe.
 class FramedMessage {
 public:
     // `message` starts with its type byte. `config` and `cipher` must outlive this object. `cipher`
     // may handle other messages in between.
     FramedMessage(const FrameConfig& config, security::MessageCipher& cipher, Bytes message, StreamRole role,
                   wire::KnownParts parts = {});
-    // Sends a large message as it is if samples of it do not shrink. Go compresses all the same,
-    // which takes most of the time of both sides. Call it before advance().
+    // Compresses samples of a large message, and sends the message uncompressed if none of them
+    // shrinks. Go compresses regardless, which takes most of the time of both sides. Call it before
+    // advance().
     void skip_futile_compression();
 
     // Does the next slice (FrameConfig::slice_bytes), about 1 ms of work. Only an LZ4 block is
@@ -55,7 +56,7 @@ private:
     std::optional<wire::Compressor> compressor_;
     std::optional<security::SealJob> sealing_;
     Bytes message_;
-    Bytes packed_;  // compressed, where compression is on
+    Bytes packed_;  // the message, compressed if compression is on
     std::size_t copied_bytes_ = 0;
     Bytes out_;
 };
