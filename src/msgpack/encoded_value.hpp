@@ -31,7 +31,8 @@ struct EncodedHead {
 
 // --- the head of each type -----------------------------------------------------------------------
 
-// `type`: that of the form with a number of one byte; those of the wider forms follow it.
+// The head of an integer, in the narrowest form that holds `magnitude`. `type` is the type byte of
+// the one-byte form; the type bytes of the wider forms follow it.
 constexpr EncodedHead numbered_head(unsigned type, std::uint64_t number, std::uint64_t magnitude) {
     const unsigned power =
         unsigned{magnitude > 0xff} + unsigned{magnitude > 0xffff} + unsigned{magnitude > 0xffff'ffff};
@@ -47,15 +48,15 @@ constexpr EncodedHead head_of(std::unsigned_integral auto value) {
 constexpr EncodedHead head_of(std::int64_t value) {
     const auto bits = static_cast<std::uint64_t>(value);
     if (value >= -0x20 && value < 0x80) return {static_cast<std::uint8_t>(bits)};
-    // One more bit, for the sign.
+    // Doubling the magnitude makes room for the sign bit.
     return numbered_head(0xd0, bits, 2 * (value < 0 ? ~bits : bits));
 }
 
 constexpr EncodedHead head_of(bool value) { return {static_cast<std::uint8_t>(value ? 0xc3 : 0xc2)}; }
 constexpr EncodedHead head_of(double value) { return {0xcb, 8, std::bit_cast<std::uint64_t>(value)}; }
 
-// For containers and byte strings. Sizes below `short_max` are part of the type byte `short_type`;
-// `type` is that of the form with 16 bits.
+// The head of a container or byte string. A size below `short_max` is added to the type byte
+// `short_type`. `type` is the type byte of the form with a 16-bit size.
 constexpr EncodedHead sized_head(unsigned short_type, unsigned short_max, unsigned type, std::size_t size) {
     MEMBERLIST_ASSERT(size <= std::numeric_limits<std::uint32_t>::max());
     if (size < short_max) return {static_cast<std::uint8_t>(short_type + size)};
@@ -103,7 +104,7 @@ inline std::uint8_t* put(std::uint8_t* at, const NilableBytes& bytes) {
     return bytes.is_nil ? put(at, nil_head) : put(at, bytes.bytes);
 }
 
-// Text of at most 31 bytes. Always inlined: the size is a constant then.
+// Writes a map key of at most 31 bytes. Always inlined, so that the key's size is a constant.
 [[gnu::always_inline]] inline std::uint8_t* put_key(std::uint8_t* at, std::string_view key) {
     *at = static_cast<std::uint8_t>(0xa0u | key.size());
     std::memcpy(at + 1, key.data(), key.size());

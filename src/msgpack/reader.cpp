@@ -136,7 +136,7 @@ void Reader::skip_container() {
         if (!is_sound)
             fail(is_bounded && visitor.failure() == Errc::truncated ? Errc::limit_exceeded
                                                                     : visitor.failure());
-        // An extension of 2^32-1 bytes where size_t has 32 bits.
+        // msgpack-c throws for an extension of 2^32-1 bytes on platforms where size_t has 32 bits.
     } catch (const ::msgpack::unpack_error&) {
         fail(Errc::malformed_message);
     }

@@ -36,7 +36,7 @@ public:
         return read_long_struct_head();
     }
     std::string_view read_key();
-    // Takes the next key if it is this one, of at most 31 bytes. Returns whether it was.
+    // Consumes the next key if it equals `key`, which has at most 31 bytes. Returns whether it did.
     [[gnu::always_inline]] inline bool take_key(std::string_view key) {
         if (bytes_left() <= key.size() || *next_ != (0xa0u | key.size()) ||
             std::memcmp(next_ + 1, key.data(), key.size()) != 0)
@@ -104,7 +104,7 @@ private:
     Errc failure_ = Errc::ok;
 };
 
-// --- what each field of each message takes, in the header so that it is inlined ------------------
+// --- the hot path of every field, defined in the header so that it is inlined --------------------
 
 inline void Reader::fail(Errc reason) {
     if (!has_failed()) failure_ = reason;
@@ -160,7 +160,8 @@ inline bool Reader::read_usual(bool& field) {
     return true;
 }
 
-// The narrowest form: the type byte is the number, or 1, 2, 4 or 8 bytes follow it.
+// Reads a fixed-form number, which is its own type byte, or one of 1, 2, 4 or 8 bytes after the
+// type byte.
 template <std::unsigned_integral T>
 inline bool Reader::read_usual(T& field) {
     if (next_ == end_) return false;
@@ -183,7 +184,8 @@ inline bool Reader::read_usual(std::int64_t& field) {
     return true;
 }
 
-// Nil, up to 31 bytes, whose number is in the type byte, or up to 65,535.
+// Reads nil, a fixstr (up to 31 bytes, with the length in the type byte) or a str16 (up to 65,535
+// bytes).
 inline bool Reader::read_usual(NilableBytes& field) {
     if (next_ == end_) return false;
     std::size_t head_bytes = 1;

@@ -160,7 +160,7 @@ void read_matching_field(Reader& reader, Struct& value, const Matches& matches) 
 template <class Struct>
 std::uint64_t read_ordered_fields(Reader& reader, Struct& value, std::uint64_t size) {
     std::uint64_t left = size;
-    // Stays in registers, because only inlined functions see it.
+    // This local copy of the reader stays in registers, because only inlined functions see it.
     Reader next = reader;
     const auto read_if_next = [&](const auto& field) MEMBERLIST_INLINED {
         if (left == 0 || !next.take_key(field.key)) return;
@@ -179,8 +179,9 @@ std::uint64_t read_ordered_fields(Reader& reader, Struct& value, std::uint64_t s
     return size - left;
 }
 
-// The size of the struct at the start of `input` if it has all its fields, in wire order and in
-// their usual forms. Otherwise 0, and only read_struct() or Reader::skip() can tell.
+// The size of the struct at the start of `input`, if it has all its fields, in wire order and in
+// their usual forms. Otherwise returns 0, and only read_struct() or Reader::skip() can find the
+// struct's end.
 template <class Struct>
 std::size_t usual_struct_bytes(BytesView input) {
     constexpr std::size_t fields = std::tuple_size_v<decltype(Schema<Struct>::fields)>;

@@ -8,8 +8,8 @@ namespace {
 
 struct Layout {
     ValueKind kind;
-    std::uint8_t number_bytes;  // big-endian, after the type byte
-    std::uint8_t implied;       // the argument if there are none
+    std::uint8_t number_bytes;  // size of the big-endian number after the type byte
+    std::uint8_t implied;       // ValueHead::argument if no number follows
 };
 
 constexpr std::uint8_t first_listed = 0xc0;
@@ -57,7 +57,7 @@ std::uint64_t sign_extended(std::uint64_t number, std::size_t bytes) {
 
 }  // namespace
 
-// For a type byte of c0 or more.
+// The first byte of `input` must be 0xc0 or more.
 std::optional<ValueHead> parse_long_head(BytesView input) {
     const std::uint8_t type = input.front();
     if (type > last_listed) return ValueHead{ValueKind::signed_integer, 1, sign_extended(type, 1)};

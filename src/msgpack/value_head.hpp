@@ -33,23 +33,23 @@ struct ValueHead {
     bool is_container() const { return kind == ValueKind::array || kind == ValueKind::map; }
     bool is_byte_string() const { return kind == ValueKind::raw || kind == ValueKind::binary; }
 
-    // Bytes between this head and the next one.
+    // The size of the value's content: the bytes between this head and the next head.
     std::uint64_t payload_bytes() const {
         if (kind == ValueKind::extension) return argument + 1;  // plus the extension's type byte
         return is_byte_string() ? argument : 0;
     }
-    // Number of values directly inside.
+    // The number of values directly inside an array or map. Keys count as values.
     std::uint64_t children() const {
         if (kind == ValueKind::map) return 2 * argument;
         return kind == ValueKind::array ? argument : 0;
     }
 };
 
-// For parse_head(): a head whose type byte is c0 or more.
+// The slow path of parse_head(), for a type byte of 0xc0 or more.
 std::optional<ValueHead> parse_long_head(BytesView input);
 
-// Parses the head of the value at the start of `input`; nullopt if `input` ends inside the head. In
-// the header, because most heads are a single byte, and a message has many.
+// Parses the head of the value at the start of `input`; nullopt if `input` ends inside the head.
+// Defined inline, because most heads are a single byte, and a message has many.
 inline std::optional<ValueHead> parse_head(BytesView input) {
     if (input.empty()) return std::nullopt;
     const std::uint8_t type = input.front();

@@ -26,7 +26,7 @@ public:
     // The head of text or bytes; the caller appends the content after finish().
     void write_raw_head(std::uint32_t size) { append(raw_head(size)); }
 
-    // A number, text or bytes.
+    // Writes a number, text or bytes.
     template <class T>
     void write(const T& value) {
         append(value);
@@ -52,7 +52,7 @@ private:
     void add_spare_room(std::size_t bytes);
 
     Bytes& out_;
-    std::size_t size_;  // of what is written
+    std::size_t size_;  // the end of the written bytes in `out_`
 };
 
 }  // namespace memberlist::msgpack
