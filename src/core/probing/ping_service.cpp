@@ -1,5 +1,6 @@
 #include "core/probing/ping_service.hpp"
 
+#include "base/assert.hpp"
 #include "base/call_back.hpp"
 #include "core/probing/witnesses.hpp"
 #include "core/state/alive_message.hpp"
@@ -173,6 +174,7 @@ std::uint32_t PingService::await_ack(TimePoint deadline, PendingAck ping) {
 }
 
 void PingService::on_ack(TimePoint now, std::uint32_t seq_no, const PendingAck& ping, Effects& out) {
+    MEMBERLIST_ASSERT(ping.purpose != PingPurpose::probe && ping.purpose != PingPurpose::leave);
     end(seq_no, {}, now - ping.sent, out);
     if (ping.purpose == PingPurpose::relay)
         gossip_.answer(ping.peer, wire::Ack{.seq_no = ping.requested_seq_no, .payload = {}}, out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/call_back.hpp"
 #include "core/state/answer_address.hpp"
 #include "core/state/versions.hpp"
@@ -78,6 +79,7 @@ void Prober::forget_the_long_gone(TimePoint now) {
 }
 
 void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
+    MEMBERLIST_ASSERT(!round_ && target != context_.self);
     const Member& member = context_.members[target];
     const Duration interval = context_.awareness.scale(context_.config.probe_interval);
     if (interval > context_.config.probe_interval) context_.counters.count<&Stats::degraded_probes>();
@@ -102,6 +104,7 @@ void Prober::start_round(TimePoint now, MemberId target, Effects& out) {
 }
 
 void Prober::send_direct_ping(TimePoint now, std::uint32_t seq_no, Effects& out) {
+    MEMBERLIST_ASSERT(round_ && round_->ping_count < round_->pings.size());
     const Member& target = context_.members[round_->target];
     const bool is_first = round_->ping_count == 0;
     context_.acks.add(seq_no, {.purpose = PingPurpose::probe, .sent = now, .peer = target.address()});
@@ -196,6 +199,7 @@ void Prober::pick_helpers(const Member& target) {
 }
 
 void Prober::ask_others(Effects& out) {
+    MEMBERLIST_ASSERT(round_ && round_->phase == Phase::direct);
     round_->phase = Phase::indirect;
     const Member& target = context_.members[round_->target];
     pick_helpers(target);
@@ -265,6 +269,7 @@ bool Prober::has_found_port_closed() const {
 
 void Prober::on_ack(TimePoint now, const SocketAddress& from, const wire::Ack& ack, const PendingAck& ping,
                     Effects& out) {
+    MEMBERLIST_ASSERT(round_ && ping.purpose == PingPurpose::probe);
     const Duration round_trip = now - ping.sent;
     // A relayed ack neither verifies the target's address nor measures its round trip. If no helper
     // knows the number, an ack from another address is the member's own, through a NAT or a
@@ -304,6 +309,7 @@ void Prober::on_nack(TimePoint now, const wire::Nack& nack, Effects& out) {
 }
 
 void Prober::on_stream_ack(const SocketAddress& dialed, Effects& out) {
+    MEMBERLIST_ASSERT(round_.has_value());
     round_->stream_answered = true;
     context_.note_answer(round_->target, dialed);
     inbound_.on_stream_ack(context_.members[round_->target], out);

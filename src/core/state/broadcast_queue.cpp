@@ -4,6 +4,7 @@
 #include <new>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "base/reserve_room.hpp"
 #include "core/state/alive_message.hpp"
 #include "wire/encode.hpp"
@@ -247,6 +248,7 @@ void BroadcastQueue::erase(std::uint32_t item) {
 // Undoes claim_item().
 void BroadcastQueue::release(std::uint32_t item, std::size_t name_bytes) {
     const Item& gone = items_[item];
+    MEMBERLIST_ASSERT(bytes_ >= name_bytes + gone.message_bytes);
     bytes_ -= name_bytes + gone.message_bytes;
     by_name_.erase(gone.name_hash, item);
     if (gone.text != none) texts_.erase(gone.text);
@@ -256,6 +258,7 @@ void BroadcastQueue::release(std::uint32_t item, std::size_t name_bytes) {
 
 void BroadcastQueue::finish(const Item& item) {
     if (item.text == none || !texts_[item.text].waiter) return;
+    MEMBERLIST_ASSERT(waiters_ > 0);
     finished_.push_back(*texts_[item.text].waiter);
     --waiters_;
 }

@@ -80,6 +80,7 @@ MemberTable::Part MemberTable::part_of(const Member& member) const {
 // the first (towards the beginning), and then the border moves past it.
 void MemberTable::move(MemberId id, Part to) {
     const Member& member = (*this)[id];
+    MEMBERLIST_ASSERT(member.position < all_.size() && all_[member.position] == id);
     auto part = static_cast<std::size_t>(std::upper_bound(ends_.begin(), ends_.end(), member.position) -
                                          ends_.begin());
     const auto wanted = static_cast<std::size_t>(to);

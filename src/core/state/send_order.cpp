@@ -91,6 +91,7 @@ void SendOrder::erase(const Place& place) noexcept {
 }
 
 void SendOrder::erase(Position& position) noexcept {
+    MEMBERLIST_ASSERT(position.list < lists_.size() && position.end > 0);
     const std::size_t number = position.list;
     List& list = lists_[number];
     list.erase(list.begin() + offset(--position.end));
