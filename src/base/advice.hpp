@@ -13,7 +13,7 @@ namespace memberlist {
 // Go programs often write their key as []byte("text"), whereas we read keys in base64.
 inline constexpr const char* key_text_advice = "encode that text first: printf %s TEXT | base64";
 
-// Whether a node without an application protocol has met one with Serf's, which Consul uses, too
+// Whether we have no application protocol while the peer announces Serf's, which Consul uses, too
 // (Go: serf.go ProtocolVersionMin and ProtocolVersionMax).
 inline bool needs_serf(const ProtocolVersions& ours, const ProtocolVersions& theirs) {
     const bool is_serf = theirs.delegate_min == 2 && (theirs.delegate_max == 4 || theirs.delegate_max == 5);
@@ -38,7 +38,8 @@ inline constexpr const char* cloud_query_advice =
     "a DNS name of the servers, or their addresses, which `consul members` lists; Consul's cloud auto-join "
     "is not supported, but docs/consul.md#cloud-seeds has a recipe";
 
-// Stands for a cloud query or a part of one. It is a cloud query itself, and so is refused.
+// The placeholder that hides a cloud query or a part of one. The placeholder is a valid cloud query
+// itself, so it is refused as a seed like the original.
 inline constexpr const char* hidden_cloud_query = "provider=...";
 
 // Replaces each cloud query, and the parts into which a shell or a program may have split it.
@@ -50,8 +51,8 @@ inline std::vector<std::string> hide_cloud_queries(std::vector<std::string> seed
     return seeds;
 }
 
-// For a seed that has failed: what its port usually is, if users mistake it for the gossip port.
-// Otherwise empty.
+// Advice for a seed that could not be joined: says what its port is usually for, if users often
+// mistake that port for the gossip port. Returns an empty text for other ports.
 inline std::string port_advice(std::uint16_t port) {
     switch (port) {
         case 7373: return "port 7373 is usually Serf's RPC port, and Serf gossips on 7946";

@@ -38,7 +38,8 @@ bool call_back(CallbackKind kind, FunctionRef<void()> callback) {
         thrown = std::current_exception();
         if (thrown == nullptr) throw;  // the thread is being canceled
     }
-    // This thread keeps no reference: ThreadSanitizer cannot see how the runtime counts them.
+    // Move the exception into the task, so that this thread keeps no reference to it.
+    // ThreadSanitizer cannot see the runtime's reference counting, and could report a race.
     auto rethrow = [kept = std::move(thrown)](std::error_code) { std::rethrow_exception(kept); };
     executor->scheduler().post({.command = std::move(rethrow)});
     return false;

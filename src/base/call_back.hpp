@@ -18,7 +18,8 @@ namespace memberlist {
 
 class Executor;
 
-// While it exists, the callbacks that this thread calls throw out of the run() of `executor`.
+// While this object exists, an exception from a callback on this thread is caught, and thrown again
+// later out of the run() of `executor`.
 class DeferredExceptions {
 public:
     // `executor` is null for a node with a thread of its own.
@@ -31,7 +32,7 @@ private:
     const Executor* const outer_;
 };
 
-// What the warning about slow callbacks tells apart (base/callback_timer.hpp).
+// The kinds of callbacks that the warning about slow callbacks can name (base/callback_timer.hpp).
 enum class CallbackKind : std::uint8_t {
     on_event,
     on_message,
@@ -46,13 +47,13 @@ enum class CallbackKind : std::uint8_t {
     admission_policy,
     predicate,  // such as Config::relay, or the filter of request_owner()
     log_sink,
-    metrics_sink,  // the last
+    metrics_sink,  // must stay last: CallbackTimer counts the kinds with it
 };
 
 // Calls and times `callback`. Returns false if it has thrown. Both functions are exported only
 // because Serf is a library of its own.
 MEMBERLIST_API bool call_back(CallbackKind kind, FunctionRef<void()> callback);
-// The same for a completion.
+// Calls and times a completion handler. Returns false if it has thrown.
 MEMBERLIST_API bool call_back(FunctionRef<void()> completion);
 
 // Returns the answer of `callback`, or `fallback` if it has thrown.

@@ -7,7 +7,8 @@ namespace memberlist {
 
 namespace {
 
-// With a short probe_timeout, each stall of a busy host would look like a slow callback.
+// The lowest threshold for the warning about slow callbacks. Without it, a short probe_timeout
+// would make each stall of a busy host look like a slow callback.
 constexpr Duration slow_callbacks_min = std::chrono::milliseconds(500);
 
 thread_local CallbackTimer* current_timer = nullptr;
@@ -68,13 +69,13 @@ void CallbackTimer::warn_if_slow(const Logger& log) {
 }
 
 void CallbackTimer::on_deadline(TimePoint now, TimePoint due) {
-    // Many short stretches can run before the node gets to its timer and its socket again, such as
-    // one for each stream of a burst.
+    // No single stretch needs to be slow: many short ones, such as one for each stream of a burst,
+    // can run before the node gets to its timer and its socket again. So check their sum, too.
     const bool is_held_up = due < now - spent_max_ && since_deadline_.total > spent_max_;
     if (is_held_up) cause_of_delay_ = since_deadline_;
     since_deadline_ = {};
     // A MetricsSink gets several calls for each packet, which mostly cost less than reading the
-    // clock. So these are timed only while the node is late.
+    // clock. So calls of the sink are timed only while the node is late.
     times_metrics_ = due < now - spent_max_ / 20;
 }
 

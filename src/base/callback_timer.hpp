@@ -22,18 +22,20 @@ public:
     CallbackTimer(Duration probe_timeout, std::function<TimePoint()> now);
 
     // Runs `work` as a stretch, and times the callbacks that this thread calls meanwhile. Returns
-    // whether a stretch has ended, which is not so if `work` was part of an outer one.
+    // true if a stretch has ended, and false if `work` was nested in an outer stretch.
     bool measure(FunctionRef<void()> work);
     // The time in the callbacks of the current or the last stretch.
     Duration spent() const { return in_stretch_.total; }
     // Call it after each stretch. Warns, at most once a minute, if the callbacks of that stretch
     // took long enough to get the node suspected, or if earlier ones have delayed it for as long.
     void warn_if_slow(const Logger& log);
-    // The current stretch begins at `now`, and handles a deadline of the node that was `due`.
+    // Tells the timer that the current stretch begins at `now`, and handles a deadline of the node
+    // that expired at `due`.
     void on_deadline(TimePoint now, TimePoint due);
 
-    // While it exists, this thread's time counts for a callback of `kind`. If that callback causes
-    // another, such as a log sink, each gets its own part. No effect outside a stretch.
+    // While this object exists, this thread's time counts for a callback of `kind`. If that
+    // callback causes another, such as a log sink, each is charged only its own time. Has no effect
+    // outside a stretch.
     class Call {
     public:
         explicit Call(CallbackKind kind);
@@ -54,7 +56,8 @@ private:
         Duration total{};
     };
 
-    // Returns the kind that was running.
+    // Charges the elapsed time to the running callback, and starts timing `kind`. Returns the kind
+    // that was running before.
     std::optional<CallbackKind> switch_to(std::optional<CallbackKind> kind);
 
     const Duration spent_max_;
@@ -63,7 +66,8 @@ private:
     TimePoint last_switch_{};
     Times in_stretch_;
     Times since_deadline_;
-    std::optional<Times> cause_of_delay_;  // of the current stretch
+    // The times of the earlier callbacks that made the current stretch late, if any did.
+    std::optional<Times> cause_of_delay_;
     bool times_metrics_ = false;
     RateLimit warnings_{1, std::chrono::minutes(1)};
 };

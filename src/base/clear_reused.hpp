@@ -1,5 +1,6 @@
 // clear_reused: empties a list or buffer that the next step uses again. It keeps the memory that
-// usual steps need, so these allocate nothing, and frees most of an unusually large one.
+// usual steps need, so that they allocate nothing, but frees most of the memory of an unusually
+// large list.
 #pragma once
 
 #include <cstddef>
@@ -8,11 +9,12 @@
 
 namespace memberlist {
 
-// How many items a large list keeps room for. A step that finds none could not even report that
-// memory ran out.
+// The capacity to which a large list is shrunk. It is not zero, because a step needs room in its
+// lists even to report that memory has run out.
 inline constexpr std::size_t reused_room_min = 64;
 
-// Does not fail: without memory for a small list, the large one stays.
+// Empties `items`, and never fails: if a small replacement cannot be allocated, the list keeps its
+// large capacity.
 template <class T>
 void clear_reused(std::vector<T>& items) {
     constexpr std::size_t bytes_kept = 256 * 1024;

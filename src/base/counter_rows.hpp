@@ -20,18 +20,20 @@ struct CounterRow {
         polled_gauge,  ///< Reported to the sink every Config::queue_check_interval.
         node_state,    ///< Part of one gauge, in which the label "node_state" is the row's name.
     };
-    // std::size_t and the types of fixed width are among these.
+    // A pointer to a field of Stats. std::size_t and the fixed-width types are aliases of these
+    // fundamental types.
     using Field = std::variant<unsigned Stats::*, unsigned long Stats::*, unsigned long long Stats::*,
                                Duration Stats::*>;
 
-    // Durations are in milliseconds.
+    // Returns this row's field of `stats`. Durations are in milliseconds.
     std::uint64_t value_in(const Stats& stats) const {
         return std::visit([&](auto member) { return number(stats.*member); }, field);
     }
 
     Field field;
-    const char* name = "";    ///< In JSON.
-    std::string_view metric;  ///< For the sink. Prometheus gets underscores for the dots.
+    const char* name = "";  ///< The field's name in JSON.
+    /// The name that a MetricsSink receives. For Prometheus, underscores replace the dots.
+    std::string_view metric;
     const char* help = "";
     Kind kind = counter;
 
@@ -42,7 +44,8 @@ private:
     }
 };
 
-// In the order of the JSON. A new metric is called "memberlist." and the row's name.
+// The rows are in the order of the JSON fields. Name a new metric "memberlist." followed by the
+// row's name.
 inline constexpr CounterRow counter_rows[] = {
     {&Stats::alive, "alive", "memberlist.node.instances", "Nodes in the member table, by state.",
      CounterRow::node_state},

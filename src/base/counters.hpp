@@ -1,5 +1,5 @@
-// Counts in a field of Stats, and tells the sink under the name in the field's row. The row is
-// found at compile time.
+// These classes increment a field of Stats, and report the change to the MetricsSink under the name
+// in the field's row (counter_rows.hpp). The row is found at compile time.
 #pragma once
 
 #include <array>
@@ -10,7 +10,8 @@
 
 namespace memberlist {
 
-// For what happens within a step. MemberView publishes a copy after each step. Not thread-safe.
+// Counts what happens within a step of the node. MemberView publishes a copy after each step. Not
+// thread-safe.
 class Counters : public Stats {
 public:
     explicit Counters(Metrics metrics = {}) : metrics_(std::move(metrics)) {}
@@ -25,7 +26,8 @@ private:
     Metrics metrics_;
 };
 
-// For what happens between steps. The engine's thread counts, and any thread may call add_to().
+// Counts what happens between the node's steps. The engine's thread counts, and any thread may call
+// add_to().
 class SharedCounters {
 public:
     explicit SharedCounters(Metrics metrics) : metrics_(std::move(metrics)) {}
@@ -34,7 +36,8 @@ public:
     void count(std::uint64_t times = 1) {
         set<field>(values_[row_of<field>].load(std::memory_order_relaxed) + times);
     }
-    // For a gauge, or a total that is kept elsewhere. Reports only changes.
+    // Sets a gauge, or a total that is counted elsewhere. The sink is called only if the value has
+    // changed.
     template <auto field>
     void set(std::uint64_t value) {
         const std::uint64_t before = values_[row_of<field>].load(std::memory_order_relaxed);

@@ -3,7 +3,7 @@
 //
 // Scheduling, canceling and popping are O(log n) on average. They allocate only when the index
 // grows, or shrinks after a burst of entries. Entries due at the same time fire in the order in
-// which they were scheduled, so that runs can be repeated.
+// which they were scheduled, so that simulations are reproducible.
 #pragma once
 
 #include <algorithm>
@@ -67,7 +67,7 @@ public:
     }
 
     std::size_t size() const { return heap_.size(); }
-    // Places for entries, including free ones.
+    // The number of allocated slots for entries, including free ones.
     std::size_t slots() const { return entries_.size(); }
 
 private:
@@ -85,8 +85,8 @@ private:
         return first.due != second.due ? first.due < second.due : first.order < second.order;
     }
 
-    // The lowest, so that the upper slots become free after a burst and their memory can be
-    // released.
+    // Takes the lowest free slot, so that the upper slots become free after a burst and their
+    // memory can be released.
     std::uint32_t take_lowest_slot() {
         std::pop_heap(free_.begin(), free_.end(), std::greater<>());
         const std::uint32_t slot = free_.back();
@@ -119,8 +119,8 @@ private:
         if (++removed_ >= heap_.size()) free_spare_slots();
     }
 
-    // Takes time in proportion to the scheduled entries, so it is called only after that many
-    // removals.
+    // Releases the memory of unused upper slots. This takes time in proportion to the number of
+    // scheduled entries, so it is called only after that many removals.
     void free_spare_slots() {
         constexpr std::size_t small = 1'024;
         removed_ = 0;
@@ -183,11 +183,13 @@ private:
     }
 
     std::vector<Entry> entries_;
-    std::vector<std::uint32_t> heap_;  // slots, earliest first; has room for all
-    std::vector<std::uint32_t> free_;  // a heap, lowest first; has room for all
+    // The slots in use, as a heap with the earliest entry first. Has capacity for all slots.
+    std::vector<std::uint32_t> heap_;
+    // The free slots, as a heap with the lowest first. Has capacity for all slots.
+    std::vector<std::uint32_t> free_;
     std::uint64_t next_order_ = 0;
     std::uint32_t last_generation_ = 0;
-    std::size_t removed_ = 0;  // since free_spare_slots()
+    std::size_t removed_ = 0;  // removals since the last free_spare_slots()
 };
 
 }  // namespace memberlist

@@ -1,9 +1,11 @@
-// DisputedMembers: the nodes that the member lists of our joins do not agree to be alive.
+// DisputedMembers: the nodes about which the member lists that we received while joining disagree:
+// not all of these lists show the node as alive.
 //
-// The cluster may be split, so no holder of a table can speak for such a node, and it may be the
-// only one with some entries. That includes a suspect that we did not know: as in Go (state.go
-// suspectNode), we list it only once it has refuted. Each name comes with the time by which a
-// suspicion of it must have ended. News of its death removes it.
+// The cluster may be split, so no other holder of a replicated table can answer for such a node,
+// and the node may be the only one that has some entries. A suspect that we did not know before is
+// disputed, too: as in Go (state.go suspectNode), we list it only once it has refuted the
+// suspicion. Each name maps to the time by which a suspicion of that node must have ended. News of
+// the node's death removes its name.
 #pragma once
 
 #include <map>

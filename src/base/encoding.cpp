@@ -79,7 +79,8 @@ std::string to_base64(BytesView bytes) {
 
 Result<Bytes> parse_base64(std::string_view text) {
     Bytes bytes;
-    bytes.reserve(text.size() / 4 * 3);  // a key is not copied, so no copy of it stays behind
+    // Reserve all memory now: the bytes may be a key, and growing would leave a copy behind.
+    bytes.reserve(text.size() / 4 * 3);
     const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
     bool is_valid = text.size() % 4 == 0;
     for (std::size_t i = 0; is_valid && i < text.size(); i += 4) {

@@ -95,7 +95,8 @@ const std::error_category& error_category() noexcept {
 
 std::error_code make_error_code(Errc code) noexcept { return {static_cast<int>(code), error_category()}; }
 
-// A system's code of the same meaning proves nothing, because a stream may fail with it late.
+// Only our own error codes prove that a request was not handled. A system error of the same meaning
+// does not, because a stream may fail with it after the request has arrived.
 bool may_have_been_handled(std::error_code error) noexcept {
     if (error.category() != error_category()) return true;
     switch (static_cast<Errc>(error.value())) {

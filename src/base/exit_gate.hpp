@@ -16,7 +16,8 @@ namespace memberlist {
 
 class ExitGate {
 public:
-    // True if the gate was open. Its holder must not block, or run the application's code.
+    // A Pass converts to true if the gate was open. The thread that holds it must not block, or run
+    // the application's code.
     class Pass {
     public:
         explicit Pass(ExitGate& gate) : gate_(gate), is_valid_(gate.enter()) {}
@@ -33,8 +34,9 @@ public:
         const bool is_valid_;
     };
 
-    // Refuses new passes, and waits for the others to end. It gives up after some seconds: the
-    // holder may be the caller, in a signal handler, or a thread that Windows has already ended.
+    // Refuses new passes, and waits for the existing ones to end. Gives up after some seconds,
+    // because a pass may never end: its holder may be the caller itself, in a signal handler, or a
+    // thread that Windows has already ended.
     void close() {
         constexpr int pauses_max = 5'000;
         is_closed_ = true;
@@ -53,7 +55,8 @@ private:
         return passes >> count_bits == forks ? passes : forks << count_bits;
     }
 
-    // Counts before it decides, so either close() sees this pass, or this pass sees close().
+    // Increments the count before the final check of `is_closed_`, so either close() sees this
+    // pass, or this pass sees close().
     bool enter() {
         if (is_closed_) return false;
         std::uint64_t seen = passes_;
@@ -65,7 +68,9 @@ private:
     }
 
     std::atomic<bool> is_closed_ = false;
-    std::atomic<std::uint64_t> passes_ = 0;  // their count, and above it os::fork_count()
+    // The low 32 bits count the passes. The high bits hold os::fork_count() at the time of
+    // counting.
+    std::atomic<std::uint64_t> passes_ = 0;
 };
 
 }  // namespace memberlist

@@ -12,28 +12,31 @@ namespace memberlist::detail {
 
 namespace {
 
-// Our locks are held for moments, and a fork takes little longer. But either side may need a lock
-// of the application that the other holds: for its clock or allocator, or in its own handler of
-// forks. So both give up after this time. A child that may hang is better than a parent that does.
+// How long a fork waits for our locks to be released, and how long a thread waits for a fork to
+// end. Normally both take moments. But either side may need a lock of the application that the
+// other holds: for its clock or allocator, or in its own fork handler. So both give up after this
+// time. A child that may hang is better than a parent that does.
 constexpr std::chrono::seconds delay_max{1};
 constexpr std::chrono::microseconds pause{50};
-// Between two forks. A node takes many locks in one step, and must not wait for a fork at each.
+// The pause between two consecutive forks, if a thread has had to wait. A node takes many locks in
+// one step, and must not wait for a fork at each of them.
 constexpr std::chrono::milliseconds gap{1};
 
-// All of these are plain values, so they work before main() and after it.
+// These globals need no constructor or destructor, so they work before main() and after it.
 std::atomic<unsigned> forks{0};
 std::atomic<unsigned> forking_threads{0};
-std::atomic<unsigned> holding_threads{0};  // those whose `holds` is not zero
-std::atomic<unsigned> waiting_threads{0};  // those that a fork keeps from a lock
+std::atomic<unsigned> holding_threads{0};  // threads whose `holds` is not zero
+std::atomic<unsigned> waiting_threads{0};  // threads that wait for a fork to end
 std::atomic<bool> is_gap_owed{false};      // a thread has waited since the last gap
-// Forks queue, as they do in the system anyway. Otherwise they overlap, and leave no gap.
+// Concurrent forks take tickets and run one after the other, as they do in the system anyway.
+// Otherwise they would overlap, and leave no gap in which other threads can take locks.
 std::atomic<unsigned> next_ticket{0};
 std::atomic<unsigned> served_ticket{0};
 thread_local std::optional<unsigned> own_ticket;
 thread_local unsigned holds = 0;
 thread_local bool is_forking = false;
 
-std::atomic_flag is_list_locked;  // guards the entries
+std::atomic_flag is_list_locked;  // guards the list of sockets below
 SocketEntry* first_entry = nullptr;
 
 class ListLock {
@@ -49,11 +52,12 @@ private:
     const NoForks no_forks_;
 };
 
-// Does nothing if the queue has passed that ticket.
+// Lets the fork with the next ticket proceed. Does nothing if the queue has already passed
+// `ticket`.
 void end_turn(unsigned ticket) { served_ticket.compare_exchange_strong(ticket, ticket + 1); }
 
-// The time limit applies to each fork ahead of us. With one for the whole wait, a long queue would
-// start all at once.
+// The time limit applies separately to each fork ahead of us. With a single limit for the whole
+// wait, all forks of a long queue would time out and start at once.
 void wait_for_turn(unsigned ticket) {
     for (unsigned served = served_ticket; static_cast<int>(ticket - served) > 0; served = served_ticket) {
         const auto end = std::chrono::steady_clock::now() + delay_max;
@@ -103,15 +107,16 @@ void after_fork_in_child() {
     }
 }
 
-// Before the application's globals register their handlers. Ours is then the last one before a
-// fork, when theirs have taken their locks, and the first one in the child.
+// Registers our fork handlers before the application's globals register theirs. Our handler then
+// runs last before a fork, when theirs have taken their locks, and first in the child.
 [[gnu::constructor(101)]] void watch_forks() {
     os::on_fork(before_fork, after_fork_in_parent, after_fork_in_child);
 }
 
 }  // namespace
 
-// Each side announces itself before it looks at the other, so at least one of them gives way.
+// This thread and a forking thread each increment their own counter before they read the other's,
+// so at least one of the two sees the other and waits.
 void hold_off_forks() noexcept {
     if (holds++ > 0) return;
     ++holding_threads;

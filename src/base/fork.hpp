@@ -25,7 +25,7 @@ namespace detail {
 // Between these two calls, a fork on another thread waits. They may be nested.
 MEMBERLIST_API void hold_off_forks() noexcept;
 MEMBERLIST_API void allow_forks() noexcept;
-// Grows in the child of each fork.
+// Returns a number that increases in the child process of each fork.
 MEMBERLIST_API unsigned forks_so_far() noexcept;
 
 struct SocketEntry {
@@ -38,7 +38,8 @@ MEMBERLIST_API void unlist_socket(SocketEntry& entry) noexcept;
 
 }  // namespace detail
 
-// A fork sees all or nothing of what happens while this object exists. Keep that short.
+// While this object exists, forks on other threads wait, so a child sees all or nothing of the
+// changes made meanwhile. Keep its lifetime short.
 class NoForks {
 public:
     NoForks() { detail::hold_off_forks(); }
@@ -72,14 +73,14 @@ private:
     unsigned forks_ = detail::forks_so_far();
 };
 
-// The answer of an object whose thread a fork has left behind.
+// The error that an object returns in the child of a fork, where its thread does not exist.
 inline Error left_behind_by_fork() {
     return {Errc::shutting_down,
             "fork() has left our thread in the parent; create a new node in this process"};
 }
 
-// Never destroys `value`. For what a vanished thread may have left half changed, and for what
-// shares its descriptors with the parent.
+// Takes `value` and never destroys it. Use this in the child of a fork, for objects that a vanished
+// thread may have left half changed, or that share their descriptors with the parent.
 template <class T>
 void abandon(T value) {
     union Undestroyed {
@@ -114,8 +115,9 @@ public:
     }
 
 private:
-    // An inherited variable still counts the parent's waiters, and would wait for them to wake up.
-    // So the child's first waiter replaces it, and until then there is nobody to notify.
+    // A condition variable that a child inherits from a fork still counts the parent's waiters, and
+    // would wait for them to wake up. So the child's first waiter replaces the variable. Until
+    // then, there is nobody to notify.
     std::condition_variable_any& variable() {
         if (origin_.has_forked()) {
             abandon(std::exchange(variable_, std::make_unique<std::condition_variable_any>()));
@@ -128,8 +130,9 @@ private:
     std::unique_ptr<std::condition_variable_any> variable_ = std::make_unique<std::condition_variable_any>();
 };
 
-// Has the child of a fork close a socket that a thread of ours serves. The child must then abandon
-// the socket's owner. Open and close the socket under NoForks, together with these calls.
+// Registers a socket that one of our threads serves, so that the child of a fork closes it. The
+// child must then abandon() the socket's owner. Hold one NoForks while you open the socket and call
+// set(), and again while you call reset() and close the socket.
 class ClosedInChildren {
 public:
     ClosedInChildren() = default;

@@ -31,7 +31,8 @@ inline std::int64_t nanoseconds_of(std::string_view unit) {
     return unit == "h" ? 3'600 * second : 0;
 }
 
-// Removes one number and its unit. Returns nothing if they exceed `most` nanoseconds.
+// Removes one number and its unit from the front of `text`, and returns their value in nanoseconds.
+// Returns nothing if they are invalid or exceed `most` nanoseconds.
 inline std::optional<std::int64_t> take_term(std::string_view& text, std::int64_t most) {
     constexpr std::string_view digits = "0123456789";
     const std::string_view whole = take(text, digits, true);

@@ -113,7 +113,8 @@ private:
     HashKey key_;
 };
 
-// Construct it with `KeyedHash(key)` as the second argument, after the number of buckets (0).
+// A hash table for names from the network. Pass the number of buckets (0) and `KeyedHash(key)` to
+// its constructor.
 template <class Value>
 using NameTable = std::unordered_map<std::string, Value, KeyedHash, std::equal_to<>>;
 

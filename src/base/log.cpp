@@ -44,7 +44,8 @@ bool LogValue::is_error() const {
 
 namespace {
 
-// Fills in the placeholders and marks the fields used.
+// Appends the record's message to `line`, with each {placeholder} replaced by its field. Marks
+// those fields in `is_used`.
 void append_message(const LogRecord& record, std::vector<bool>& is_used, std::string& line) {
     const auto append_literal = [&line](std::string_view text) {
         line.append(render_text(text, message_bytes_shown, TextForm::printable));
@@ -85,7 +86,8 @@ std::string render(const LogRecord& record) {
 
 std::string log_line(const LogRecord& record) {
     const std::time_t time = std::chrono::system_clock::to_time_t(record.time);
-    const NoForks no_forks;  // the time zone has a lock
+    // The C library locks its time zone data, and the child of a fork must not inherit that lock.
+    const NoForks no_forks;
     const std::tm local = os::local_time(time);
     std::array<char, 32> stamp{};
     const std::size_t length = std::strftime(stamp.data(), stamp.size(), "%Y/%m/%d %H:%M:%S", &local);

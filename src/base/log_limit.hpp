@@ -21,8 +21,8 @@ public:
     static constexpr std::uint32_t lines_max = 100;
     static constexpr std::size_t bytes_max = 32 * 1024;
 
-    // Logs a line, unless those since renew() have reached `lines_max` or, as rendered,
-    // `bytes_max`.
+    // Logs a line, unless the lines since the last renew() have reached `lines_max` in number or
+    // `bytes_max` in rendered size.
     void write(const Logger& log, LogLevel level, std::string_view message,
                std::span<const LogField> fields) {
         if (!log.is_enabled(level)) return;

@@ -18,7 +18,8 @@ namespace memberlist {
 class Logger {
 public:
     Logger() = default;
-    // `node`: its name. `clock`: the one that gives the time of day; null: the system's.
+    // `node` is the name of the node that logs. `clock` gives the records their time of day; if it
+    // is null, the system's clock does.
     Logger(LogSink sink, LogLevel level, std::string node = {}, std::shared_ptr<Clock> clock = nullptr)
         : sink_(std::move(sink)),
           level_(level),
@@ -67,7 +68,7 @@ private:
 
     LogSink sink_;
     LogLevel level_ = LogLevel::warn;
-    std::shared_ptr<const Origin> origin_;  // set if `sink_` is
+    std::shared_ptr<const Origin> origin_;  // never null if there is a sink
 };
 
 }  // namespace memberlist

@@ -18,8 +18,8 @@
 
 namespace memberlist {
 
-// A name and its hash, which all indexes with the same key share. Hashing a name takes longer than
-// looking it up.
+// A name with its hash, which is valid for all indexes with the same key. Callers keep the hash
+// because computing it takes longer than the look-up.
 struct HashedName {
     std::string_view text;
     std::uint32_t hash;
@@ -36,7 +36,7 @@ public:
         if (size_ > 0) MEMBERLIST_PREFETCH(&places_[home(name_hash)]);
     }
 
-    // `name_of`: gives the name of an entry.
+    // Returns the entry with this name, if any. `name_of` returns the name of a given entry.
     template <class NameOf>
     [[gnu::always_inline]] std::optional<std::uint32_t> find(const HashedName& name,
                                                              const NameOf& name_of) const {
@@ -58,7 +58,7 @@ public:
         constexpr std::size_t smallest = 16;
         if (entries * 4 > places_.size() * 3) resize(std::bit_ceil(std::max(smallest, entries * 4 / 3 + 1)));
     }
-    // Requires a new name, and reserved room.
+    // The name must not be in the index yet, and reserve() must have made room for it.
     void insert(const HashedName& name, std::uint32_t entry) {
         put({name.hash, entry});
         ++size_;
@@ -69,7 +69,8 @@ public:
     void erase(std::uint32_t name_hash, std::uint32_t entry) {
         std::size_t hole = home(name_hash);
         while (places_[hole].entry != entry) hole = next(hole);
-        // Later entries move up unless that would put them before their home.
+        // Close the hole: each later entry moves into it, unless that would put the entry before
+        // the position at which its hash starts the search.
         for (std::size_t at = next(hole); places_[at].entry != none; at = next(at)) {
             if (distance(home(places_[at].hash), at) < distance(hole, at)) continue;
             places_[hole] = places_[at];
@@ -129,7 +130,7 @@ private:
     }
 
     KeyedHash hash_;
-    std::vector<Place> places_;  // a power of two
+    std::vector<Place> places_;  // its size is a power of two
     std::size_t size_ = 0;
 };
 

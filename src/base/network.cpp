@@ -9,7 +9,8 @@ namespace {
 
 constexpr unsigned v4_bits = 32;
 constexpr unsigned v6_bits = 128;
-constexpr unsigned v4_prefix_bits = v6_bits - v4_bits;  // in a v4-mapped address
+// The number of bits that precede the IPv4 address in a v4-mapped IPv6 address.
+constexpr unsigned v4_prefix_bits = v6_bits - v4_bits;
 
 // Clears all but the first `mapped_bits` bits of the v4-mapped or IPv6 address.
 IpAddress masked(const IpAddress& ip, unsigned mapped_bits) {

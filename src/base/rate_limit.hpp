@@ -13,8 +13,8 @@ public:
     explicit RateLimit(std::size_t per_interval, Duration interval = std::chrono::seconds(1))
         : per_interval_(per_interval), interval_(interval) {}
 
-    // Returns whether it may happen `times` more times in this interval. If so, counts them. An
-    // interval begins with its first call.
+    // Returns whether the limited action may happen `times` more times in this interval. If so,
+    // counts them. An interval begins with its first call.
     bool take(TimePoint now, std::size_t times = 1) {
         if (now >= renewed_) {
             left_ = per_interval_;
@@ -29,7 +29,7 @@ private:
     std::size_t per_interval_;
     Duration interval_;
     TimePoint renewed_ = TimePoint::min();
-    std::size_t left_ = 0;  // until `renewed_`
+    std::size_t left_ = 0;  // how many more times are allowed until `renewed_`
 };
 
 }  // namespace memberlist

@@ -27,13 +27,14 @@ namespace memberlist {
 struct EventSource {
     /// Whether the calling thread must not wait for the node.
     std::function<bool()> must_not_wait = [] { return false; };
-    /// RunningNode::check_process().
+    /// Fails if a fork has left the node's thread in the parent; see RunningNode::check_process().
     std::function<Result<void>()> check_process = [] { return Result<void>(); };
-    /// RunningNode::warn_of_plain_handler().
+    /// Calls the node's RunningNode::warn_of_plain_handler().
     std::function<void()> warn_of_plain_handler = [] {};
 };
 
-// The result does not keep `node` alive. Exported only because Serf is a library of its own.
+// Returns the EventSource of `node`, which does not keep the node alive. Exported only because Serf
+// is a library of its own.
 MEMBERLIST_API EventSource event_source_of(const Memberlist& node);
 
 // `Value` has a member `event`, for which there is a function bytes_of().
@@ -45,7 +46,8 @@ public:
     explicit RecordQueue(EventStreamLimits limits)
         : limits_{.events = std::max<std::size_t>(limits.events, 1), .bytes = limits.bytes} {}
 
-    // A channel has readers before it has a node.
+    // The source is set after construction, because an EventChannel can have readers before it is
+    // given to a node.
     void set_source(EventSource source) {
         auto shared = std::make_shared<const EventSource>(std::move(source));
         const Lock lock(mutex_);
@@ -55,11 +57,11 @@ public:
     std::size_t push(const Record& record);
     // Marks the end: no events follow, and readers get `shutting_down` once the queue is empty.
     void end();
-    // The same, but destroys the completions of waiting readers without calling them.
+    // Like end(), but destroys the completions of waiting readers without calling them.
     void abandon();
     void warn_of_plain_handler() const { source()->warn_of_plain_handler(); }
 
-    // Same as in EventStream.
+    // These functions behave like the functions of the same names in EventStream.
     Result<Value> next(Duration timeout);
     std::optional<Value> try_next();
     ReadId reserve();
@@ -100,7 +102,7 @@ private:
     std::uint64_t dropped_ = 0;
     bool is_ended_ = false;
     Readers readers_;                      // waiting readers, oldest first
-    std::shared_ptr<RecordQueue> itself_;  // set while a reader waits
+    std::shared_ptr<RecordQueue> itself_;  // keeps this queue alive while a reader waits
     bool is_serving_ = false;              // a thread is in serve()
     std::uint64_t last_reader_ = 0;
 };
@@ -146,7 +148,8 @@ void RecordQueue<Value>::abandon() {
     }
 }
 
-// In the child of a fork, the node's thread calls neither end() nor the rest of serve().
+// Ends the queue if a fork has left the node's thread in the parent. That thread can then neither
+// call end() nor finish a serve() that was under way.
 template <class Value>
 Result<void> RecordQueue<Value>::end_if_left_behind() {
     Result<void> here = source()->check_process();
@@ -168,7 +171,7 @@ template <class Value>
 auto RecordQueue<Value>::take_reader(typename Readers::iterator reader) -> Reader {
     Reader taken = std::move(*reader);
     readers_.erase(reader);
-    if (readers_.empty()) itself_.reset();  // the caller holds a reference
+    if (readers_.empty()) itself_.reset();  // safe: the caller holds a reference
     return taken;
 }
 
@@ -236,7 +239,8 @@ template <class Value>
 void RecordQueue<Value>::serve(Lock& lock) {
     if (is_serving_) return;
     is_serving_ = true;
-    // A completion that start_next() calls at once may throw to the caller of start_next().
+    // Reset `is_serving_` however this function ends: a completion that start_next() calls at once
+    // may throw to the caller of start_next().
     const auto end_serving = [&lock](RecordQueue* queue) {
         if (!lock.owns_lock()) lock.lock();
         queue->is_serving_ = false;

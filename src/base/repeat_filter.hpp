@@ -1,4 +1,4 @@
-// RepeatFilter: whether to say again what was said last time. Not thread-safe.
+// RepeatFilter: suppresses most repetitions of the same message. Not thread-safe.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ public:
         return count_++ % every_ == 0;
     }
 
-    // The next text passes.
+    // Forgets the last text, so that the next one passes even if it is a repetition.
     void reset() { last_.clear(); }
 
 private:

@@ -1,6 +1,6 @@
 // Setting: one row in a table of settings, such as api/settings.hpp. It describes a field that
 // holds a truth value, a number or a duration. validate() checks the field with it, and the agent
-// makes an option and its help from it. The default is the field's own.
+// makes an option and its help from it. The setting's default is the field's initial value.
 #pragma once
 
 #include <concepts>
@@ -28,21 +28,23 @@ struct SettingRange {
         return (value >= lowest && value <= highest) || (allows_zero && value == 0);
     }
 
-    // "1 to 100", with each bound written by `text`.
+    // Returns the range in words, such as "1 to 100". `text` formats each bound.
     std::string to_string(std::string (*text)(std::uint64_t)) const {
         return (allows_zero ? "0 or " : "") + text(lowest) + " to " + text(highest);
     }
 
     std::uint64_t lowest = 0;
     std::uint64_t highest = 1;
-    bool allows_zero = false;  ///< Besides the values from `lowest` to `highest`.
+    /// Zero is allowed, too, besides the values from `lowest` to `highest`.
+    bool allows_zero = false;
 };
 
-// What is unusual about a setting's option in the agent.
+// How the agent's command-line option for a setting differs from the usual form.
 struct SettingFlag {
-    std::string_view name = {};      ///< A first name, besides that of the field.
-    bool is_switch = false;          ///< Takes no value.
-    std::string_view excludes = {};  ///< Another option.
+    /// An additional name for the option, listed before the one derived from the field.
+    std::string_view name = {};
+    bool is_switch = false;          ///< The option takes no value.
+    std::string_view excludes = {};  ///< An option that cannot be combined with this one.
 };
 
 template <class Owner>
@@ -51,8 +53,9 @@ struct Setting {
     using Field = std::variant<bool Owner::*, unsigned char Owner::*, unsigned Owner::*,
                                unsigned long Owner::*, unsigned long long Owner::*, Duration Owner::*>;
 
-    std::string_view group;  ///< A heading of the agent's help.
-    std::string_view name;   ///< That of the field.
+    /// The heading under which the agent's help lists the option.
+    std::string_view group;
+    std::string_view name;  ///< The name of the field.
     Field field;
     SettingRange range;
     std::string_view help;  ///< docs/configuration.md shows the first sentence.

@@ -76,7 +76,7 @@ private:
     struct Block {
         T* at(std::uint32_t index) { return reinterpret_cast<T*>(memory.data()) + index; }
 
-        std::uint64_t used = 0;  // a bit for each value
+        std::uint64_t used = 0;  // one bit per slot, set if the slot holds a value
         alignas(T) std::array<std::byte, block_size * sizeof(T)> memory;
     };
 
@@ -92,8 +92,9 @@ private:
         }
     }
 
-    std::vector<std::unique_ptr<Block>> blocks_;  // null: no values; the last is never null
-    std::uint32_t open_ = 0;                      // the blocks below this one are full
+    // A block without values may be freed, which leaves a null pointer. The last one is never null.
+    std::vector<std::unique_ptr<Block>> blocks_;
+    std::uint32_t open_ = 0;  // the blocks below this one are full
     std::size_t size_ = 0;
 };
 

@@ -14,7 +14,8 @@ namespace memberlist {
 struct SpareBuffers::Shelf {
     struct Spare {
         Bytes buffer;
-        std::optional<TimePoint> expiry{};  // set by the first expire() that finds it
+        // When to free the buffer. Set by the first call of expire() that finds the buffer here.
+        std::optional<TimePoint> expiry{};
     };
 
     explicit Shelf(std::size_t limit) : bytes_max(limit) { spares.reserve(count_max); }
@@ -25,11 +26,12 @@ struct SpareBuffers::Shelf {
         bytes -= buffer.capacity();
         return buffer;
     }
-    // A buffer that takes more would push out the others that its own message needs.
+    // Keep no buffer above a third of the limit: it would push out the other buffers that a message
+    // of its size needs.
     bool may_keep(std::size_t capacity) const { return capacity <= bytes_max / 3; }
 
     const std::size_t bytes_max;
-    Mutex mutex;                // guards the changes below
+    Mutex mutex;                // guards changes to the members below
     std::vector<Spare> spares;  // the oldest first
     std::atomic<std::size_t> bytes = 0;
 };
@@ -38,12 +40,12 @@ SpareBuffers::SpareBuffers(std::size_t bytes_max) : shelf_(std::make_shared<Shel
 
 Bytes SpareBuffers::take_large(std::size_t bytes) const {
     std::unique_lock lock(shelf_->mutex);
-    // The newest one is most likely in the processor's cache.
+    // Search from the newest buffer, which is most likely to be in the processor's cache.
     const auto found = std::find_if(shelf_->spares.rbegin(), shelf_->spares.rend(), [&](const auto& spare) {
         return spare.buffer.capacity() >= bytes && spare.buffer.capacity() < 2 * bytes;
     });
     if (found != shelf_->spares.rend()) return shelf_->remove(std::prev(found.base()));
-    // Messages of this size decide the node's peak of memory, which the spares must not raise.
+    // Messages this large determine the node's peak memory use, so free the spare buffers first.
     while (bytes >= shelf_->bytes_max && !shelf_->spares.empty()) shelf_->remove(shelf_->spares.begin());
     lock.unlock();
     // Rounded up, so that the buffer also fits the same payload with one more header.

@@ -15,12 +15,12 @@ namespace memberlist {
 
 class SpareBuffers {
 public:
-    // Allocators reuse smaller blocks well enough.
+    // Smaller buffers are not kept, because allocators reuse small blocks well enough.
     static constexpr std::size_t bytes_min = 16 << 10;
     static constexpr std::size_t count_max = 32;
     static constexpr Duration keep_time = std::chrono::milliseconds(500);
 
-    // Keeps nothing.
+    // A default-constructed object keeps no buffers.
     SpareBuffers() = default;
     // Keeps at most `bytes_max` in all.
     explicit SpareBuffers(std::size_t bytes_max);
@@ -32,13 +32,13 @@ public:
         fresh.reserve(bytes);
         return fresh;
     }
-    // Leaves `buffer` without memory. Does not allocate.
+    // Takes the memory of `buffer`, and keeps it for reuse or frees it. Does not allocate.
     void give_back(Bytes& buffer) const {
         if (buffer.capacity() >= bytes_min && shelf_ != nullptr) keep(buffer);
         Bytes().swap(buffer);
     }
     // Frees the buffers that an earlier call, at least `keep_time` ago, has already found unused.
-    // Call it at any tick, so that no node wakes up for it.
+    // Call this from a timer that runs anyway, so that no node wakes up only to free buffers.
     void expire(TimePoint now) const;
     std::size_t kept_bytes() const;
 

@@ -18,7 +18,7 @@ namespace memberlist {
 template <class Work>
 std::thread start_thread(std::string_view name, Work work) {
     constexpr std::size_t name_bytes_max = 12;
-    const os::BlockedSignals blocked;  // a thread inherits them
+    const os::BlockedSignals blocked;  // the new thread inherits the blocked signals
     return std::thread(
         [shown = "ml-" + std::string(name.substr(0, name_bytes_max)), work = std::move(work)]() mutable {
             os::name_thread(shown);
@@ -26,8 +26,9 @@ std::thread start_thread(std::string_view name, Work work) {
         });
 }
 
-// The same for a thread that nobody joins. It cannot end before it is detached: MinGW's winpthreads
-// would give its record to the next thread too early, which then crashes or never runs.
+// Like start_thread(), for a thread that nobody joins. A mutex keeps the thread from ending before
+// it is detached. Otherwise MinGW's winpthreads would reuse the thread's record too early for the
+// next thread, which then crashes or never runs.
 template <class Work>
 void start_detached(std::string_view name, Work work) {
     const auto detaching = std::make_shared<std::mutex>();

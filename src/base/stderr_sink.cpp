@@ -26,7 +26,7 @@ public:
 
 private:
     std::uint64_t dropped_ = 0;
-    bool is_broken_ = false;  // the last line ended in its middle
+    bool is_broken_ = false;  // only a part of the last line was written
 };
 
 }  // namespace

@@ -8,7 +8,8 @@ namespace memberlist {
 
 namespace {
 
-// Its own category, so that no transport of an application can mean something else by the code.
+// The code has an error category of its own, so that an application's transport cannot report the
+// same code with another meaning.
 class TransportEndCategory final : public std::error_category {
 public:
     const char* name() const noexcept override { return "memberlist.transport"; }

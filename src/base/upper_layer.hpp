@@ -25,25 +25,27 @@ namespace memberlist {
 class Memberlist;
 class Metrics;
 
-// What the core tells and asks the layer above it. The defaults are the answers for a node without
-// one. The rules for a Delegate's functions apply.
+// The calls that the core makes to the layer above it. The default implementations suit a node
+// without such a layer. The rules for a Delegate's functions apply to these, too.
 struct UpperLayer {
     virtual ~UpperLayer() = default;
 
-    // The member itself has answered us at `address`. The event of its join may be yet to come.
+    // The member itself has answered us at `address`. Its join event may be reported only later.
     virtual void on_answered(std::string_view /*name*/, const SocketAddress& /*address*/) {}
     // Whether this member must not be dialed any more.
     virtual bool has_given_up(std::string_view /*name*/) { return false; }
     // Whether the peer whose push/pull carried `state` remembers a member of our name.
     virtual bool is_remembered_in(BytesView /*state*/) { return false; }
-    // Whether our state is worth a stream when we leave (Config::leave_hands_over_state). nullopt
-    // means that any state is.
+    // Whether our state is worth a stream when we leave (Config::leave_hands_over_state). With
+    // nullopt, any state is handed over.
     virtual std::optional<bool> has_state_to_hand_over() { return std::nullopt; }
 };
 
-// The rules of the core that a layer may change. The defaults are those of a node without one.
+// The rules of the core that a layer may change. The defaults are the rules of a node without a
+// layer.
 struct LayerPolicy {
-    /// Each user message follows the gossip ring, because nothing repairs its loss.
+    /// User messages are also sent along the gossip ring, because nothing else would repair their
+    /// loss.
     bool user_messages_follow_ring = true;
     /// A refutation shows that we may have missed messages, so a push/pull follows it.
     bool syncs_after_refutation = false;
@@ -52,11 +54,13 @@ struct LayerPolicy {
     /// The core counts lost members in Stats::lost, and forgets them after Config::heal_retention.
     /// Otherwise, they stay until UpperLayer::has_given_up().
     bool core_owns_lost_members = true;
-    /// The layer's state tells who has left, and who has merely failed. So ours travels with our
-    /// leave, and the layer gets a peer's state before it hears of that push/pull's members.
+    /// The layer's push/pull state tells who has left, and who has merely failed. So we send our
+    /// state with our leave, and the layer gets a peer's state before it hears of the members in
+    /// the same push/pull.
     bool state_explains_leaves = false;
-    /// User messages from packets may wait for a slow application while member events pass them.
-    /// That is wrong if a message explains such an event, as Serf's leave explains a NodeLeft.
+    /// User messages from packets may wait for a slow application while member events overtake
+    /// them. Turn this off if a message explains such an event, as Serf's leave explains a
+    /// NodeLeft.
     bool user_messages_may_wait = true;
 };
 
@@ -68,7 +72,7 @@ inline constexpr LayerPolicy serf_policy{.user_messages_follow_ring = false,
                                          .state_explains_leaves = true,
                                          .user_messages_may_wait = false};
 
-// A member that the previous run of this node knew.
+// A member that this node knew before its restart.
 struct PreviousMember {
     std::string name;
     SocketAddress address;
@@ -94,8 +98,8 @@ struct LayerConfig {
 // Call it at most once. Does not block.
 MEMBERLIST_API void attach_layer(const Memberlist& node, LayerConfig config);
 
-// The times of a turn that are on no clock. They compare as the earliest and the latest time, so
-// that the next turn is the minimum of all deadlines.
+// Special due times of a turn: "at once" and "never". They compare as the earliest and the latest
+// time, so that the next turn is simply the minimum of all deadlines.
 inline constexpr TimePoint turn_at_once = TimePoint::min();
 inline constexpr TimePoint no_turn = TimePoint::max();
 
@@ -107,16 +111,17 @@ struct TurnTaker {
     std::function<void()> on_stopped = [] {};
 };
 
-// Thread-safe.
+// The handle with which a TurnTaker asks for its next turn. Thread-safe.
 struct Turns {
     virtual ~Turns() = default;
 
-    // Has a turn taken no later than `due`, which may be `turn_at_once` or `no_turn`. With a
+    // Schedules a turn for no later than `due`, which may be `turn_at_once` or `no_turn`. With a
     // node that has stopped, it may call TurnTaker::on_stopped.
     virtual void wake_at(TimePoint due) = 0;
 };
 
-// The result must not be used after the last handle of `node` is gone.
+// Lets `taker` take turns on the node's thread. The result must not be used after the last handle
+// of `node` is gone.
 MEMBERLIST_API std::shared_ptr<Turns> schedule_turns(const Memberlist& node, TurnTaker taker);
 
 // Memberlist::block_on() for an operation with a timeout, which `start` returns. If the node stands
@@ -130,7 +135,8 @@ MEMBERLIST_API bool is_in_test_network(const Memberlist& node);
 
 // Whether a fork has left the node's thread in the parent.
 MEMBERLIST_API bool is_left_behind(const Memberlist& node);
-// The same as an error, for a call of the application. The first one goes to standard error, too.
+// Like is_left_behind(), but returns an error for the application. The first such error is also
+// written to standard error.
 MEMBERLIST_API Result<void> check_process(const Memberlist& node);
 
 // Calls `report` on the node's thread, where a MetricsSink expects its calls, unless the node has
