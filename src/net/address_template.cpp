@@ -67,9 +67,11 @@ Addresses private_addresses(Addresses addresses, std::string_view routed) {
     return addresses;
 }
 
-// Go: ifaddr.go GetInterfaceIP, which finds nothing where we take an address such as 127.0.0.1.
+// Go: ifaddr.go GetInterfaceIP. Difference: if the interface has only addresses that are not
+// forwardable, such as 127.0.0.1, we take one, whereas Go finds nothing.
 Result<Addresses> interface_addresses(Addresses addresses, std::string_view name) {
-    // A dot is no sign of a pattern, because a VLAN's name has one.
+    // Refuse regular expressions. A dot does not count as one, because the names of VLANs have
+    // dots.
     if (name.find_first_of(R"(^$*+?|\()[]{})") != std::string_view::npos)
         return Error{Errc::invalid_argument,
                      "GetInterfaceIP takes no pattern here; write the interface's whole name, or "

@@ -23,7 +23,7 @@ std::vector<IpNetwork> networks(const std::array<std::string_view, N>& texts) {
     return parsed;
 }
 
-// RFC 6890.
+// The special-purpose address ranges of RFC 6890.
 const std::vector<IpNetwork>& special_purpose() {
     static const Lasting<std::vector<IpNetwork>> list(networks(std::to_array<std::string_view>(
         {"0.0.0.0/8",     "10.0.0.0/8",      "100.64.0.0/10",  "127.0.0.0/8",    "169.254.0.0/16",
@@ -43,8 +43,8 @@ const std::vector<IpNetwork>& private_networks() {
 
 bool is_private(const HostAddress& address) { return any_contains(private_networks(), address.ip); }
 
-// Go: go-sockaddr GetPrivateIP. On the interface of the default route, if it has a private address.
-// Prefers IPv4, because more hosts can reach it.
+// Chooses the address to advertise (Go: go-sockaddr GetPrivateIP). Prefers the interface of the
+// default route, `routed`, and then IPv4, because more hosts can reach it.
 const HostAddress& best_of(const std::vector<HostAddress>& usable, const std::string& routed) {
     const auto rank = [&](const HostAddress& address) {
         return 2 * (address.interface == routed) + address.ip.is_v4();

@@ -14,7 +14,7 @@ namespace memberlist::net {
 
 // Returns the address to bind on a host with these `addresses`. That is `wanted`, except that ::
 // replaces 0.0.0.0 if the host has IPv6 and the node will advertise IPv6: because `configured` says
-// so, or because the host's private addresses are all IPv6. Go always replaces it.
+// so, or because the host's private addresses are all IPv6. Go always binds :: instead of 0.0.0.0.
 SocketAddress listen_address(const SocketAddress& wanted, const std::optional<SocketAddress>& configured,
                              const std::vector<HostAddress>& addresses);
 
@@ -27,8 +27,8 @@ SocketAddress listen_address(const SocketAddress& wanted, const std::optional<So
 Result<SocketAddress> advertise_address(const std::optional<SocketAddress>& configured,
                                         const SocketAddress& bound, const Logger& log);
 
-// The choice for a socket bound to all interfaces, on a host with these addresses. `routed`: the
-// interface of the default route.
+// Chooses the address to advertise for a socket bound to all interfaces, on a host with these
+// addresses. `routed`: the interface of the default route.
 Result<SocketAddress> choose_address(const SocketAddress& bound, std::vector<HostAddress> addresses,
                                      const std::string& routed, const Logger& log);
 

@@ -48,8 +48,10 @@ private:
     bool is_current_thread() const;
 
     std::unique_ptr<Parts> parts_;
-    std::weak_ptr<void> owner_;  // application's executor only
-    std::mutex thread_mutex_;    // no Mutex: a fork must not wait for the end of the thread
+    std::weak_ptr<void> owner_;  // set only on the application's executor
+    // Not our fork-aware Mutex: this lock is held while joining the thread, and a fork must not
+    // wait for that.
+    std::mutex thread_mutex_;
     std::thread thread_;
 };
 
@@ -225,7 +227,7 @@ TimePoint AsioEngine::now() const { return parts_->clock->now(); }
 Result<void> AsioEngine::start(const std::shared_ptr<void>& owner) {
     if (parts_->context != nullptr) return start_thread(owner);
     owner_ = owner;
-    parts_->loop->start();  // safe off the strand: nothing runs on it yet
+    parts_->loop->start();  // safe outside the strand, because nothing runs on the strand yet
     parts_->context_watch =
         watch_context(*parts_->strand, [this, owner](WatchEnd end) { parts_->leave_context(end); });
     try {
@@ -288,8 +290,8 @@ void AsioEngine::shutdown() {
     if (thread_.joinable()) thread_.join();
 }
 
-// Checks the strand too, because it may be running something other than a step, such as a coroutine
-// of the application.
+// Also checks whether this thread runs our strand, because the strand may be running something
+// other than a step, such as a coroutine of the application.
 bool AsioEngine::must_not_wait() const { return is_current_thread() || EngineThread::is_current(); }
 
 bool AsioEngine::is_current_thread() const {

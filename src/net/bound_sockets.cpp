@@ -12,7 +12,8 @@ namespace memberlist::net {
 namespace {
 
 constexpr int free_port_tries = 10;
-// A process that ends frees its memory first, and its sockets after that.
+// How long to wait for an exiting parent process to release its port. That can take a while,
+// because a process frees its memory first, and its sockets after that.
 constexpr std::chrono::seconds parent_exit_max{2};
 constexpr std::chrono::milliseconds parent_exit_pause{5};
 
@@ -49,7 +50,8 @@ Result<BoundSockets> bind_once(const Strand& strand, const SocketAddress& wanted
     return BoundSockets{std::move(listening), std::move(udp), bound};
 }
 
-// The first call marks this process as one that has had a node.
+// Whether this process was forked from one that has had a node. The first call marks the calling
+// process as having had one.
 bool has_parent_with_node() {
     const NoForks no_forks;
     static const ForkDetector first_node;

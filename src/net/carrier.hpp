@@ -25,7 +25,7 @@ public:
     struct Observer {
         virtual ~Observer() = default;
         virtual void on_datagrams(std::span<const InboundDatagram> datagrams) = 0;
-        // A datagram has met a closed port.
+        // A datagram that we sent to `to` was refused, because that port is closed.
         virtual void on_refused(const SocketAddress& to) = 0;
         // Returns the id of the new stream, or nullopt to refuse it. Calls `adopt` with the id
         // before anything is done with the stream.
@@ -41,13 +41,16 @@ public:
         // See NodePort::dropped().
         virtual void on_dropped(const SocketAddress& peer, const Error& why) = 0;
 
-        // See the functions of Endpoint. If a stream has to wait, a call of resume() follows soon.
+        // These ask whether a new stream may be accepted, and whether a stream may be read; see
+        // Endpoint. If a stream has to wait, the observer calls resume() soon.
         virtual endpoint::Admission admission(const IpAddress& from) = 0;
         virtual bool may_read(StreamId id) = 0;
 
-        // May take the memory of sent data. This is no report, so write() may call it.
+        // Offers the buffer of sent data for reuse. Unlike the reports above, this may be called
+        // from inside write().
         virtual void reuse(Bytes& /*sent*/) {}
-        // For DeferredExceptions, where the carrier calls a sink between two reports.
+        // The application's executor, if the node runs on one. The carrier needs it for
+        // DeferredExceptions when it calls a log or metrics sink outside a report.
         virtual const Executor* given_executor() const { return nullptr; }
     };
 
@@ -68,7 +71,7 @@ public:
     virtual void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
                       Counters& counters) = 0;
 
-    // No effect on a stream that has ended.
+    // These four functions have no effect on a stream that has ended.
     virtual void dial(StreamId id, const SocketAddress& to) = 0;
     virtual void write(StreamId id, Bytes data) = 0;
     virtual void finish(StreamId id, std::optional<Duration> wanted_for) = 0;
@@ -77,13 +80,13 @@ public:
     // Goes on with the streams that need not wait any longer. Returns whether others still wait.
     virtual bool resume() = 0;
 
-    // Whether packets wait in a socket. A transport's need no such question: their report is posted
-    // as they arrive, and so precedes whatever is posted later.
+    // Whether unread packets wait in a socket. A Transport always answers false: it posts each
+    // packet to the strand on arrival, so the packet precedes whatever is posted later.
     virtual bool has_unread_packets() const { return false; }
 
     virtual void stop_accepting() = 0;
     virtual void close() = 0;
-    // How many packets and streams it has refused for lack of room.
+    // How many packets and streams the carrier has refused for lack of room.
     virtual std::uint64_t over_limit() const { return 0; }
 
 protected:

@@ -16,8 +16,8 @@ namespace memberlist::net {
 
 enum class WatchEnd : std::uint8_t { canceled, context_destroyed };
 
-// Calls `on_end` once: on the strand after the result was canceled, or else when the context is
-// destroyed. Until then, the watch counts as work of the context.
+// Calls `on_end` once: on the strand after the returned timer was canceled, or else when the
+// context is destroyed. Until then, the watch counts as work of the context.
 inline std::unique_ptr<Timer> watch_context(const Strand& strand, std::function<void(WatchEnd)> on_end) {
     struct Watch {
         ~Watch() {

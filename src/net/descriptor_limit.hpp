@@ -13,14 +13,17 @@ namespace memberlist::net {
 // push/pulls shrink in proportion.
 endpoint::StreamLimits fit_to_descriptors(endpoint::StreamLimits limits, std::size_t descriptors);
 
-// Our connections to members take at most an eighth of `descriptors`, but never less than usual.
+// Our connections to members take at most an eighth of `descriptors`, but the limit never falls
+// below StreamLimits::usual_connections.
 std::size_t fit_connections(std::size_t wanted, std::size_t descriptors);
 
-// How many more streams may wait unread. They share that half of `descriptors`, and the system's
-// buffers for them hold about as much as StreamLimits::held_bytes_max.
+// How many streams may wait unread for a slot. They share one half of `descriptors` with the
+// accepted streams, and their socket buffers together hold about StreamLimits::held_bytes_max at
+// most.
 std::size_t waiting_streams_max(const endpoint::StreamLimits& limits, std::size_t descriptors);
 
-// How many sockets may wait for their receiver to close. They count toward the other half.
+// How many sockets may wait for their receiver to close. They count toward the half of
+// `descriptors` that accepted streams do not use.
 std::size_t lingering_sockets_max(std::size_t descriptors);
 
 }  // namespace memberlist::net

@@ -24,7 +24,7 @@ struct EngineConfig {
     std::optional<Executor> executor;        // absent: our own thread
     SocketAddress bind;                      // port 0: picks a free one
     std::optional<SocketAddress> advertise;  // absent: derived from the bound address
-    // The addresses in it are filled in once they are known.
+    // The engine fills in the addresses in `endpoint` once it has bound its sockets.
     endpoint::EndpointConfig endpoint;
     core::Questions questions;
     std::uint64_t random_seed = 0;
@@ -52,7 +52,7 @@ struct EngineListener {
     virtual void on_kept(endpoint::KeptReport& /*report*/) {}
     // The transport can never work again, so the node should shut down.
     virtual void on_transport_ended() {}
-    // The last call, except for the next.
+    // The engine has stopped. Only on_abandoned() may follow this call.
     virtual void on_stopped() = 0;
     // The application's context is being destroyed before the engine has done its last work. This
     // call replaces or follows on_stopped(). The listener must release the application's functions,
@@ -76,7 +76,7 @@ public:
     Engine& operator=(const Engine&) = delete;
 
     virtual const SocketAddress& bound_address() const = 0;
-    // Those of the configuration, as far as the process has descriptors for them.
+    // The configured limits on streams, lowered if the process may not open enough descriptors.
     virtual const endpoint::StreamLimits& stream_limits() const = 0;
     // The current time on the clock of all the node's TimePoints.
     virtual TimePoint now() const = 0;
@@ -114,8 +114,8 @@ public:
 
     // Runs one step: passes the endpoint to `input` and reports what it announces before returning.
     virtual void step(Input input) = 0;
-    // What the application's callbacks have taken so far in this command or, in a report, in its
-    // step. On virtual time, they take none.
+    // The time that the application's callbacks have taken so far in the current command or, during
+    // a report, in the step that caused it. Always zero on virtual time.
     virtual Duration time_in_callbacks() const { return Duration::zero(); }
     // Whether packets wait in the node's socket.
     virtual bool has_unread_packets() const { return false; }

@@ -8,8 +8,8 @@ namespace memberlist::net {
 
 namespace {
 
-// The address that a packet to `remote` would have as its source. Connecting a socket for packets
-// sends none.
+// The address that a packet to `remote` would have as its source. Connecting a UDP socket only
+// looks up the route, and sends nothing.
 std::optional<IpAddress> source_towards(const char* remote) {
     const SocketAddress to{.ip = *IpAddress::parse(remote), .port = 9};
     const int family = address_family(to.ip);

@@ -6,7 +6,7 @@
 
 namespace memberlist::net {
 
-// Owned by its two handlers.
+// One lingering socket. The pending handlers of its socket and of its timer keep it alive.
 struct LingeringSockets::Entry : std::enable_shared_from_this<Entry> {
     static void close_if_alive(const std::weak_ptr<Entry>& weak) {
         if (const auto entry = weak.lock()) entry->close();
@@ -17,7 +17,8 @@ struct LingeringSockets::Entry : std::enable_shared_from_this<Entry> {
     }
 
     void wait() { socket.wait_until_readable(calling<&Entry::on_readable>(shared_from_this())); }
-    // A receiver speaks only to refuse the message, so a byte ends the wait, too.
+    // The wait ends when the receiver closes. Any byte ends it, too, because a receiver sends
+    // something only to refuse the message.
     void on_readable(std::error_code error) {
         if (!socket.is_open()) return;
         std::array<std::uint8_t, 1> reply{};

@@ -20,12 +20,14 @@ struct AcceptedSocket {
     SocketAddress from;
 };
 
-// A slow handler may run between two turns. With one connection per turn, an overload would queue
-// up in the system's backlog, where nothing is refused and pings wait, too. Many more would fill a
-// source's places before the first of them is read.
+// The connections that one turn accepts. A slow handler may run between two turns, so with only one
+// connection per turn, an overload would queue up in the system's backlog, where nothing is refused
+// and TCP pings wait, too. With many more than 8, one source would fill all its stream slots before
+// its first stream is read.
 using Newcomers = std::array<std::optional<AcceptedSocket>, 8>;
 
-// `error`: why there are no more, if the reason is not that none waits.
+// Accepts the waiting connections, as many as fit. Sets `error` if accepting failed for another
+// reason than that no connection waits.
 Newcomers accept_some(const Strand& strand, const Socket& listening, std::error_code& error) {
     Newcomers newcomers;
     try {
@@ -35,7 +37,7 @@ Newcomers accept_some(const Strand& strand, const Socket& listening, std::error_
             if (error) break;
             newcomer = AcceptedSocket{std::move(socket), from};
         }
-    } catch (const std::bad_alloc&) {  // costs the connection that met it
+    } catch (const std::bad_alloc&) {  // only the connection being accepted is lost
         return newcomers;
     }
     if (error == std::errc::operation_would_block) error = {};
@@ -58,7 +60,8 @@ Listener::Listener(Strand strand, Socket bound, Observer& observer, Logger log)
     take_spare();
 }
 
-// No effect if the process has no descriptor left.
+// Opens the spare socket, whose descriptor refuse_waiting() uses. Has no effect if the process has
+// no descriptor left.
 void Listener::take_spare() {
     std::error_code ignored;
     spare_ = strand_.open(os::local_address(socket_.handle()).ss_family, Socket::Kind::stream, ignored);
@@ -72,10 +75,12 @@ void Listener::on_ready(std::error_code error) {
     if (!socket_.is_open()) return;
     if (error) return on_error(error);
     Newcomers newcomers = accept_some(strand_, socket_, error);
-    // After some connections, the next turn deals with the error.
+    // If some connections were accepted before the error, report them, and leave the error to the
+    // next turn.
     if (error && !newcomers.front()) return on_error(error);
     backoff_ = {};
-    wait();  // first, because a lack of memory may interrupt the reports
+    // Wait again before reporting, because a std::bad_alloc may interrupt the loop below.
+    wait();
     for (auto& newcomer : newcomers) {
         if (!newcomer || !socket_.is_open()) break;
         observer_.on_accepted(std::move(newcomer->socket), newcomer->from);
@@ -83,7 +88,7 @@ void Listener::on_ready(std::error_code error) {
 }
 
 void Listener::on_error(const std::error_code& error) {
-    // First, because a lack of memory may interrupt the rest.
+    // Start the timer first, because a std::bad_alloc may interrupt the rest of this function.
     pause_timer_->wait_until(std::chrono::steady_clock::now() + backoff_.next(),
                              calling<&Listener::on_pause_over>(shared_from_this()), &waiting_);
     if (error == std::errc::too_many_files_open) refuse_waiting();
@@ -94,7 +99,8 @@ void Listener::on_pause_over(std::error_code) {
     if (socket_.is_open()) wait();
 }
 
-// Go leaves them waiting.
+// The process has no descriptor left. Frees the spare one to accept and close the waiting
+// connections, so that their peers need not wait for a timeout. Go leaves them waiting.
 void Listener::refuse_waiting() {
     spare_.close();
     std::error_code error;

@@ -50,8 +50,10 @@ private:
     Observer& observer_;
     Logger log_;
     AcceptBackoff backoff_;
-    StandingOperation waiting_;  // for a connection, or for the end of a pause
-    Socket spare_;               // a descriptor to free when there is no other
+    // The pending wait: for a connection, or for the end of a pause.
+    StandingOperation waiting_;
+    // Reserves a descriptor, which refuse_waiting() uses when the process has no other.
+    Socket spare_;
 };
 
 }  // namespace memberlist::net

@@ -14,7 +14,7 @@ namespace memberlist::net {
 
 class Mailbox {
 public:
-    // `own_executor`: that of the node's own thread, if it has one.
+    // `own_executor` is the executor of the node's own thread, if the node has one.
     Mailbox(Strand strand, std::optional<Executor> own_executor)
         : strand_(std::move(strand)), own_executor_(std::move(own_executor)) {}
 
@@ -40,7 +40,7 @@ public:
         return strand_ && strand_->is_running_in_this_thread();
     }
 
-    // Absent when closed.
+    // The executor of the node's own thread. Absent if there is none, or if the mailbox is closed.
     std::optional<Executor> own_executor() {
         const std::lock_guard lock(mutex_);
         return is_left_behind() ? std::nullopt : own_executor_;
@@ -64,7 +64,7 @@ private:
     };
     bool is_posting_on_this_thread() const { return Posting::current == this; }
 
-    Mutex mutex_;                   // guards the next two
+    Mutex mutex_;                   // guards the next two members
     std::optional<Strand> strand_;  // absent when closed
     std::optional<Executor> own_executor_;
     const bool has_own_thread_ = own_executor_.has_value();

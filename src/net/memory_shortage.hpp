@@ -16,7 +16,8 @@ namespace memberlist::net {
 
 class MemoryShortage {
 public:
-    // Runs `part`. False: memory ran out, and the rest of it is dropped.
+    // Runs `part`. Returns false, and counts the failure, if `part` was cut short by
+    // std::bad_alloc.
     template <class Part>
     bool attempt(Part part) {
         try {
@@ -28,14 +29,14 @@ public:
         }
     }
 
-    // Call it before cleaning up.
+    // Frees the reserve. Call this before cleaning up after a failure, which may need memory.
     void free_reserve() { reserve_.reset(); }
 
     // Call it after each step. If something was dropped, logs it, at most every ten seconds, and
     // restores the reserve.
     void end_step(TimePoint now, const Logger& log, const Metrics& metrics);
 
-    // Parts that were dropped.
+    // How many calls of attempt() have run out of memory.
     std::uint64_t count() const { return count_; }
 
 private:

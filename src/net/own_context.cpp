@@ -46,8 +46,8 @@ Executor OwnContext::executor() const {
     return Executor(std::make_shared<const Scheduler>(parts_->context.get_executor()));
 }
 
-// Steps survive a lack of memory (StepLoop). Elsewhere, it ends only the handler that met it: its
-// stream is closed at its deadline.
+// StepLoop handles a lack of memory within a step. Elsewhere, a std::bad_alloc ends only the
+// handler that threw it, and that handler's stream is closed at its deadline.
 void OwnContext::run() {
     while (true) {
         try {

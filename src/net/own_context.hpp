@@ -14,7 +14,7 @@ public:
     OwnContext(const OwnContext&) = delete;
     OwnContext& operator=(const OwnContext&) = delete;
 
-    // Both must not be used after this object.
+    // The results of these two functions must not be used after this object is destroyed.
     std::shared_ptr<detail::Reactor> make_reactor() const;
     Executor executor() const;
 

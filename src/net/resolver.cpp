@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::chrono::milliseconds memory_pause{100};
 
-// Errors have only the reason; look_up() makes a sentence of it.
+// An error's text has only the system's reason. look_up() turns that into a whole sentence.
 Result<std::vector<SocketAddress>> look_up_host(const std::string& host, std::uint16_t port) {
     addrinfo hints{};
     hints.ai_family = AF_UNSPEC;
@@ -42,7 +42,8 @@ Result<std::vector<SocketAddress>> look_up_host(const std::string& host, std::ui
     return addresses;
 }
 
-// Empty if there is none. A std::ifstream would not be closed on exec.
+// Returns the content of the hosts file, or an empty text if there is no such file. Avoids
+// std::ifstream, whose descriptor would not be closed on exec.
 std::string read_hosts_file() {
     const int file = os::open_to_read(os::hosts_file(), true);
     if (file < 0) return {};
@@ -138,7 +139,7 @@ void Resolver::fail_waiting(const std::string& reason) {
     for (const Queue::Request& request : requests) request.done(request.seed.resolve_error(reason));
 }
 
-// Waits for memory if there is none: without an answer, the join would not end.
+// Retries until there is enough memory, because the join would never end without an answer.
 void Resolver::Queue::Request::answer(const Lookup& look_up) const {
     while (true) {
         try {

@@ -28,7 +28,7 @@ public:
     // May block, and is called on several threads at once.
     using Lookup = std::function<Result<std::vector<SocketAddress>>(const endpoint::Seed&)>;
     using Done = std::function<void(const Result<std::vector<SocketAddress>>&)>;
-    // Runs `work` on a detached thread. Throws std::system_error if there can be none.
+    // Runs `work` on a detached thread. Throws std::system_error if no thread can be started.
     using StartThread = std::function<void(std::function<void()> work)>;
 
     static constexpr std::size_t threads_max = 4;

@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t read_buffer_bytes = 64 * 1024;
 constexpr Duration linger_time = std::chrono::seconds(2);
 
-// Whether the peer may take its message for delivered. That of a push/pull awaits our answer.
+// Whether the peer has sent a message that it may already regard as delivered. That is not so for a
+// push/pull, whose sender waits for our answer.
 bool has_sent_message(const Socket& socket) {
     const auto type = os::peek_byte(socket.handle());
     return type && *type != static_cast<std::uint8_t>(wire::MessageType::push_pull);

@@ -62,8 +62,11 @@ private:
     std::unique_ptr<std::uint8_t[]> read_buffer_;
     WaitingStreams<Newcomer> waiting_;
     LingeringSockets lingering_;
-    std::vector<StreamId> paused_;  // some may have ended
-    bool is_adopting_ = false;      // a stream that is aborted now makes room for a newcomer
+    // Streams that may not be read at present. Some of them may have ended meanwhile.
+    std::vector<StreamId> paused_;
+    // Set while adopt() runs. A stream that is aborted then is making room for the new one, and
+    // gets a reset.
+    bool is_adopting_ = false;
 };
 
 }  // namespace memberlist::net

@@ -13,8 +13,8 @@ namespace {
 
 using Record = os::ServiceRecord;
 
-// RFC 2782: each place goes to one of the remaining records, with a chance in proportion to its
-// weight. A weight of 0 means a very small chance.
+// RFC 2782: each position in the order goes to one of the remaining records, with a chance in
+// proportion to its weight. A weight of 0 means a very small chance.
 void order_by_weight(std::span<Record> records, Rng& rng) {
     const auto share = [](const Record& record) {
         return std::max<std::uint64_t>(1, record.weight * std::uint64_t{1'000});
@@ -37,7 +37,8 @@ std::string canonical_host(std::string name) {
     return name;
 }
 
-// The final dot keeps the search list away, but glibc then misses the name in /etc/hosts.
+// We look up the target with a final dot, so that the resolver does not apply its search list. But
+// glibc then misses the name in /etc/hosts, so we search that file ourselves first.
 Result<std::vector<SocketAddress>> addresses_of_target(const ServiceTarget& target,
                                                        const HostLookup& lookup) {
     std::vector<SocketAddress> addresses;
@@ -56,7 +57,7 @@ Result<std::vector<SocketAddress>> addresses_of_target(const ServiceTarget& targ
 std::vector<ServiceTarget> parse_service_answer(BytesView answer, Rng& rng) {
     std::map<unsigned, std::vector<Record>> by_priority;
     for (Record& record : os::parse_service_records(answer)) {
-        // "." says that there is no such service.
+        // The target "." means that there is no such service.
         if (!record.host.empty() && record.host != "." && record.port != 0)
             by_priority[record.priority].push_back(std::move(record));
     }
@@ -83,8 +84,10 @@ Hosts parse_hosts(std::istream& file) {
 Result<std::vector<SocketAddress>> addresses_of_targets(std::vector<ServiceTarget> targets,
                                                         const HostLookup& lookup, Rng& rng) {
     constexpr Duration time_in_order = std::chrono::seconds(5);
-    constexpr Duration time_max = std::chrono::seconds(10);  // a third of a background join's
-    constexpr std::size_t tries_min = 32;                    // if none has an address
+    // `time_max` is a third of the timeout of a background join.
+    constexpr Duration time_max = std::chrono::seconds(10);
+    // While no target has an address, try at least this many, even beyond `time_max`.
+    constexpr std::size_t tries_min = 32;
     std::vector<SocketAddress> addresses;
     std::optional<Error> error;
     bool is_in_order = true;

@@ -18,7 +18,8 @@ namespace {
 constexpr std::chrono::milliseconds clock_look_min{1};
 constexpr std::chrono::milliseconds clock_look_max{1000};
 
-// Failed actions that are remembered. A stream beyond them is closed at its deadline.
+// How many actions that failed for lack of memory are remembered. The stream of any further one is
+// closed only at its deadline.
 constexpr std::size_t failed_max = 64;
 constexpr int recoveries_per_step = 100;
 
@@ -68,7 +69,8 @@ void StepLoop::stop() {
     const auto end = [](Endpoint& endpoint, TimePoint now, Actions& out) { endpoint.shutdown(now, out); };
     const std::uint64_t failures = shortage_.count();
     run_step(end);
-    if (shortage_.count() > failures) {  // once more for what is left
+    if (shortage_.count() > failures) {
+        // Memory ran out during the shutdown, so repeat it for the operations that are left.
         deliver();
         run_step(end);
     }
@@ -105,7 +107,7 @@ void StepLoop::step(Engine::Input input) {
     });
 }
 
-// A node that has stopped must not call the sink any more.
+// Warns of slow callbacks only while the node runs: after stop(), it must not call the log sink.
 void StepLoop::run_callbacks(FunctionRef<void()> work) {
     const DeferredExceptions deferred(given_executor());
     const EngineThread::Work at_work;
@@ -163,7 +165,7 @@ void StepLoop::perform_actions() {
     shortage_.attempt([&] { carrier_->send(outbound_, refused_, endpoint_.counters()); });
 }
 
-// Leaves the reports to deliver().
+// Performs one I/O action. Skips the reports to the listener, which deliver() makes later.
 void StepLoop::perform(endpoint::Action& action) {
     std::visit(Overloaded{
                    [&](endpoint::SendDatagram& datagram) {
@@ -198,7 +200,8 @@ void StepLoop::deliver() {
 
 // --- lack of memory ------------------------------------------------------------------------------
 
-// Lets the endpoint finish what a call left when it failed. Each round gets rid of some of it.
+// Lets the endpoint finish the work that a std::bad_alloc has interrupted. Memory may run out
+// again, but each round completes a part of that work.
 void StepLoop::recover(TimePoint now) {
     shortage_.free_reserve();
     for (int i = 0; i < recoveries_per_step; ++i) {
@@ -233,7 +236,8 @@ void StepLoop::report_failed(endpoint::Action& action) {
 
 // --- the timer -----------------------------------------------------------------------------------
 
-// The timer is postponed, too: that costs far less than waking for a deadline that is gone.
+// Also moves the timer to a later time, because that costs far less than waking up for a deadline
+// that no longer exists.
 void StepLoop::arm_timer() {
     const auto due = endpoint_.next_deadline();
     if (!is_open_ || !due || timer_due_ == due) return;
@@ -262,7 +266,8 @@ void StepLoop::arm_with(Clock& clock, TimePoint due) {
     alarms_.insert(due);
 }
 
-// If the clock rang early, it might do so again, so it is polled instead.
+// An alarm of the application's clock has rung. If it rang early, the next one might do so, too, so
+// we poll the clock instead.
 void StepLoop::on_alarm(TimePoint due) {
     alarms_.erase(due);
     const TimePoint now = clock_->now();
@@ -286,7 +291,7 @@ void StepLoop::watch_clock(TimePoint due) {
 }
 
 void StepLoop::start_timer(std::chrono::steady_clock::time_point end, TimePoint due) {
-    timer_due_.reset();  // in case that waiting fails
+    timer_due_.reset();  // stays empty if the next line throws
     timer_->wait_until(end, calling<&StepLoop::on_timer>(shared_from_this()), nullptr);
     timer_due_ = due;
 }
@@ -294,7 +299,8 @@ void StepLoop::start_timer(std::chrono::steady_clock::time_point end, TimePoint 
 void StepLoop::on_timer(std::error_code error) {
     if (is_stopped_) return;
     if (error) {
-        // If the wait that replaces this one got no memory, it can have this one's now.
+        // This wait was canceled. If starting its replacement failed for lack of memory, try again
+        // now that this wait's memory is free.
         if (!timer_due_) shortage_.attempt([&] { arm_timer(); });
         return;
     }
@@ -387,7 +393,8 @@ bool StepLoop::may_read(StreamId id) {
     return is_readable || !is_resuming_;
 }
 
-// Polls, because a wait may end with any step, or merely because another stream stalls.
+// Checks again in 2 ms whether waiting streams can go on. We poll because a stream's wait may end
+// with any step, or merely because another stream stalls.
 void StepLoop::resume_soon() {
     if (is_resuming_) return;
     is_resuming_ = shortage_.attempt([&] {

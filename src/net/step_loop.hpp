@@ -80,7 +80,7 @@ public:
 
     void step(Engine::Input input);
     // Runs `work`, which may call the application, and warns if its callbacks were slow. Within
-    // step() or another such call, `work` counts as a part of that.
+    // step() or another such call, `work` is timed as a part of the outer call.
     void run_callbacks(FunctionRef<void()> work);
     Duration time_in_callbacks() const { return callback_timer_.spent(); }
     bool has_unread_packets() const { return carrier_->has_unread_packets(); }
@@ -137,7 +137,8 @@ private:
     CallbackTimer callback_timer_;
     std::shared_ptr<Entropy> entropy_;
     endpoint::Endpoint endpoint_;
-    endpoint::Actions actions_;  // of the current step, until its reports are delivered; reused
+    // The actions of the current step, kept until its reports are delivered. Reused for each step.
+    endpoint::Actions actions_;
 
     std::shared_ptr<Mailbox> mailbox_;
     std::shared_ptr<const NodeClock> clock_;
@@ -148,13 +149,15 @@ private:
     std::unique_ptr<Timer> resume_timer_;  // runs only while streams wait unread
     Resolver resolver_;
 
-    std::vector<OutboundDatagram> outbound_;  // reused
+    std::vector<OutboundDatagram> outbound_;  // the current step's datagrams; reused
     std::vector<SocketAddress> refused_;      // failed sends, not yet reported to the endpoint
 
     MemoryShortage shortage_;
-    std::vector<endpoint::Action> failed_;  // for lack of memory, not yet reported to the endpoint
-    bool is_unfinished_ = false;            // the endpoint has not recovered yet
-    bool is_resuming_ = false;              // `resume_timer_` runs
+    // Actions that failed for lack of memory, and are not yet reported to the endpoint.
+    std::vector<endpoint::Action> failed_;
+    // The endpoint has not yet recovered from a lack of memory.
+    bool is_unfinished_ = false;
+    bool is_resuming_ = false;  // `resume_timer_` runs
     bool is_open_ = false;
     bool is_stopped_ = false;
     Refusals refusals_;

@@ -51,7 +51,8 @@ public:
     void cancel() { parts_->socket->cancel(); }
 
     void close();
-    // After an orderly close, the peer's next write would succeed although nobody reads it.
+    // Closes the socket with a TCP reset. After an orderly close, the peer's next write would
+    // succeed although nobody reads it.
     void close_with_reset();
 
 private:
@@ -60,7 +61,8 @@ private:
         ~Parts() { close(); }
         void close();
 
-        std::unique_ptr<detail::ReactorSocket> socket;  // a canceled write still refers to it
+        // Outlives close(), because a canceled write still refers to it.
+        std::unique_ptr<detail::ReactorSocket> socket;
         os::Socket handle = os::no_socket;
         ClosedInChildren closed_in_children;
     };
@@ -80,7 +82,7 @@ public:
     bool is_running_in_this_thread() const { return reactor_->is_running_in_this_thread(); }
 
     std::unique_ptr<Timer> make_timer() const { return reactor_->make_timer(); }
-    // Both return a closed socket after an error.
+    // open() and accept() return a closed socket after an error.
     Socket open(int family, Socket::Kind kind, std::error_code& error) const;
     // Never waits; see os::accept_socket().
     Socket accept(const Socket& listening, SocketAddress& from, std::error_code& error) const;

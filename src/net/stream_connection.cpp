@@ -64,7 +64,7 @@ void StreamConnection::wait_for_data() {
     socket_.wait_until_readable(while_open<&StreamConnection::take_data>());
 }
 
-// If the wait has failed, reading tells why.
+// Ignores an error of the wait, because the read below then fails and reports the cause.
 void StreamConnection::take_data(const std::error_code&) {
     for (int i = 0; i < reads_per_turn && !is_finishing_; ++i) {
         if (!observer_.may_read(id_)) return;
@@ -78,7 +78,7 @@ void StreamConnection::take_data(const std::error_code&) {
         is_one_way_ = false;
         observer_.on_data(id_, BytesView(read_buffer_).first(static_cast<std::size_t>(size)));
         if (is_closed_) return;
-        if (static_cast<std::size_t>(size) < read_buffer_.size()) break;  // that was all
+        if (static_cast<std::size_t>(size) < read_buffer_.size()) break;  // no more data waits
     }
     if (!is_finishing_) wait_for_data();
 }
@@ -88,8 +88,8 @@ void StreamConnection::write(Bytes data) {
     if (unsent_.size() == 1) write_next();
 }
 
-// The system usually takes all bytes in one call. Asio would make a call for each 64 KiB, and a
-// turn of its loop after each.
+// Tries a direct send first, because the system usually takes all bytes in one call. Asio would
+// make one call for each 64 KiB, with a turn of its event loop after each.
 void StreamConnection::write_next() {
     // Without a socket, the dial has failed, and close_soon() reports that.
     for (; socket_.is_open() && !unsent_.empty(); forget_sent()) {

@@ -20,7 +20,7 @@ public:
     struct Observer {
         virtual ~Observer() = default;
         virtual void on_connected(StreamId id) = 0;
-        // After false, nothing is read until wait_for_data() is called.
+        // If this returns false, nothing is read until wait_for_data() is called.
         virtual bool may_read(StreamId id) = 0;
         // `data` is valid only during the call.
         virtual void on_data(StreamId id, BytesView data) = 0;
@@ -29,7 +29,8 @@ public:
         // The last report: dialing failed, the stream broke, or finish() is done (without an
         // error).
         virtual void on_closed(StreamId id, std::error_code error) = 0;
-        // May take the memory of sent data. This is no report, so write() may call it.
+        // Offers the buffer of sent data for reuse. Unlike the reports above, this may be called
+        // from inside write().
         virtual void reuse(Bytes& /*sent*/) {}
     };
 
@@ -49,7 +50,8 @@ public:
     void finish(std::optional<Duration> wanted_for = std::nullopt);
     // Closes at once; nothing more is reported.
     void abort();
-    // Call before abort(), so that the peer cannot write any more.
+    // Closes the socket with a TCP reset, so that the peer cannot write any more. Call abort()
+    // afterwards.
     void reset() { socket_.close_with_reset(); }
 
 private:

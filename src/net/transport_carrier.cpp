@@ -46,7 +46,8 @@ Result<SocketAddress> TransportCarrier::bind(const SocketAddress& wanted) {
 
 void TransportCarrier::start() { inbox_->open(*this); }
 
-// The step that follows publishes the counters for the last time.
+// Counts the drops now, because the shutdown step that follows publishes the counters for the last
+// time.
 void TransportCarrier::stop_accepting() {
     inbox_->refuse_streams();
     note_dropped();
@@ -58,7 +59,7 @@ void TransportCarrier::close() {
     waiting_.clear();
     backlogs_.clear();
     if (std::exchange(is_started_, false)) transport_->stop();
-    transport_.reset();  // it may hold a Memberlist of this node
+    transport_.reset();  // the transport may hold a handle to this node, which would never be freed
 }
 
 // As in UdpSocket::send(), errors that say nothing about the receiver are not reported as refused.
@@ -98,7 +99,7 @@ void TransportCarrier::write(StreamId id, Bytes data) {
     with_stream(id, [&](TransportStream& stream) { stream.write(std::move(data)); });
 }
 
-// A transport has no way to take back what it was given.
+// Ignores `wanted_for`, because a Transport cannot discard bytes that it was already given.
 void TransportCarrier::finish(StreamId id, std::optional<Duration> /*wanted_for*/) {
     with_stream(id, [](TransportStream& stream) { stream.finish(); });
 }
@@ -181,7 +182,8 @@ void TransportCarrier::on_accepted(TransportInbox::Accepted& accepted) {
     if (excess) end_wait(*excess);
 }
 
-// Returns false unless the item is about a stream that goes on waiting.
+// If the item belongs to a stream that waits for a slot, adds it to that stream's backlog and
+// returns true. Returns false if the caller must report the item now.
 bool TransportCarrier::hold_back(TransportInbox::Item& item) {
     if (backlogs_.empty()) return false;
     const auto found = std::visit(Overloaded{[&](const TransportInbox::Packet&) { return backlogs_.end(); },
@@ -201,7 +203,8 @@ bool TransportCarrier::hold_back(TransportInbox::Item& item) {
     return true;
 }
 
-// Without a place, the endpoint refuses the stream and counts it.
+// Hands a waiting stream and its backlog to the endpoint. If there is still no slot, the endpoint
+// refuses the stream and counts it.
 void TransportCarrier::end_wait(const TransportInbox::Stream& stream) {
     const auto backlog = backlogs_.extract(stream);
     if (!backlog) return;
@@ -234,7 +237,8 @@ void TransportCarrier::adopt(TransportInbox::Accepted& accepted) {
 
 void TransportCarrier::on_data(StreamId id, BytesView data) {
     observer().on_data(id, data);
-    // First, so that a lack of memory leaves no stream paused for good.
+    // Record the stream before pausing it. If the insertion ran out of memory afterwards, the
+    // stream would stay paused for ever.
     if (!paused_.insert(id).second) return;
     if (observer().may_read(id)) return void(paused_.erase(id));
     with_stream(id, [](TransportStream& stream) { set_paused(&stream, true); });

@@ -1,7 +1,7 @@
 // TransportCarrier: packets and streams over the application's Transport.
 //
 // Only our own transports can leave a stream unread. What is reported about streams that wait for a
-// place is kept here, up to half of StreamLimits::held_bytes_max.
+// slot is kept here, up to half of StreamLimits::held_bytes_max.
 #pragma once
 
 #include <memory>
@@ -40,7 +40,7 @@ public:
     std::uint64_t over_limit() const override { return over_limit_; }
 
 private:
-    // What has been reported about a stream that waits.
+    // What has been reported about a stream that waits for a slot.
     struct Backlog {
         TransportInbox::Accepted accepted;
         std::vector<TransportInbox::Item> items = {};
@@ -69,8 +69,9 @@ private:
     std::unordered_map<StreamId, std::unique_ptr<TransportStream>> streams_;
     WaitingStreams<TransportInbox::Stream> waiting_;
     std::unordered_map<TransportInbox::Stream, Backlog> backlogs_;
-    std::set<StreamId> paused_;  // some may have ended
-    std::size_t backlog_room_;   // bytes
+    // Streams that may not be read at present. Some of them may have ended meanwhile.
+    std::set<StreamId> paused_;
+    std::size_t backlog_room_;  // how many more bytes the backlogs may hold
     std::uint64_t over_limit_ = 0;
     RateLimit drop_warnings_{1, std::chrono::minutes(1)};
 };

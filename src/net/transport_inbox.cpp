@@ -164,7 +164,7 @@ void TransportInbox::on_closed(const Stream& stream, std::error_code error) {
     put(Closed{stream, error});
 }
 
-// Beyond the limit, only the reason is lost.
+// If too many reports of drops are waiting, this drop is only counted, and its reason is lost.
 void TransportInbox::on_dropped(const SocketAddress& peer, Error why) {
     constexpr std::size_t waiting_max = 1'024;
     const Lock lock(mutex_);

@@ -73,9 +73,10 @@ public:
     };
 
     struct Limits {
-        std::size_t packet_bytes = 2 * 1024 * 1024;  // waiting; Go: net_transport.go udpRecvBufSize
-        std::size_t stream_bytes = 0;                // waiting
-        std::size_t accepted = 0;                    // streams waiting to be adopted
+        // The most bytes of packets that may wait (Go: net_transport.go udpRecvBufSize).
+        std::size_t packet_bytes = 2 * 1024 * 1024;
+        std::size_t stream_bytes = 0;  // the most stream bytes that may wait
+        std::size_t accepted = 0;      // the most streams that may wait to be adopted
         std::size_t items_per_turn = 64;
         std::size_t largest_packet = 65'535;
     };
@@ -123,7 +124,7 @@ private:
     std::size_t packet_bytes_ = 0;
     std::size_t stream_bytes_ = 0;
     std::size_t accepted_ = 0;
-    std::size_t drops_ = 0;  // waiting
+    std::size_t drops_ = 0;  // the number of Drop items in `waiting_`
     std::optional<SocketAddress> advertised_;
     Dropped dropped_;  // not yet taken by take_dropped()
     Reader* reader_ = nullptr;

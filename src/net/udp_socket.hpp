@@ -29,7 +29,7 @@ public:
         virtual ~Observer() = default;
         // The views are valid only during the call.
         virtual void on_datagrams(std::span<const InboundDatagram> datagrams) = 0;
-        // Only after report_refusals().
+        // A datagram to `to` has met a closed port. Called only after report_refusals().
         virtual void on_refused(const SocketAddress& /*to*/) {}
     };
 
@@ -43,7 +43,7 @@ public:
     // that the system refuses are appended to `refused`.
     void send(std::span<const OutboundDatagram> datagrams, std::vector<SocketAddress>& refused,
               Counters& counters);
-    // Asks the system, without waiting.
+    // Whether datagrams wait in the socket. Asks the system, without blocking.
     bool has_unread() const;
     void close();
 
@@ -63,7 +63,8 @@ private:
     Logger log_;
     int family_;
     bool queues_errors_ = false;
-    bool has_met_other_family_ = false;  // and has said so
+    // We have already warned that an address of the other IP family cannot be reached.
+    bool has_met_other_family_ = false;
     // The system's count of the datagrams that the receive buffer has lost: as we last read it, and
     // as we last warned of it.
     std::uint32_t lost_ = 0;

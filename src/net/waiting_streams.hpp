@@ -1,4 +1,4 @@
-// WaitingStreams: accepted streams for which the endpoint has no place yet.
+// WaitingStreams: accepted streams for which the endpoint has no slot yet.
 //
 // The streams of one address keep their order, and the addresses take turns. Not thread-safe.
 #pragma once
@@ -18,9 +18,11 @@ class WaitingStreams {
 public:
     explicit WaitingStreams(std::size_t streams_max) : streams_max_(streams_max) {}
 
-    // If that makes too many, returns the newest stream of the address that has the most.
+    // Adds a stream. If more than `streams_max` then wait, removes and returns the newest stream of
+    // the address that has the most.
     std::optional<Stream> add(const IpAddress& from, Stream stream) {
-        std::list<Stream> added;  // first, so that a lack of memory leaves no empty queue
+        // Allocate the list node first, so that a lack of memory leaves no empty queue in the map.
+        std::list<Stream> added;
         added.push_back(std::move(stream));
         std::list<Stream>& queue = queues_[from];
         queue.splice(queue.end(), added);
@@ -30,7 +32,8 @@ public:
         return remove(longest, std::prev(longest->second.end()));
     }
 
-    // Passes streams to `adopt` while their addresses have places. Does a bounded amount of work.
+    // Passes streams to `adopt` while their addresses have free slots. Does a bounded amount of
+    // work.
     void admit(FunctionRef<bool(const IpAddress&)> has_place, FunctionRef<void(Stream&)> adopt) {
         constexpr int turns_max = 64;
         std::size_t passed_over = 0;
@@ -62,7 +65,7 @@ private:
     }
 
     const std::size_t streams_max_;
-    std::map<IpAddress, std::list<Stream>> queues_;  // none is empty
+    std::map<IpAddress, std::list<Stream>> queues_;  // no queue is empty
     std::size_t size_ = 0;
     IpAddress last_turn_;
 };
