@@ -1,7 +1,8 @@
 // What differs between compilers.
 #pragma once
 
-// After the parameters of a lambda, where C++20 has no place for [[gnu::always_inline]].
+// Forces a lambda to be inlined. Write it after the lambda's parameters, where C++20 does not allow
+// [[gnu::always_inline]].
 #ifdef __GNUC__
 #define MEMBERLIST_INLINED __attribute__((always_inline))
 #else

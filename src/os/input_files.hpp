@@ -16,8 +16,8 @@ std::ptrdiff_t read_descriptor(int descriptor, char* out, unsigned size);
 enum class FileKind : std::uint8_t { unknown, regular, pipe, other };
 FileKind file_kind(int descriptor);
 
-// Returns false if the time runs out; a negative one never does. Windows cannot tell, and returns
-// true.
+// await_descriptor() waits until a descriptor has input, or room for writing. It returns false if
+// the time runs out; a negative time means no limit. On Windows, it cannot wait and returns true.
 enum class Awaited : std::uint8_t { input, room };
 bool await_descriptor(int descriptor, Awaited what, int milliseconds);
 

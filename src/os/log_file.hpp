@@ -30,20 +30,22 @@ public:
     std::ptrdiff_t read_at(std::size_t offset, std::span<char> room) const;
     // May leave a part of the text behind if it fails.
     bool append(std::string_view text);
-    // Writes from the start, and keeps what follows.
+    // Writes `text` at the start of the file, and keeps the bytes beyond its end.
     bool overwrite(std::string_view text);
     bool truncate(std::size_t bytes);
     bool sync() const;
-    // Writes a file beside this one whose name ends in `suffix`, waits for the disk, and renames
-    // it. Links, mode and owner stay. Changes nothing if it fails, as it does for a file that is
-    // mounted or has a second name, in a folder that we cannot write, and without room for both.
+    // Replaces the content atomically: writes a file beside this one whose name ends in `suffix`,
+    // waits for the disk, and renames it. Symbolic links, mode and owner are kept. A failure
+    // changes nothing. It fails if the file is a mount point or has a second hard link, if we
+    // cannot write to its folder, or if the disk has no room for both files.
     bool replace(std::string_view content, const char* suffix);
 
 private:
     struct Close {
         void operator()(std::FILE* file) const { std::fclose(file); }
     };
-    using File = std::unique_ptr<std::FILE, Close>;  // only owns the descriptor
+    // Used only to own the descriptor. Nothing is read or written through stdio.
+    using File = std::unique_ptr<std::FILE, Close>;
 
     static File open_file(const std::filesystem::path& path, int flags, int mode);
     int descriptor() const;

@@ -36,9 +36,10 @@ void write_last_words(std::string_view text);
 
 inline constexpr std::size_t random_bytes_max = 256;
 [[nodiscard]] bool fill_random(std::span<std::uint8_t> out);
-// Has each fork() call these on its thread, as pthread_atfork() does. False if the system cannot.
+// Registers handlers that each fork() calls on the forking thread, as pthread_atfork() does.
+// Returns false if the system cannot register them.
 bool on_fork(void (*before)(), void (*in_parent)(), void (*in_child)());
-// Grows in the child of each fork. Null if forks cannot be watched.
+// Returns a counter that increases in the child of each fork, or null if forks cannot be watched.
 const std::atomic<unsigned>* fork_count();
 
 // How many descriptors the process may open now (the soft limit RLIMIT_NOFILE).

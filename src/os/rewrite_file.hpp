@@ -7,8 +7,8 @@
 
 namespace memberlist::os {
 
-// `path` leads to a regular file, or to none. On Windows, it is always replaced by a file that only
-// its owner can use.
+// `path` leads to a regular file, or to one that does not exist yet. On Windows, the file is always
+// replaced by a file that only its owner can use.
 std::error_code rewrite_file(const std::string& path, std::string_view text, unsigned new_mode);
 
 }  // namespace memberlist::os

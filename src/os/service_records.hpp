@@ -24,10 +24,11 @@ inline constexpr const char* no_name_server = "no name server answered";
 
 // Returns the name server's answer. Uses the search list, and blocks.
 Result<Bytes> ask_for_service(const std::string& name);
-// Leaves out what cannot be read.
+// Returns the SRV records in a name server's answer, and leaves out those that cannot be parsed.
 std::vector<ServiceRecord> parse_service_records(BytesView answer);
 
-// The path of the file with host names; empty if getaddrinfo() needs no help with it.
+// The path of the hosts file, such as /etc/hosts. Empty if getaddrinfo() finds the names in that
+// file without our help.
 const char* hosts_file();
 
 }  // namespace memberlist::os

@@ -8,7 +8,7 @@
 #include <winsock2.h>
 #include <ws2tcpip.h>
 // clang-format on
-#undef SendMessage  // a name of ours
+#undef SendMessage  // this macro of Windows collides with one of our names
 #else
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -34,7 +34,8 @@ namespace memberlist::os {
 #ifdef _WIN32
 using Socket = SOCKET;
 using TransferSize = int;
-inline constexpr int without_waiting = 0;  // prepare_for_datagrams() has seen to it
+// Windows needs no flag, because prepare_for_datagrams() makes the socket non-blocking.
+inline constexpr int without_waiting = 0;
 #else
 using Socket = int;
 using TransferSize = std::size_t;
@@ -42,14 +43,16 @@ inline constexpr int without_waiting = MSG_DONTWAIT;
 #endif
 inline constexpr Socket no_socket = static_cast<Socket>(-1);
 
-// For a number of the system, which Asio reports in a category of its own.
+// Converts a system error number, which Asio would report in a category of its own, to a code that
+// compares equal to std::errc.
 std::error_code socket_error(int number);
 std::error_code last_socket_error();
 
-// A program that the process executes inherits neither of these sockets, because it would keep the
-// port or the connection open. Both return `no_socket` after a failure.
+// A program that the process executes does not inherit the sockets of open_socket() and
+// accept_socket(), because it would keep the port or the connection open. Both functions return
+// `no_socket` after a failure.
 Socket open_socket(int family, int type);
-// For a non-blocking `listening`. A connection that has ended while it waited is no error: it is
+// `listening` must be non-blocking. A connection that has ended while it waited is no error: it is
 // reported as no connection at all, with std::errc::operation_would_block.
 Socket accept_socket(Socket listening, sockaddr_storage& peer, std::error_code& error);
 void close_socket(Socket socket);
@@ -78,7 +81,7 @@ inline std::error_code bind_socket(Socket socket, const void* address, std::size
 inline std::error_code start_listening(Socket socket) {
     return ::listen(socket, SOMAXCONN) == 0 ? std::error_code() : last_socket_error();
 }
-// All zeros after a failure.
+// Returns the address to which the socket is bound, or all zeros after a failure.
 inline sockaddr_storage local_address(Socket socket) {
     sockaddr_storage address{};
     socklen_t size = sizeof address;
@@ -86,7 +89,8 @@ inline sockaddr_storage local_address(Socket socket) {
                                                                                     : sockaddr_storage{};
 }
 
-// These fail only for a broken connection, which the next read reports.
+// The next two functions return no error: they fail only for a broken connection, which the next
+// read reports.
 inline void reset_on_close(Socket socket) {
     const linger at_once{.l_onoff = 1, .l_linger = 0};
     ::setsockopt(socket, SOL_SOCKET, SO_LINGER, reinterpret_cast<const char*>(&at_once), sizeof at_once);
@@ -104,19 +108,22 @@ inline std::error_code set_option(Socket socket, int level, int name, int value)
     return ::setsockopt(socket, level, name, bytes, sizeof value) == 0 ? std::error_code()
                                                                        : last_socket_error();
 }
-// Before bind(). As in Go, a restarted node need not wait until its predecessor's connections leave
-// TIME_WAIT, and no other socket can take the port.
+// Call this before bind(). Then, as in Go, a restarted node need not wait until its predecessor's
+// connections leave TIME_WAIT, and no other socket can take the port.
 std::error_code prepare_for_listening(Socket socket);
-// Before bind(). No other socket can take the port, the largest datagram can be sent, and a peer's
-// closed port is no error of the next read.
+// Call this before bind(). Then no other socket can take the port, the largest datagram can be
+// sent, and a peer's closed port is no error of the next read.
 std::error_code prepare_for_datagrams(Socket socket);
-// Before a bind() to port 0 that precedes connect(): where the system can, it chooses the port only
-// with the peer. Otherwise each connection reserves one for all peers, for a minute.
+// Call this before a bind() to port 0 that precedes connect(). Where the system can, it then
+// chooses the local port only in connect(), when it knows the peer. Otherwise each connection
+// reserves a port for all peers, for a minute.
 std::error_code delay_port_choice(Socket socket);
-// Hints that save segments and wake-ups, where the system takes them.
-// Before connect(): the last step of the handshake waits for the first bytes.
+// The next three functions are hints that save TCP segments and wake-ups, on systems that support
+// them. Call this one before connect(): the last ACK of the handshake then travels with the first
+// bytes.
 void expect_to_speak_first(Socket socket);
-// Before listen(): a connection is reported with its first bytes, or after a second.
+// Call this before listen(): a connection is then reported only when its first bytes arrive, or
+// after a second.
 void accept_with_first_bytes(Socket socket);
 // Bytes that do not fill a segment wait for more, or for the end of writing.
 void fill_segments(Socket socket);
@@ -124,7 +131,7 @@ void fill_segments(Socket socket);
 std::error_code limit_unacknowledged(Socket socket, std::chrono::milliseconds time);
 
 // --- streams ---
-// On Linux, the limit also holds for connecting.
+// Limits how long a blocking send may take. On Linux, the limit also holds for connecting.
 std::error_code limit_sending(Socket socket, std::chrono::seconds time);
 // Both return the number of bytes, or -1. Signals neither interrupt them nor result from them.
 std::ptrdiff_t send_some(Socket socket, BytesView bytes);
@@ -142,19 +149,21 @@ struct Datagram {
     std::uint8_t* bytes;
     std::size_t size;
 };
-// Both handle some datagrams from the front, return how many, and never wait. Zero: see `error`.
-// Each of `datagrams` has `room` at its `bytes`; the other fields are filled in.
+// These two functions receive or send some datagrams from the front of `datagrams`, return how
+// many, and never wait. If they return zero, `error` says why. For receiving, the `bytes` of each
+// datagram must point to `room` bytes; its other fields are filled in.
 std::size_t receive_datagrams(Socket socket, std::span<Datagram> datagrams, std::size_t room,
                               std::error_code& error);
 std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::error_code& error);
 // How many datagrams the system has dropped since the socket was opened, because its receive buffer
 // was full. The count wraps around. Absent if the system does not tell.
 std::optional<std::uint32_t> dropped_datagrams(Socket socket);
-// Has the system queue the errors that other hosts report for our datagrams. False if it cannot.
-// Each of them also makes the socket readable, and fails one call to send or receive.
+// Makes the system queue the errors that other hosts report for our datagrams. Returns false if it
+// cannot. Each such error also makes the socket readable, and fails one call to send or receive.
 bool queue_datagram_errors(Socket socket, int family);
 enum class DatagramError : std::uint8_t { none, port_closed, other };
-// Takes one from that queue, and sets `peer` to the destination of its datagram.
+// Takes one error from the socket's error queue, and sets `peer` to the destination of the datagram
+// that caused it.
 DatagramError take_datagram_error(Socket socket, sockaddr_storage& peer);
 
 // --- the host ---

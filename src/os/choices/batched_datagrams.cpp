@@ -1,4 +1,4 @@
-// Many datagrams in one call of the system.
+// Sends and receives many datagrams in one system call, with sendmmsg() and recvmmsg().
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -12,7 +12,8 @@ namespace {
 
 class Headers {
 public:
-    // `room`: of each datagram; zero for their sizes.
+    // For receiving, `room` is the capacity of each datagram's buffer. For sending, it is zero, and
+    // each datagram's own size is used.
     Headers(std::span<Datagram> datagrams, std::size_t room)
         : count_(static_cast<unsigned>(std::min(datagrams.size(), datagrams_per_call_max))) {
         for (std::size_t i = 0; i < count_; ++i) {
@@ -59,8 +60,8 @@ std::size_t send_datagrams(Socket socket, std::span<Datagram> datagrams, std::er
     return count_or_error(::sendmmsg(socket, headers.data(), headers.count(), without_waiting), error);
 }
 
-// The answer is an array of counters; linux/sock_diag.h, which not every toolchain has, calls the
-// index of this one SK_MEMINFO_DROPS. Linux has the option since 4.12.
+// SO_MEMINFO returns an array of counters. linux/sock_diag.h, which not every toolchain has, calls
+// the index of the drop counter SK_MEMINFO_DROPS. Linux has the option since 4.12.
 std::optional<std::uint32_t> dropped_datagrams([[maybe_unused]] Socket socket) {
 #ifdef SO_MEMINFO
     constexpr std::size_t drops = 8;
@@ -72,7 +73,7 @@ std::optional<std::uint32_t> dropped_datagrams([[maybe_unused]] Socket socket) {
     return std::nullopt;
 }
 
-// A socket of IPv6 may carry IPv4, too.
+// An IPv6 socket may carry IPv4, too, so it needs the options of both families.
 bool queue_datagram_errors(Socket socket, int family) {
     const bool has_v4 = !set_option(socket, IPPROTO_IP, IP_RECVERR, 1);
     const bool has_v6 = family == AF_INET6 && !set_option(socket, IPPROTO_IPV6, IPV6_RECVERR, 1);

@@ -1,7 +1,7 @@
 // SRV records from c-ares, which reads the system's configuration.
 #include "os/sockets.hpp"  // before c-ares, which expects the system's types
 
-// Their successors are missing before version 1.28.
+// We use deprecated functions of c-ares, because their successors are missing before version 1.28.
 #define CARES_NO_DEPRECATED
 #include <ares.h>
 

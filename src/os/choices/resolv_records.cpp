@@ -15,7 +15,8 @@
 namespace memberlist::os {
 
 Result<Bytes> ask_for_service(const std::string& name) {
-    Bytes answer(65'535);  // the resolver repeats a truncated one over TCP
+    // The largest DNS message: if a UDP answer is truncated, the resolver asks again over TCP.
+    Bytes answer(65'535);
     const int size =
         ::res_search(name.c_str(), ns_c_in, ns_t_srv, answer.data(), static_cast<int>(answer.size()));
     if (size >= 0) {

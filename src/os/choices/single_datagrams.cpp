@@ -1,4 +1,4 @@
-// One datagram in each call of the system.
+// Sends and receives one datagram per system call, with sendto() and recvfrom().
 #include "os/sockets.hpp"
 
 namespace memberlist::os {

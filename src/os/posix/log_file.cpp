@@ -31,7 +31,8 @@ LogFile::Kind kind_of(const FileStatus& status) {
     return is_null ? LogFile::Kind::null_device : LogFile::Kind::device;
 }
 
-// Not every file system can. The old file is valid, too, if a power failure brings it back.
+// Ignores failures, because not every file system can sync a folder. If a power failure then undoes
+// the rename, the old file is still valid.
 void try_to_sync_folder(const std::filesystem::path& folder) {
     const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (descriptor < 0) return;

@@ -39,13 +39,13 @@ void name_thread(const std::string& name) {
 #endif
 }
 
-// A pipe that poll() reports as writable takes PIPE_BUF bytes without blocking. Writing to one
-// whose reader is gone would end the process.
+// A pipe that poll() reports as writable takes PIPE_BUF bytes without blocking. Nothing is written
+// to a pipe whose reader is gone, because SIGPIPE would end the process.
 std::size_t offer_to_standard_error(std::string_view text) {
     pollfd descriptor{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
     if (::poll(&descriptor, 1, 0) != 1) return 0;
 #ifdef __APPLE__
-    // Its poll() knows no devices.
+    // On macOS, poll() does not support devices, and reports POLLNVAL for them.
     if (descriptor.revents == POLLNVAL) descriptor.revents = POLLOUT;
 #endif
     if (descriptor.revents != POLLOUT) return 0;

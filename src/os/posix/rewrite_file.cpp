@@ -49,7 +49,8 @@ bool write_from_start(const Descriptor& file, std::string_view text) {
     return true;
 }
 
-// Fills `content` as far as the file goes, and shortens it to that.
+// Reads up to `content.size()` bytes from the start of the file, and shortens `content` to the
+// number read.
 bool read_from_start(const Descriptor& file, std::string& content) {
     for (std::size_t done = 0; done < content.size();) {
         const ssize_t taken =
@@ -61,14 +62,15 @@ bool read_from_start(const Descriptor& file, std::string& content) {
     return true;
 }
 
-// EINVAL: the file system cannot sync.
+// EINVAL counts as success, because it means that the file system cannot sync.
 bool sync_to_disk(const Descriptor& file) { return ::fsync(file.number()) == 0 || errno == EINVAL; }
 
 bool cut_and_sync(const Descriptor& file, std::size_t size) {
     return ::ftruncate(file.number(), static_cast<off_t>(size)) == 0 && sync_to_disk(file);
 }
 
-// Also removes a list that `to` has inherited from its folder.
+// Copies the access control list of `from` to `to`. If `from` has none, removes the list that `to`
+// may have inherited from its folder.
 bool copy_access_list([[maybe_unused]] const char* from, [[maybe_unused]] int to) {
 #ifdef __linux__
     constexpr const char* name = "system.posix_acl_access";
@@ -99,7 +101,8 @@ std::error_code replace_file(const fs::path& path, std::string_view text, mode_t
         ::unlink(next.c_str());
         return error;
     }
-    // A folder that we may change but not list cannot be opened.
+    // Sync the folder, too. Skip that if it cannot be opened, as when we may change but not list
+    // it.
     const Descriptor entries(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     return !entries.is_open() || sync_to_disk(entries) ? std::error_code() : last_error();
 }
@@ -127,13 +130,15 @@ std::error_code overwrite_file(const std::string& path, std::string_view text) {
 }
 
 std::error_code change_file(const std::string& path, std::string_view text, const FileStatus& old) {
-    // After a rename, the path of a descriptor would still lead to the old file.
+    // These paths name an open descriptor, which would still lead to the old file after a rename.
+    // So overwrite the file in place.
     if (path == "/dev/stdin" || path.starts_with("/dev/fd/") || path.starts_with("/proc/"))
         return overwrite_file(path, text);
     const fs::path real = behind_links(path);
     if (old.st_nlink == 1 && !replace_file(real, text, 0600, old)) return {};
     const std::error_code error = overwrite_file(path, text);
-    // Another user's file in our folder: it can only be replaced by one of our own.
+    // If the file belongs to another user but lies in our folder, we cannot write to it or keep its
+    // owner. We can only replace it with a file of our own.
     if (error == std::errc::permission_denied && !replace_file(real, text, old.st_mode & 0666, {})) return {};
     return error;
 }

@@ -27,7 +27,7 @@ std::ptrdiff_t uninterrupted(Call call) {
     }
 }
 
-// Does what the system cannot do while it creates the socket.
+// Sets the options that this system cannot set while it creates the socket.
 Socket completed(Socket socket) {
     if (socket == no_socket) return socket;
 #ifndef SOCK_CLOEXEC

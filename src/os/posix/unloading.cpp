@@ -20,8 +20,8 @@ std::atomic<void (*)()> exit_handler = nullptr;
 std::atomic<bool> is_unloading = false;
 
 #ifdef __ELF__
-// dlclose() runs the first function, then the library's exit handlers and the destructors of its
-// globals, and then the second. exit() begins with the handlers and destructors.
+// dlclose() runs begin_unloading(), then the library's exit handlers and the destructors of its
+// globals, and then end_unloading(). In contrast, exit() begins with the handlers and destructors.
 [[gnu::destructor]] void begin_unloading() { is_unloading = true; }
 [[gnu::destructor(101)]] void end_unloading() {
     if (const auto handler = exit_handler.exchange(nullptr)) handler();
@@ -41,7 +41,8 @@ bool is_in_executable() {
     return ::dladdr(&is_unloading, &image) != 0 &&
            static_cast<const mach_header*>(image.dli_fbase)->filetype == MH_EXECUTE;
 #else
-    // The executable comes first, and a result other than zero ends the search.
+    // dl_iterate_phdr() visits the executable first, and a result other than zero ends the
+    // iteration.
     const auto look_in_first = [](dl_phdr_info* image, std::size_t /*size*/, void* /*argument*/) {
         const std::uintptr_t ours = reinterpret_cast<std::uintptr_t>(&is_unloading) - image->dlpi_addr;
         for (const auto& segment : std::span(image->dlpi_phdr, image->dlpi_phnum)) {

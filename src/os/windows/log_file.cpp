@@ -53,7 +53,8 @@ bool LogFile::open(const std::string& path) {
 
 int LogFile::descriptor() const { return ::_fileno(file_.get()); }
 
-// Of the devices for characters, only the console and NUL can be opened by mistake.
+// The only character devices that a user may name by mistake are the console and NUL, so one that
+// is not a console counts as NUL.
 std::optional<LogFile::Status> LogFile::status() const {
     const HANDLE handle = handle_of(descriptor());
     const DWORD type = ::GetFileType(handle);

@@ -12,11 +12,11 @@
 
 namespace memberlist::os {
 
-// Windows handles Ctrl-C on a thread of its own.
+// There is nothing to block, because Windows handles Ctrl-C on a thread of its own.
 BlockedSignals::BlockedSignals() = default;
 BlockedSignals::~BlockedSignals() { static_cast<void>(before_); }
 
-// The function came with Windows 10, version 1607.
+// SetThreadDescription() is looked up at run time, because it came with Windows 10, version 1607.
 void name_thread(const std::string& name) {
     using Describe = HRESULT(WINAPI*)(HANDLE, PCWSTR);
     const auto found = ::GetProcAddress(::GetModuleHandleW(L"kernel32.dll"), "SetThreadDescription");
@@ -29,7 +29,8 @@ void name_thread(const std::string& name) {
 
 std::size_t offer_to_standard_error(std::string_view text) {
     constexpr int standard_error = 2;
-    if (::GetStdHandle(STD_ERROR_HANDLE) == nullptr) return 0;  // as in a service
+    // A Windows service, for example, has no standard error.
+    if (::GetStdHandle(STD_ERROR_HANDLE) == nullptr) return 0;
     const auto size = static_cast<unsigned>(std::min<std::size_t>(text.size(), 4'096));
     return static_cast<std::size_t>(std::max(0, ::_write(standard_error, text.data(), size)));
 }

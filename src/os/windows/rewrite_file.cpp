@@ -57,7 +57,8 @@ std::error_code write_private_file(const std::string& path, std::string_view tex
 
 }  // namespace
 
-// ReplaceFile() would keep the old file's rights, but can fail with neither file in its place.
+// Uses MoveFileEx(). ReplaceFile() would keep the old file's rights, but can fail with neither file
+// in its place.
 std::error_code rewrite_file(const std::string& path, std::string_view text, unsigned /*new_mode*/) {
     const std::string next = path + '.' + std::to_string(std::random_device()());
     std::error_code error = write_private_file(next, text);

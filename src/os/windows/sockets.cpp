@@ -16,7 +16,7 @@ namespace memberlist::os {
 
 namespace {
 
-// Asio does this for its own sockets.
+// Initializes Winsock once. Asio does so only for its own sockets.
 bool is_started() {
     static const bool has_started = [] {
         WSADATA ignored;
@@ -24,7 +24,8 @@ bool is_started() {
     }();
     return has_started;
 }
-[[maybe_unused]] const bool is_started_early = is_started();  // for name lookups
+// Initialize Winsock at startup, because name lookups need it before any socket is opened.
+[[maybe_unused]] const bool is_started_early = is_started();
 
 int transfer_size(std::size_t bytes) {
     return static_cast<int>(std::min<std::size_t>(bytes, std::numeric_limits<int>::max()));
@@ -128,8 +129,8 @@ Socket accept_socket(Socket listening, sockaddr_storage& peer, std::error_code& 
 void close_socket(Socket socket) { ::closesocket(socket); }
 void end_writing(Socket socket) { ::shutdown(socket, SD_SEND); }
 
-// SO_REUSEADDR would let two sockets share the port, and SO_EXCLUSIVEADDRUSE would keep a restarted
-// node from it.
+// Sets no option on Windows: SO_REUSEADDR would let two sockets share the port, and
+// SO_EXCLUSIVEADDRUSE would keep a restarted node from binding it.
 std::error_code prepare_for_listening(Socket) { return {}; }
 
 std::error_code prepare_for_datagrams(Socket socket) {
@@ -138,7 +139,8 @@ std::error_code prepare_for_datagrams(Socket socket) {
     u_long is_on = 1;
     if (::ioctlsocket(socket, static_cast<long>(FIONBIO), &is_on) != 0) return last_socket_error();
     if (const auto error = turn_off(socket, reports_closed_ports)) return error;
-    static_cast<void>(turn_off(socket, reports_expired_packets));  // not everywhere
+    // Ignore a failure, because not every system has this option.
+    static_cast<void>(turn_off(socket, reports_expired_packets));
     return set_option(socket, SOL_SOCKET, SO_EXCLUSIVEADDRUSE, 1);
 }
 
@@ -161,7 +163,7 @@ std::ptrdiff_t receive_some(Socket socket, std::span<std::uint8_t> room) {
     return ::recv(socket, reinterpret_cast<char*>(room.data()), transfer_size(room.size()), 0);
 }
 
-// A shutdown alone leaves a read waiting for the peer.
+// On Windows, shutdown() alone leaves a blocked read waiting for the peer, so cancel the read, too.
 void interrupt(Socket socket) {
     ::shutdown(socket, SD_BOTH);
     ::CancelIoEx(reinterpret_cast<HANDLE>(socket), nullptr);
