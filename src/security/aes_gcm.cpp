@@ -13,21 +13,22 @@
 namespace memberlist::security {
 namespace {
 
-// OpenSSL counts in int.
+// OpenSSL takes lengths as int, which limits the size of one piece.
 constexpr std::size_t piece_bytes_max = std::numeric_limits<int>::max();
 
 struct Algorithm {
     const char* name;
     const EVP_CIPHER* (*configured)();  // follows the program's providers and properties
-    // Never freed. That keeps its provider loaded and usable after OpenSSL's cleanup, for the
-    // contexts that exist then and for new ones.
+    // A fetched cipher that is never freed. That keeps its provider loaded and usable after
+    // OpenSSL's cleanup at exit, both for existing contexts and for new ones.
     std::atomic<EVP_CIPHER*> kept = nullptr;
 };
 
 constinit std::array<Algorithm, 3> algorithms{
     {{"AES-128-GCM", EVP_aes_128_gcm}, {"AES-192-GCM", EVP_aes_192_gcm}, {"AES-256-GCM", EVP_aes_256_gcm}}};
 
-// All of them, because a key of another size may be installed while the process exits.
+// Fetches the ciphers for all three key sizes, because a key of another size may be installed while
+// the process exits.
 void keep_algorithms() {
     for (Algorithm& algorithm : algorithms) {
         if (algorithm.kept != nullptr) continue;
@@ -45,7 +46,7 @@ const Algorithm& algorithm_for(BytesView key) {
     }
 }
 
-// Checks the tag or makes it; GCM has no bytes left to write.
+// Checks the tag when opening, or computes it when sealing. GCM outputs no bytes at this point.
 bool end_message(EVP_CIPHER_CTX* context) {
     std::array<std::uint8_t, EVP_MAX_BLOCK_LENGTH> nothing{};
     int written = 0;

@@ -1,8 +1,8 @@
 // AesGcm: AES-GCM with one key and in one direction, for any number of messages in turn.
 //
 // Takes each message in pieces of any size. Allocates nothing once it exists. Failures leave
-// entries on OpenSSL's error queue; the caller restores it. If one was created before the process
-// began to exit, old and new ones work to its end. Not thread-safe.
+// entries on OpenSSL's error queue; the caller restores it. If any AesGcm was created before the
+// process began to exit, existing and new objects keep working during the exit. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,8 @@ public:
     // `key` has 16, 24 or 32 bytes. nullopt if OpenSSL has no AES-GCM or is out of memory.
     static std::optional<AesGcm> create(BytesView key, Direction direction);
 
-    // Begins a message and abandons an unfinished one. False if OpenSSL fails, as below.
+    // Begins a message and abandons an unfinished one. This function and those below return false
+    // if OpenSSL fails.
     bool start(BytesView nonce, BytesView associated_data);
     // Writes as many bytes to `output` as `input` has. What is decrypted must not be used before
     // verify() has returned true.

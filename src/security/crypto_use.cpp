@@ -10,8 +10,8 @@ namespace {
 
 constinit ExitGate crypto_gate;
 
-// Exit handlers run in reverse order, so ours runs before OpenSSL's. Unlike those of
-// OPENSSL_atexit(), it does not outlive a plugin that contains us.
+// Exit handlers run in reverse order, so ours runs before OpenSSL's. We avoid OPENSSL_atexit(),
+// whose handler would stay registered after a plugin that contains this library is unloaded.
 bool watch_exit() {
     static std::atomic<bool> is_watched = false;
     if (is_watched || is_watched.exchange(true)) return true;
@@ -23,7 +23,8 @@ bool watch_exit() {
 
 CryptoUse::CryptoUse() : pass_(crypto_gate), is_allowed_(pass_ && is_openssl_alive() && watch_exit()) {}
 
-// Asks for nothing that a use of the error queue does not. OpenSSL registers its cleanup with it.
+// This call fails once OpenSSL has cleaned up. It initializes only what any use of the error queue
+// would, and makes OpenSSL register its cleanup at exit.
 bool is_openssl_alive() { return OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CRYPTO_STRINGS, nullptr) == 1; }
 
 }  // namespace memberlist::security

@@ -1,8 +1,8 @@
 // CryptoUse: a short use of what OpenSSL shares in the process: its providers and error queues.
 //
-// exit() frees these while our threads still run, and before it destroys older globals. So this is
-// false from shortly before that cleanup, which waits for the uses that are under way. AesGcm goes
-// on working without them.
+// exit() frees that shared state while our threads still run, and before it destroys older globals.
+// So a CryptoUse converts to false from shortly before OpenSSL's cleanup, and the cleanup waits for
+// the uses that are under way. AesGcm goes on working without the shared state.
 #pragma once
 
 #include "base/exit_gate.hpp"

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view white_space = " \t\r\n\v\f";
 
-// Some editors on Windows begin each file with it.
+// Some editors on Windows begin each file with a UTF-8 byte order mark.
 std::string_view without_byte_order_mark(std::string_view text) {
     constexpr std::string_view mark = "\xef\xbb\xbf";
     return text.starts_with(mark) ? text.substr(mark.size()) : text;
@@ -130,7 +130,7 @@ Result<void> Keyring::replace(std::span<const Bytes> keys) {
     if (!ring) return ring.error();
     const NoForks no_forks;
     const std::lock_guard lock(mutex_);
-    keys_.swap((*ring)->keys_);  // whose destructor wipes the old ones
+    keys_.swap((*ring)->keys_);  // the destructor of `ring` wipes our old keys
     note_change();
     return {};
 }

@@ -71,7 +71,7 @@ bool MessageCipher::is_enabled() const { return keyring_ && !keyring_->empty(); 
 MessageCipher::Keys MessageCipher::make_keys() const {
     Keys made;
     if (!keyring_) return made;
-    // Read before the keys, so that a change in between is noticed by the next call.
+    // Read the generation before the keys, so that a change in between is noticed by the next call.
     made.generation = keyring_->generation();
     auto keys = keyring_->keys();
     if (keys.empty()) return made;

@@ -32,7 +32,7 @@ public:
     // `counters`, if any, count them. Both must outlive this object.
     MessageCipher(std::shared_ptr<const Keyring> keyring, Entropy& entropy, Counters* counters = nullptr);
 
-    // Whether the keyring has a key right now. Go: evaluated per message.
+    // Whether the keyring has a key right now. As in Go, this is decided anew for each message.
     bool is_enabled() const;
     // How many keys open() may have to try.
     std::size_t key_count() { return current_keys().open.size(); }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t version_bytes = 1;
 constexpr std::size_t prefix_bytes = version_bytes + nonce_bytes;
-// OpenSSL counts in int.
+// OpenSSL takes lengths as int, which limits the size of a message.
 constexpr std::size_t message_bytes_max = std::numeric_limits<int>::max() - 64;
 constexpr auto no_key_fits = "no installed keys could decrypt the message";
 

@@ -27,7 +27,7 @@ std::size_t seal_overhead(EncryptionVersion version);
 // The exact sealed size of `plaintext_bytes`.
 std::size_t sealed_size(EncryptionVersion version, std::size_t plaintext_bytes);
 
-// As the number of bytes of a slice: the whole message.
+// Pass this as the slice size `bytes` to process the whole message in one call.
 inline constexpr std::size_t all_bytes = std::numeric_limits<std::size_t>::max();
 
 class Sealing {
@@ -48,8 +48,8 @@ private:
     BytesView associated_data_;
     std::array<std::uint8_t, nonce_bytes> nonce_{};
     bool is_started_ = false;
-    std::size_t start_ = 0;     // of the message in the output
-    std::size_t position_ = 0;  // in the plaintext
+    std::size_t start_ = 0;     // where the message begins in `out`
+    std::size_t position_ = 0;  // how many bytes of the plaintext are encrypted
 };
 
 class Opening {
@@ -70,9 +70,9 @@ private:
     BytesView sealed_;
     BytesView associated_data_;
     bool is_started_ = false;
-    std::size_t start_ = 0;     // of the plaintext in the output
-    std::size_t key_ = 0;       // that is being tried
-    std::size_t position_ = 0;  // in the ciphertext
+    std::size_t start_ = 0;     // where the plaintext begins in `out`
+    std::size_t key_ = 0;       // the index of the key that is being tried
+    std::size_t position_ = 0;  // how many bytes of the ciphertext that key has decrypted
 };
 
 }  // namespace memberlist::security

@@ -26,10 +26,11 @@ public:
 private:
     bool refill();
 
-    const std::atomic<unsigned>* const fork_count_ = os::fork_count();  // null: nothing is kept
+    // Null if forks cannot be detected. The pool is not used then.
+    const std::atomic<unsigned>* const fork_count_ = os::fork_count();
     std::array<std::uint8_t, os::random_bytes_max> pool_{};
-    std::size_t left_ = 0;  // at the end of the pool
-    unsigned forks_ = 0;    // when the pool was filled
+    std::size_t left_ = 0;  // how many unused bytes remain, at the end of the pool
+    unsigned forks_ = 0;    // the fork count when the pool was filled
 };
 
 }  // namespace memberlist::security
