@@ -1,5 +1,5 @@
-// Parses JSON that people have written. It is inline, because the transports contain this module,
-// and need no JSON.
+// Parses JSON that people have written. The functions are inline, because the transports library
+// contains this module, too, and should not depend on the JSON library.
 #pragma once
 
 #include <algorithm>
@@ -10,14 +10,15 @@
 
 namespace memberlist {
 
-// The library's message ends with what it has read last, which may be a key.
+// Describes a syntax error without quoting the text. The JSON library's own message ends with what
+// it has read last, which may be a secret key, so that part is cut off.
 inline std::string json_syntax_error(std::string_view text, const nlohmann::json::parse_error& error) {
     const std::size_t at = std::min(error.byte, text.size()) - 1;
     std::string_view why = error.what();
     why = why.substr(0, why.find("; last read"));
     if (const auto dash = why.find(" - "); dash != why.npos) why.remove_prefix(dash + 3);
     std::string message = line_at(text, at) + ": invalid JSON: ";
-    // They are not skipped, because writing the file back would erase them.
+    // Comments are refused instead of skipped, because writing the file back would erase them.
     if (text[at] == '#' || text[at] == '/') return message + "it cannot have comments";
     const bool is_closing = text[at] == '}' || text[at] == ']';
     message += why;

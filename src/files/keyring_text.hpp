@@ -30,7 +30,7 @@ inline Result<std::vector<Bytes>> parse_keyring_text(const std::string& text) {
     return keys;
 }
 
-// As Go writes it: two spaces, and no line break at the end.
+// Formats the keys as Go does: indented by two spaces, and with no line break at the end.
 inline std::string keyring_text(const std::vector<Bytes>& keys) {
     nlohmann::json list = nlohmann::json::array();
     for (const Bytes& key : keys) list.push_back(to_base64(key));

@@ -20,7 +20,7 @@ bool is_control_code(std::uint32_t code) {
     return code < ' ' && code != '\t' && code != '\n' && code != '\r';
 }
 
-// UTF-16 or UTF-32.
+// One of the encodings UTF-16 and UTF-32, with its byte order mark.
 struct WideForm {
     std::string_view mark;
     bool is_big_endian = false;
@@ -46,11 +46,12 @@ struct WideForm {
     }
 };
 
-// The mark of UTF-32LE begins with that of UTF-16LE, so it comes first.
+// The byte order mark of UTF-32LE begins with that of UTF-16LE, so UTF-32LE must be tried first.
 constexpr WideForm wide_forms[] = {
     {"\xff\xfe\0\0"sv, false}, {"\0\0\xfe\xff"sv, true}, {"\xff\xfe"sv, false}, {"\xfe\xff"sv, true}};
 
-// Without a mark, only ASCII is recognized, and only if it is too long to be chance.
+// Detects UTF-16 and UTF-32. Without a byte order mark, they are recognized only if all characters
+// are ASCII, and there are too many of them for a coincidence.
 std::optional<WideForm> wide_form_of(std::string_view bytes) {
     constexpr std::size_t units_min = 4;
     for (const WideForm& form : wide_forms) {
@@ -71,7 +72,8 @@ void append_utf8(std::uint32_t code, std::string& text) {
     while (rest-- > 0) text += static_cast<char>(0x80 | (code >> (6 * rest) & 0x3f));
 }
 
-// Appends to `text` up to the first fault. Returns whether there was none.
+// Converts `bytes` to UTF-8 and appends them to `text`, up to the first invalid character. Returns
+// whether all were valid.
 bool append_wide(const WideForm& form, std::string_view bytes, std::string& text) {
     const auto is_in = [](std::uint32_t unit, std::uint32_t half) { return unit >> 10 == half >> 10; };
     constexpr std::uint32_t high = 0xd800;
@@ -86,7 +88,8 @@ bool append_wide(const WideForm& form, std::string_view bytes, std::string& text
     return bytes.size() % form.width() == 0;
 }
 
-// In place. Files that were joined have a mark at the beginning of any line.
+// Turns each line break into "\n" and removes byte order marks, in place. Files that were
+// concatenated can have a mark at the beginning of any line.
 void unify_lines(std::string& text) {
     std::string_view rest = text;
     if (rest.ends_with(dos_end_of_file)) rest.remove_suffix(1);
@@ -121,7 +124,8 @@ bool is_utf8_or_latin1(std::string_view bytes) {
     return true;
 }
 
-// A carriage return that is not part of a line end. ASCII may end with one, as a shell leaves it.
+// Whether there is a carriage return that is not part of a line end. Pure ASCII text may end with
+// one, because a shell strips only the line feed after it.
 bool has_stray_return(std::string_view bytes) {
     const auto is_stray = [](char c, char next) { return c == '\r' && next != '\r' && next != '\n'; };
     const auto is_ascii = [](unsigned char c) { return c < 0x80; };
@@ -139,7 +143,8 @@ Result<std::string> decode_text(std::string bytes) {
     };
     if (const auto form = wide_form_of(bytes)) {
         std::string text;
-        text.reserve(2 * bytes.size());  // never grows
+        // Reserve the maximum: growing would leave a copy of a secret in freed memory.
+        text.reserve(2 * bytes.size());
         const bool is_valid = append_wide(*form, bytes, text);
         os::wipe(bytes);
         bytes.swap(text);
@@ -157,7 +162,8 @@ bool is_text(std::string_view bytes) {
     };
     const auto form = wide_form_of(bytes);
     if (!form) return !has_controls(bytes) && !has_stray_return(bytes) && is_utf8_or_latin1(bytes);
-    // Almost any bytes are valid UTF-16, so the mark alone proves little.
+    // Almost any bytes are valid UTF-16, so a byte order mark alone does not prove that this is
+    // text.
     const bool ends_line = form->unit(bytes, form->units(bytes) - 1) == '\n';
     if (!ends_line && 2 * form->ascii_units(bytes) <= form->units(bytes)) return false;
     std::string text;

@@ -1,4 +1,5 @@
-// Text as editors, Windows and secret stores save it. No error repeats the text.
+// Decodes text files in the forms in which editors, Windows and secret stores save them. No error
+// message quotes the text, which may be a secret.
 #pragma once
 
 #include <string>
@@ -12,19 +13,20 @@ namespace memberlist {
 // UTF-16 and UTF-32 to UTF-8. Leaves no copy in memory. Error: `invalid_argument`, with the line.
 Result<std::string> decode_text(std::string bytes);
 
-// For files that may also hold arbitrary bytes: whether these look like text.
+// Whether `bytes` look like text. This is for files that may hold either text or raw bytes.
 bool is_text(std::string_view bytes);
 
 // Overwrites each '#' and the rest of its line with blanks. For formats that have no other '#'.
 void blank_comments(std::string& text);
 
-// Without white space at either end, including the invisible kinds that web pages contain.
+// Returns `text` without white space at either end, including the invisible kinds that are copied
+// from web pages.
 std::string_view trimmed(std::string_view text);
 
 // Returns the only line that is not blank, trimmed. Error: `invalid_argument`.
 Result<std::string> only_line(std::string_view text);
 
-// "line 3", for the byte at `offset`.
+// Names the line that contains the byte at `offset`, such as "line 3".
 std::string line_at(std::string_view text, std::size_t offset);
 
 }  // namespace memberlist

@@ -27,7 +27,8 @@ Error from_system(int number) {
 Error cannot_read(const std::string& path, const Error& why) {
     if (why.code == std::errc::no_such_file_or_directory && parse_key(path))
         return unusable("must be the path of a file, not the key itself");
-    // It may be the secret itself, unless it has an extension or is in a folder that exists.
+    // A user may have passed the secret itself instead of its path. So show `path` only if it has
+    // an extension or is in a folder that exists.
     std::error_code ignored;
     const bool is_path = path.find('.') != path.npos ||
                          std::filesystem::is_directory(std::filesystem::path(path).parent_path(), ignored);

@@ -22,7 +22,8 @@ Result<std::string> read_file(const std::string& path, std::size_t limit = small
 // Returns the text of a small file, as decode_text() makes it.
 Result<std::string> read_text_file(const std::string& path, Pipes pipes = Pipes::read);
 
-// Whether there certainly is no such file. In doubt, reading it says what is wrong.
+// Whether the file certainly does not exist. After any other error, this returns false, so that the
+// caller tries to read the file and reports that error.
 bool is_missing_file(const std::string& path);
 
 // Reads until the end of the input. Errors: `limit_exceeded`, and those of the system.

@@ -7,7 +7,7 @@
 namespace memberlist {
 
 Result<void> write_back(const std::string& path, std::string_view text, unsigned new_mode) {
-    std::error_code unknown;  // writing says what is wrong
+    std::error_code unknown;  // ignored: rewrite_file() below reports what is wrong
     const auto status = std::filesystem::status(path, unknown);
     if (exists(status) && !is_regular_file(status))
         return Error{Errc::invalid_argument, "cannot write " + path + ": it is not a regular file"};
