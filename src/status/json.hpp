@@ -8,7 +8,7 @@
 
 namespace memberlist::status {
 
-// Keeps the order of its fields.
+// A JSON value whose objects keep their fields in the order of insertion.
 using Json = nlohmann::ordered_json;
 
 // Names and metadata are text. If one is not valid UTF-8, a field with all its bytes in hexadecimal

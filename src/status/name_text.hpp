@@ -1,4 +1,5 @@
-// name_text: a name from the network as one text, where there is no room for a second field.
+// name_text: represents any name from the network as a single string, for outputs that have no room
+// for a second field with its raw bytes.
 #pragma once
 
 #include <string>

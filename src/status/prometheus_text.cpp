@@ -30,7 +30,7 @@ using prometheus::MetricType;
 using prometheus::Summary;
 
 struct Help {
-    std::string_view name;  // with a dot at the end: the beginning of a name
+    std::string_view name;  // a metric's name, or a prefix of names if it ends in a dot
     const char* text;
 };
 
@@ -92,8 +92,9 @@ std::string help_for(std::string_view name) {
     return found == std::end(help_texts) ? "" : found->text;
 }
 
-// Go: go-metrics, prometheus.go flattenKey, which replaces fewer characters. The names of Serf's
-// events may contain any others, too.
+// Replaces the characters that Prometheus does not allow in a name with underscores. Go:
+// go-metrics, prometheus.go flattenKey, which replaces fewer characters. We replace all others,
+// too, because the names of Serf's events may contain any.
 std::string exported(std::string_view name, bool keeps_colons) {
     const auto is_allowed = [&](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -156,7 +157,8 @@ std::set<std::string> names_in_stats() {
     return names;
 }
 
-// Each packet looks up several names, and most names begin alike.
+// Compares lengths first, which is faster: each packet looks up several metric names, and most of
+// them have a common prefix.
 struct ShorterFirst {
     using is_transparent = void;
     bool operator()(std::string_view a, std::string_view b) const {
@@ -217,16 +219,17 @@ private:
         }
     }
 
-    // Go looks at the last 10 s only. Some values are measured every 30 s.
+    // The period that quantiles cover. Go uses only the last 10 s, but some values are measured
+    // only every 30 s.
     static constexpr std::chrono::seconds window{60};
-    static constexpr int window_parts = 3;  // each has a copy of the values
-    // As in Go.
+    static constexpr int window_parts = 3;  // each part keeps its own copy of the values
+    // The same quantiles and error tolerances as in Go.
     const Summary::Quantiles quantiles_{{0.5, 0.05}, {0.9, 0.01}, {0.99, 0.001}};
 
     const std::set<std::string> in_stats_ = names_in_stats();
     mutable Mutex mutex_;
     prometheus::Registry registry_;
-    std::map<std::string, Spellings, ShorterFirst> metrics_;  // owned by `registry_`
+    std::map<std::string, Spellings, ShorterFirst> metrics_;  // `registry_` owns the metrics
 };
 
 CollectedMetrics::CollectedMetrics() : impl_(std::make_unique<Impl>()) {}
