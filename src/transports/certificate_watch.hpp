@@ -16,7 +16,8 @@ namespace memberlist::transports {
 
 class CertificateWatch {
 public:
-    // `tls` outlives this object. `warn` is called on its thread. Throws like start_thread().
+    // `tls` must outlive this object. `warn` is called on the watch's own thread. Throws like
+    // start_thread().
     CertificateWatch(TlsContexts& tls, NewAuthority policy, std::function<void(std::string)> warn)
         : tls_(tls),
           policy_(policy),

@@ -16,11 +16,12 @@ struct Channel {
     std::shared_ptr<Tls> tls = {};
     TransportLimits limits = {};
     std::size_t packet_bytes_max = dskit_packet_bytes;
-    /// Takes what was dropped, and why.
+    /// Called for each packet or connection that is dropped, with the peer and the reason.
     std::function<void(const SocketAddress& peer, const Error& why)> on_drop = {};
     /// Packets leave from this address, as with UDP, so that their receivers recognize the sender.
     IpAddress source = {};
-    /// Shared by the copies, because tls_has_ended() holds for all peers and is reported once.
+    /// Whether the error tls_has_ended() was reported. All copies of the Channel share this flag,
+    /// because that error concerns all peers and should be reported only once.
     std::shared_ptr<bool> has_reported_end = std::make_shared<bool>();
 
     // Reports a connection that failed because of TLS. Other failures mean that a peer is gone,

@@ -32,8 +32,8 @@ constexpr protozero::pbf_tag_type from_field = 3;
 constexpr protozero::pbf_tag_type packet_field = 4;
 
 Result<Digest> md5_of(BytesView bytes) {
-    // Looking it up takes longer than hashing a packet. It is never freed, which keeps it usable
-    // after OpenSSL's cleanup.
+    // Fetch the MD5 algorithm only once, because that takes longer than hashing a packet. It is
+    // never freed, which keeps it usable after OpenSSL's cleanup.
     static const EVP_MD* const md5 = [] {
         const TlsUse use;
         return use ? EVP_MD_fetch(nullptr, "MD5", nullptr) : nullptr;
@@ -67,7 +67,8 @@ Error other_protocol(BytesView bytes, std::string_view expected) {
     return {Errc::unknown_message_type, "the peer speaks " + spoken + ", not " + std::string(expected)};
 }
 
-// Difference: dskit only warns about a wrong digest. Nothing else shows that a packet is whole.
+// We drop a packet with a wrong digest, whereas dskit only warns. The frame has no length, so only
+// the digest shows that the packet is whole.
 FoundFrame read_dskit(BytesView bytes, bool has_ended, std::size_t packet_bytes_max) {
     if (bytes[0] == dskit_opening[0]) return std::optional(Frame{.is_stream = true, .size = 1});
     if (bytes[0] != dskit_packet) return other_protocol(bytes, "dskit's transport");
@@ -191,7 +192,8 @@ std::optional<Framing> framing_of(BytesView bytes) {
         as_text(bytes).substr(length_bytes).starts_with(alertmanager_opening.substr(length_bytes)))
         return Framing::alertmanager;
     if (bytes.size() < 2 || (bytes[0] != dskit_packet && bytes[0] != dskit_opening[0])) return std::nullopt;
-    // An ack and an indirect ping have these types, too, and go on with a msgpack map.
+    // memberlist's own indirect ping and ack also begin with the bytes 1 and 2. Unlike dskit's
+    // frames, they continue with a msgpack map.
     const bool is_map = (bytes[1] & 0xf0) == 0x80 || bytes[1] == 0xde || bytes[1] == 0xdf;
     return is_map ? std::nullopt : std::optional(Framing::dskit);
 }

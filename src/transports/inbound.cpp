@@ -96,8 +96,9 @@ void Inbound::wait() {
                           waiting_.completed_by(std::bind_front(&Inbound::on_ready, shared_from_this())));
 }
 
-// Goes on waiting first, because a lack of memory may interrupt the rest. After a lack of
-// descriptors or memory, the waiting connection would fail again at once.
+// Accepts one connection. Starts the next wait before serving it, because a std::bad_alloc may
+// interrupt the rest. After an error, pauses first: without descriptors or memory, accepting the
+// waiting connection would fail again at once.
 void Inbound::on_ready(std::error_code error) {
     if (!listening_.is_open()) return;
     std::shared_ptr<Link> link;
@@ -125,7 +126,8 @@ void Inbound::admit(const std::shared_ptr<Link>& link, const SocketAddress& peer
     asio::co_spawn(listening_.get_executor(), serve(std::move(place)), asio::detached);
 }
 
-// A newcomer always gets in, because it may be a join. A member whose connection goes dials again.
+// At a limit, closes an older connection. The new one is always admitted, because it may be a join,
+// whereas a member whose connection is closed simply dials again.
 void Inbound::make_room(const SocketAddress& peer) {
     const auto is_open = [](const Connection& any) { return !any.link->is_closed(); };
     const auto is_sibling = [&](const Connection& any) {
@@ -176,7 +178,7 @@ asio::awaitable<void> Inbound::serve(std::shared_ptr<Place> place) {
         self.channel_.on_drop(connection.peer, {Errc::timed_out, "connection closed, because it stalled"});
 }
 
-// Returns whether to read on.
+// Handles the complete frames in `bytes`. Returns whether to go on reading the connection.
 bool Inbound::take_frames(Connection& connection, Bytes& bytes, bool has_ended) {
     const bool was_idle = connection.has_delivered && connection.held == 0;
     std::size_t taken = 0;

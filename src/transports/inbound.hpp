@@ -2,7 +2,7 @@
 //
 // TransportLimits bounds the connections, their bytes and their time. Between two packets, a
 // connection may be silent for any time, because Alertmanager would lose a packet if we closed it.
-// For the thread that runs its executor.
+// Use it only on the thread that runs its executor.
 #pragma once
 
 #include <asio/generic/datagram_protocol.hpp>
@@ -18,8 +18,8 @@ namespace memberlist::transports {
 class Inbound : public std::enable_shared_from_this<Inbound> {
 public:
     struct Handlers {
-        /// `from` has the connection's IP address, and the port that the frame names. The frame's
-        /// address would let anybody get past Config::allowed_sources.
+        /// `from` has the connection's IP address, and the port that the frame names. Trusting the
+        /// IP address in the frame would let anybody get past Config::allowed_sources.
         std::function<void(const SocketAddress& from, BytesView packet)> on_packet;
         /// Takes over the link, which has no deadline. `first`: what has arrived of the stream.
         std::function<void(const SocketAddress& from, std::shared_ptr<Link> link, Bytes first)> on_stream;
@@ -28,7 +28,7 @@ public:
     // Errors: `bind_failed`, and `invalid_argument` if TLS has no certificate.
     static Result<std::shared_ptr<Inbound>> open(const asio::any_io_executor& executor,
                                                  const SocketAddress& at, Channel channel, Handlers handlers);
-    // Use open().
+    // Public only for std::make_shared(). Call open() instead.
     Inbound(const asio::any_io_executor& executor, Channel channel, Handlers handlers);
 
     const SocketAddress& address() const { return address_; }
@@ -55,17 +55,19 @@ private:
     void hold(Connection& connection, std::size_t bytes);
     void evict(Connection& connection, const char* limit);
 
-    // Asio only waits for it. On Windows, it would wait for a stream with an empty read, which a
+    // The listening TCP socket. Asio only waits until it is readable, and we give it a datagram
+    // type for that: on Windows, Asio waits on a stream socket with an empty read, which a
     // listening socket refuses.
     asio::generic::datagram_protocol::socket listening_;
     ClosedInChildren closed_in_children_;
     asio::steady_timer pause_{listening_.get_executor()};
-    detail::StandingOperation waiting_;  // for a connection, or for the end of a pause
+    // The pending wait: for a connection, or for the end of a pause.
+    detail::StandingOperation waiting_;
     const Channel channel_;
     const Handlers handlers_;
     SocketAddress address_;
     Connections connections_;
-    std::size_t held_ = 0;  // by all connections
+    std::size_t held_ = 0;  // bytes of incomplete frames, summed over all connections
 };
 
 }  // namespace memberlist::transports

@@ -18,7 +18,8 @@ Link::Link(const asio::any_io_executor& executor) : socket_(executor), deadline_
 
 Link::~Link() { close_socket(); }
 
-// Asio's own open() and accept() do not set close-on-exec. Closes `socket` if it fails.
+// Hands Asio a socket that we have created, because Asio's own open() and accept() do not set
+// close-on-exec. Closes `socket` if it fails.
 std::error_code Link::adopt(os::Socket socket, const tcp& protocol) {
     os::OwnedSocket owned(socket);
     std::error_code error;
@@ -53,8 +54,8 @@ std::error_code Link::open(const SocketAddress& to, const IpAddress& source) {
     if (error) return error;
     os::expect_to_speak_first(socket_.native_handle());
     if (source.is_unspecified() || source.is_v4() != to.ip.is_v4()) return {};
-    // Some sandboxes lack the option. Then the system chooses the source, or we would run out of
-    // ports.
+    // Some sandboxes cannot delay the choice of the port. Skip the bind there and let the system
+    // choose the source address, because binding each connection would use up the ports.
     if (os::delay_port_choice(socket_.native_handle())) return {};
     socket_.bind(endpoint_of({.ip = source, .port = 0, .scope_id = to.scope_id}), error);
     return error;
@@ -111,7 +112,8 @@ asio::awaitable<std::error_code> Link::shake_hands(std::shared_ptr<Tls> tls,
 }
 
 asio::awaitable<std::error_code> Link::read(Bytes& into) {
-    // Most packets are small, and many connections wait for long.
+    // Start with a small buffer and grow it as data arrives, because most packets are small, and
+    // many connections are idle for a long time.
     const std::size_t start = into.size();
     const std::size_t wanted = start == 0 ? into.capacity() : start;
     into.resize(start + std::clamp<std::size_t>(wanted, 4 * 1024, secure_ ? 16 * 1024 : 256 * 1024));
@@ -179,7 +181,8 @@ void Link::expire_after(Duration time) {
 
 void Link::never_expire() { deadline_.expires_at(asio::steady_timer::time_point::max()); }
 
-// These options fail only if the connection is broken, which the next read reports.
+// Errors are ignored: setting a socket option fails only if the connection is broken, which the
+// next read reports.
 void Link::keep_alive() {
     std::error_code ignored;
     socket_.set_option(asio::socket_base::keep_alive(true), ignored);

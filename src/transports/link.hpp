@@ -1,8 +1,8 @@
 // Link: one TCP connection, with or without TLS, and with a deadline.
 //
-// Errors of the system equal std::errc. The caller of a coroutine keeps the link, and the bytes
-// that it passes, alive until it returns. One read and one write may run at a time. For the thread
-// that runs its executor.
+// System errors compare equal to std::errc. The caller of a coroutine keeps the link, and the bytes
+// that it passes, alive until it returns. One read and one write may run at a time. Use a Link only
+// on the thread that runs its executor.
 #pragma once
 
 #include <asio/awaitable.hpp>
@@ -30,22 +30,23 @@ public:
     std::error_code accept(os::Socket listening, SocketAddress& peer);
     // Connects, with a handshake unless `tls` is null. The system replaces an unspecified `source`.
     asio::awaitable<std::error_code> dial(SocketAddress to, std::shared_ptr<Tls> tls, IpAddress source = {});
-    // The same, followed by the opening of a stream, if the route has one.
+    // Like dial(), followed by the opening of a stream, if the route has one.
     asio::awaitable<std::error_code> dial_stream(SocketAddress to, Route route);
     // The handshake of an accepted connection.
     asio::awaitable<std::error_code> accept_tls(std::shared_ptr<Tls> tls);
 
     // Appends at least one byte. Errc::stream_closed: the peer has ended.
     asio::awaitable<std::error_code> read(Bytes& into);
-    // With TLS, the bytes end a record. Alertmanager discards what follows a frame in its record.
+    // Writes all of `bytes`. With TLS, they end a TLS record, because Alertmanager discards
+    // whatever follows a frame in the same record.
     asio::awaitable<std::error_code> write(BytesView bytes);
     // Reads and discards until the connection ends, and returns how.
     asio::awaitable<std::error_code> drain();
 
     // Lets the last bytes written wait for end_writing(), so that they travel with it.
     void send_with_end();
-    // Shuts down our direction of TCP. TLS needs no notice: Go takes an end between records for
-    // one, as we do, and each framing shows whether its content is whole.
+    // Shuts down our direction of TCP. We send no TLS close_notify: Go, like us, accepts an end
+    // between two records instead, and each framing shows whether its content is whole.
     void end_writing();
     // Pending and later operations fail with `why`. Only the first call counts.
     void close(std::error_code why = Errc::operation_canceled);
@@ -58,8 +59,9 @@ public:
     // Lets the system break the connection if what was written is not acknowledged in this time.
     std::error_code limit_unacknowledged(Duration time);
 
-    // Before dial(), and only if drain() will follow: a ticket that meets a closed socket resets
-    // the connection, and what is not sent yet is lost. Go's server sends one unasked.
+    // Asks the server for a TLS session ticket. Call this before dial(), and only if drain() will
+    // follow: a ticket that meets a closed socket resets the connection, and what is not sent yet
+    // is lost. Go's server sends a ticket even without being asked.
     void ask_for_ticket() { wants_ticket_ = true; }
     // After drain(): lets later connections to `server` resume this one's TLS session.
     void keep_session(const Tls& tls, const SocketAddress& server) const;

@@ -9,7 +9,8 @@
 
 namespace memberlist::transports {
 
-// One of the coroutines that empty a peer's queue. Keeps the accounts, however it ends.
+// One of the coroutines that empty a peer's queue. This object updates the counts of writers and
+// held bytes, however the coroutine ends.
 class Outbound::Writer {
 public:
     Writer(std::shared_ptr<Outbound> outbound, const SocketAddress& address)
@@ -39,7 +40,7 @@ public:
     const std::shared_ptr<Outbound> owner;
     const SocketAddress to;
     Peer& peer;
-    std::shared_ptr<SharedFrame> frame;  // being sent
+    std::shared_ptr<SharedFrame> frame;  // the frame that is being sent
 };
 
 void Outbound::send(const SocketAddress& to, const std::shared_ptr<SharedFrame>& frame) {
@@ -63,7 +64,8 @@ void Outbound::send(const SocketAddress& to, const std::shared_ptr<SharedFrame>&
     ++frame->holders;
     peer.held += size;
     held_ += added;
-    // With a connection for each packet, one writer would manage only one per handshake.
+    // dskit takes a new connection for each packet, so a single writer could send only one packet
+    // per handshake. Use several writers there.
     const std::size_t writers_max = channel_.framing == Framing::dskit ? 4 : 1;
     if (peer.writers < writers_max)
         asio::co_spawn(executor_, write_all(std::make_shared<Writer>(shared_from_this(), to)),
@@ -73,7 +75,8 @@ void Outbound::send(const SocketAddress& to, const std::shared_ptr<SharedFrame>&
 std::error_code Outbound::post(const SocketAddress& to, std::shared_ptr<SharedFrame> frame) {
     if (std::cmp_greater(posted_.load(), channel_.limits.held_bytes))
         return std::make_error_code(std::errc::no_buffer_space);
-    // A frame with another owner has been counted, so only its task adds memory.
+    // If the frame has another owner, its bytes are already counted, and only the posted task adds
+    // memory.
     constexpr std::size_t task_bytes = 256;
     const auto size = static_cast<std::int64_t>(frame.use_count() > 1 ? task_bytes : frame->bytes.size());
     asio::post(executor_, [self = shared_from_this(), to, size, kept = std::move(frame)] {
@@ -108,7 +111,7 @@ asio::awaitable<void> Outbound::write_all(std::shared_ptr<Writer> writer) {
             self.channel_.on_drop(writer->to,
                                   {Errc::limit_exceeded, "packets not sent: too many connections"});
     }
-    // Now, so that send() starts another writer for the next packet.
+    // Destroy the writer now, so that send() starts another writer for the next packet.
     const std::shared_ptr<Outbound> owner = std::exchange(writer, nullptr)->owner;
     if (owner->is_closing_ && owner->is_idle()) owner->close();
 }
@@ -146,8 +149,8 @@ asio::awaitable<std::error_code> Outbound::write_lasting(SocketAddress to, Peer&
     co_return error;
 }
 
-// The peer sends nothing on this connection. When it ends, the next packet dials anew, where
-// Alertmanager would lose one first.
+// Watches a lasting connection, on which the peer sends nothing, for its end. The next packet then
+// dials anew. Alertmanager's own transport would first lose a packet.
 asio::awaitable<void> Outbound::await_end(std::shared_ptr<Outbound> self, SocketAddress to,
                                           std::shared_ptr<Link> link) {
     const std::error_code error = co_await link->drain();
@@ -159,7 +162,8 @@ asio::awaitable<void> Outbound::await_end(std::shared_ptr<Outbound> self, Socket
         self->channel_.on_drop(to, {Errc::timed_out, "packets lost, because the peer acknowledges none"});
 }
 
-// At the limit, the oldest connection makes room: it is a lasting one, or stalls.
+// At the limit, closes the oldest connection to make room. That one is either a lasting connection,
+// or has stalled.
 std::shared_ptr<Link> Outbound::new_link() {
     std::erase_if(links_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
     if (links_.size() >= channel_.limits.connections) {

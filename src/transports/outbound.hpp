@@ -2,7 +2,7 @@
 //
 // Each peer has a queue and connections of its own, so one that is slow delays no other. If a
 // connection fails, the packets that wait for that peer are dropped, as a network would drop them.
-// For the thread that runs its executor, except post().
+// All functions except post() must be called on the thread that runs the executor.
 #pragma once
 
 #include <atomic>
@@ -20,7 +20,7 @@ struct SharedFrame {
     explicit SharedFrame(Bytes bytes_) : bytes(std::move(bytes_)) {}
 
     const Bytes bytes;
-    std::size_t holders = 0;  // entries in the peers' queues, and writers
+    std::size_t holders = 0;  // how many queue entries and writers hold this frame
 };
 
 class Outbound : public std::enable_shared_from_this<Outbound> {
@@ -33,7 +33,8 @@ public:
         send(to, std::make_shared<SharedFrame>(std::move(frame)));
     }
     void send(const SocketAddress& to, const std::shared_ptr<SharedFrame>& frame);
-    // The same for any thread. std::errc::no_buffer_space: the executor is too far behind.
+    // Like send(), but may be called on any thread. Returns std::errc::no_buffer_space if too many
+    // bytes already wait for the executor.
     std::error_code post(const SocketAddress& to, std::shared_ptr<SharedFrame> frame);
     // Drops what waits, and closes the connections. Nothing is reported afterwards.
     void close();
@@ -62,8 +63,8 @@ private:
     const asio::any_io_executor executor_;
     const Channel channel_;
     std::map<SocketAddress, Peer> peers_;
-    std::list<std::weak_ptr<Link>> links_;  // oldest first; some have ended
-    std::size_t held_ = 0;                  // by all peers
+    std::list<std::weak_ptr<Link>> links_;  // oldest first; some have expired
+    std::size_t held_ = 0;                  // bytes of frames held for all peers
     std::atomic<std::int64_t> posted_ = 0;  // bytes that send() has yet to see
     asio::steady_timer last_call_;
     bool is_closing_ = false;

@@ -59,7 +59,8 @@ void Pipe::Group::add(const std::shared_ptr<Pipe>& pipe) {
     pipes_.push_back(pipe);
 }
 
-// At the limit, the oldest link goes, because it is the most likely to have read its ticket.
+// At the limit, closes the oldest lingering link, because it is the most likely to have received
+// its TLS session ticket already.
 void Pipe::Group::let_linger(const std::shared_ptr<Link>& link) {
     constexpr std::size_t lingering_max = 256;
     std::erase_if(lingering_, [](const std::weak_ptr<Link>& any) { return any.expired(); });
@@ -113,7 +114,8 @@ asio::awaitable<void> Pipe::read_all(std::shared_ptr<Pipe> self, StreamPort port
         if (!self->is_lingering_ && !port.received(bytes)) co_return self->link_->close();
         self->has_stopped_reading_ = self->is_paused_;
         if (self->is_paused_) co_return;
-        // In small pieces, a busy node would not read a large message before its deadline.
+        // Double the size of each read. With small reads, a busy node would not receive a large
+        // message before the stream's deadline.
         constexpr std::size_t piece_bytes_max = 64 * 1024;
         const std::size_t next_piece = std::min(2 * bytes.size(), piece_bytes_max);
         bytes.clear();
@@ -148,7 +150,8 @@ asio::awaitable<void> Pipe::write_all(std::shared_ptr<Pipe> self) {
 
 void Pipe::linger() {
     if (is_lingering_) return;
-    // The receiver of a single message closes first, or TIME_WAIT would use up our ports.
+    // After a one-way message, let the receiver close first. Otherwise our side would enter
+    // TIME_WAIT each time, and use up our ports.
     if (!is_one_way_) link_->end_writing();
     group_->let_linger(link_);
     is_lingering_ = true;

@@ -8,7 +8,7 @@
 
 namespace memberlist::transports {
 
-// For the transport's thread, except handle().
+// All functions except handle() must be called on the transport's thread.
 class Pipe : public std::enable_shared_from_this<Pipe> {
 public:
     // What the pipes of one transport share.
@@ -16,8 +16,9 @@ public:
     public:
         explicit Group(Duration linger_time) : linger_time_(linger_time) {}
 
-        // Closes the links of all pipes, also of those that start later. A link on which a late TLS
-        // ticket could destroy our last message lingers to its end.
+        // Closes the links of all pipes, also of those that start later. The exception is a link
+        // that may still receive a TLS session ticket. It keeps lingering, because a ticket that
+        // meets a closed socket causes a reset, which could lose our last message.
         void close();
 
     private:
@@ -26,7 +27,7 @@ public:
         void let_linger(const std::shared_ptr<Link>& link);
 
         const Duration linger_time_;
-        std::vector<std::weak_ptr<Pipe>> pipes_;  // some have ended
+        std::vector<std::weak_ptr<Pipe>> pipes_;  // some have expired
         bool is_closed_ = false;
         // Streams that the node is done with wait a moment for the peer's end, because closing
         // earlier could destroy the last bytes. Oldest first; some have ended.
@@ -63,7 +64,8 @@ private:
     std::deque<Bytes> unsent_;
     bool is_one_way_ = false;  // we have dialed, and the peer has sent nothing
     bool is_paused_ = false;
-    bool has_stopped_reading_ = false;  // because of the pause
+    // read_all() has returned because the node paused the stream.
+    bool has_stopped_reading_ = false;
     bool is_writing_ = false;
     bool is_finishing_ = false;
     bool is_lingering_ = false;

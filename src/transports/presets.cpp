@@ -1,11 +1,12 @@
-// The settings of a guest in the clusters that use these transports.
+// The settings with which our node joins a cluster of dskit or Alertmanager as a guest.
 #include "transports/channel.hpp"
 
 namespace memberlist::transports {
 
 namespace {
 
-// These programs rely on every member to pass their gossip on, and warn about any other message.
+// dskit and Alertmanager rely on every member to pass their gossip on, and warn about any message
+// that is not their own. So we relay everything, and turn our topics off.
 Config guest_config(Framing framing, std::shared_ptr<Tls> tls, const TransportLimits& limits) {
     Config config = Config::lan();
     config.transport = make_transport(framing, std::move(tls), limits);
@@ -18,8 +19,8 @@ Config guest_config(Framing framing, std::shared_ptr<Tls> tls, const TransportLi
 }  // namespace
 
 // Go: dskit's kv/memberlist/memberlist_client.go buildMemberlistConfig. Differences: larger
-// messages than `udp_buffer_size` travel alone; rings are compressed already, so we do not try
-// again; and a repeated ping repairs nothing where TCP repeats what is lost.
+// messages than `udp_buffer_size` travel alone; rings are compressed already, so we do not
+// compress; and we send one ping per probe, because TCP already resends what is lost.
 Config dskit_config(std::shared_ptr<Tls> tls, const TransportLimits& limits) {
     Config config = guest_config(Framing::dskit, std::move(tls), limits);
     config.probe_interval = std::chrono::seconds(5);
@@ -31,7 +32,8 @@ Config dskit_config(std::shared_ptr<Tls> tls, const TransportLimits& limits) {
     config.limits.packet_bytes = dskit_packet_bytes;
     config.compression = CompressionMethod::none;
     config.decompressor = decompress_snappy;
-    // By default, dskit's members join once and forget failed members.
+    // By default, dskit's members join once and forget failed members, so we neither rejoin nor
+    // heal.
     config.seed_rejoin_interval = config.heal_interval = Duration::zero();
     return config;
 }
@@ -41,7 +43,8 @@ Config alertmanager_config(std::shared_ptr<Tls> tls, const TransportLimits& limi
     Config config = guest_config(Framing::alertmanager, std::move(tls), limits);
     config.bind_port = alertmanager_port;
     config.push_pull_interval = std::chrono::seconds(60);
-    config.heal_retention = std::chrono::hours(6);  // its DefaultReconnectTimeout
+    // Alertmanager's DefaultReconnectTimeout.
+    config.heal_retention = std::chrono::hours(6);
     config.pings_per_probe = 1;
     return config;
 }

@@ -24,10 +24,10 @@ constexpr std::uint32_t number_field(std::uint32_t number) {
 
 struct OwnedToken {
     std::uint32_t value = 0;
-    double* share = nullptr;  // of its owner
+    double* share = nullptr;  // points to the share of the token's owner
 };
 
-// A token owns the keys from the previous one up to itself. Go: ring/ring.go CountTokens.
+// A token owns the keys from the previous token up to itself. Go: ring/ring.go CountTokens.
 void add_shares(std::vector<OwnedToken>& tokens) {
     constexpr double keys = 4'294'967'296.0;
     if (tokens.empty()) return;
@@ -62,7 +62,8 @@ std::uint64_t number_in(protozero::pbf_reader fields, std::uint32_t field) {
     return fields.next(field, protozero::pbf_wire_type::varint) ? fields.get_uint64() : 0;
 }
 
-// Its functions throw protozero::exception.
+// Collects the rings from dskit's key-value pairs. Its functions throw protozero::exception for
+// malformed protobuf.
 class RingReader {
 public:
     explicit RingReader(bool with_shares) : with_shares_(with_shares) {}
@@ -74,7 +75,7 @@ private:
     Result<void> read_ring(protozero::pbf_reader ring, Instances& instances);
     void read_instance(protozero::pbf_reader fields, RingInstance& instance);
     Result<void> read_partitions(protozero::pbf_reader ring, Partitions& partitions);
-    // Returns their sum.
+    // Reads the tokens in `field` and counts them for `owner`. Returns the sum of their values.
     template <class Owner>
     std::uint64_t read_tokens(protozero::pbf_reader& field, Owner& owner);
 

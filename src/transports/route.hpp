@@ -8,7 +8,7 @@
 
 namespace memberlist::transports {
 
-// dskit fills packets up to 10 MiB.
+// The largest packet that we accept with dskit's transport. dskit fills packets up to 10 MiB.
 inline constexpr std::size_t dskit_packet_bytes = 16 * 1024 * 1024;
 inline constexpr std::uint16_t alertmanager_port = 9094;
 
@@ -17,7 +17,7 @@ struct Route {
     std::shared_ptr<Tls> tls = {};        ///< May be null.
 };
 
-// Whether it is a TlsErrc.
+// Whether `error` is in the category of TlsErrc.
 bool is_tls_failure(const std::error_code& error);
 
 }  // namespace memberlist::transports

@@ -6,7 +6,8 @@
 namespace memberlist::transports {
 
 Result<void> expand_snappy(BytesView data, std::size_t output_max, Bytes& out) {
-    constexpr std::size_t ratio_max = 22;  // three bytes copy up to 64
+    // The highest ratio that Snappy can reach: a copy instruction of 3 bytes yields up to 64.
+    constexpr std::size_t ratio_max = 22;
     const Error malformed{Errc::malformed_compression, "snappy: invalid block"};
     const std::string_view block = as_text(data);
     std::size_t claimed = 0;

@@ -47,7 +47,7 @@ bool expect_server(SSL* connection, const std::string& name, const IpAddress& di
                1;
 }
 
-constexpr int ended_code = 100;  // of tls_has_ended(), beyond those of TlsErrc
+constexpr int ended_code = 100;  // the code of tls_has_ended(); above all values of TlsErrc
 
 class TlsCategory final : public std::error_category {
 public:
@@ -116,7 +116,7 @@ TlsErrc tls_failure(const SSL& connection, unsigned long openssl_error) {
         case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
         case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
         case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-        case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:  // it has another CA of the same name
+        case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:  // the peer trusts another CA of the same name
         case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
         case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED: return TlsErrc::refused_by_peer;
         case SSL_R_WRONG_VERSION_NUMBER:
@@ -203,7 +203,8 @@ SSL* TlsContexts::new_connection(const IpAddress* dialed) const {
     return connection.release();
 }
 
-// Both work on copies: OpenSSL spoils the session of a connection that ends without its notice.
+// keep_session() and offer_session() copy the session, because OpenSSL invalidates the session of a
+// connection that ends without a TLS close_notify.
 void TlsContexts::keep_session(const SSL& connection, const SocketAddress& server,
                                std::chrono::steady_clock::time_point now) const {
     constexpr std::size_t sessions_max = TlsCredentials::sessions_max;
@@ -220,7 +221,7 @@ void TlsContexts::keep_session(const SSL& connection, const SocketAddress& serve
                              now + TlsCredentials::session_time};
 }
 
-// After a failure, the handshake is a full one.
+// If offering the session fails, the connection simply does a full handshake.
 void TlsContexts::offer_session(SSL& connection, const SocketAddress& server,
                                 std::chrono::steady_clock::time_point now) const {
     const std::lock_guard lock(mutex_);

@@ -1,4 +1,5 @@
-// TlsContexts: the only kind of Tls. Holds OpenSSL's context, and replaces it on reload().
+// TlsContexts: the only implementation of the interface Tls. Holds OpenSSL's context, and replaces
+// it on reload().
 #pragma once
 
 #include <openssl/ssl.h>
@@ -15,7 +16,8 @@
 
 namespace memberlist::transports {
 
-// What a renewal does with files whose CA would cut us off from peers with the previous files.
+// What a renewal does if the new files have another CA, which would cut us off from peers that
+// still use the previous files.
 enum class NewAuthority : std::uint8_t {
     use_at_once,
     /// Waits until a handshake fails over a CA, or the previous certificates are about to expire.
@@ -35,10 +37,12 @@ public:
 
     Result<void> reload() override;
     std::chrono::sys_seconds expiry() const override;
-    // Reloads if a file has changed. Returns a warning or nothing, and the same one once an hour.
+    // Reloads if a file has changed. Returns a warning for the log, or an empty text. An unchanged
+    // warning is returned only once an hour.
     std::string renew(std::chrono::system_clock::time_point now,
                       NewAuthority policy = NewAuthority::use_at_once);
-    // A stranger can cause this, too, but only makes us use our own files.
+    // Notes that a peer may have changed its CA, so that the next renew() switches to our new
+    // files. An attacker can trigger this, too, but only makes us use our own files.
     void on_failed_handshake(const std::error_code& error) const {
         if (error == TlsErrc::unknown_ca || error == TlsErrc::refused_by_peer) has_met_other_ca_ = true;
     }
@@ -50,7 +54,8 @@ public:
 
     // Where each packet takes a connection, most of the cost is that of verifying certificates. So
     // we keep the ticket that a server has sent on a connection, and resume that session, though
-    // only for TlsCredentials::session_time, and not after reload(). Go's nodes do not.
+    // only for TlsCredentials::session_time, and not after reload(). Go's nodes do not resume
+    // sessions.
     void keep_session(const SSL& connection, const SocketAddress& server,
                       std::chrono::steady_clock::time_point now) const;
     void offer_session(SSL& connection, const SocketAddress& server,
@@ -70,8 +75,9 @@ private:
 
     const TlsOptions options_;
     bool verifies_servers_ = true;
-    mutable std::atomic<bool> has_met_other_ca_ = false;  // since the last renew()
-    Mutex files_mutex_;                                   // guards `files_`
+    // A handshake has failed because of a CA since the last renew().
+    mutable std::atomic<bool> has_met_other_ca_ = false;
+    Mutex files_mutex_;  // guards `files_`
     TlsFiles files_;
     mutable Mutex mutex_;  // guards the members below
     TlsCredentials credentials_;

@@ -50,7 +50,8 @@ Result<std::string> read_pem_folder(const std::string& path) {
     std::string all;
     std::size_t entries = 0;
     std::error_code error;
-    // Only subfolders may be closed to us, as `private` often is.
+    // The folder itself must be readable. Unreadable subfolders, as `private` often is, are
+    // skipped.
     if (const fs::directory_iterator top(path, error); error) return Error(error);
     fs::recursive_directory_iterator entry(path, fs::directory_options::skip_permission_denied, error);
     for (; !error && entry != fs::end(entry); entry.increment(error)) {
@@ -68,7 +69,7 @@ std::unique_ptr<BIO, decltype(&BIO_free)> bio_of(std::string_view text) {
     return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
 }
 
-// Otherwise OpenSSL would ask on the terminal.
+// A passphrase callback that gives none. Without it, OpenSSL would ask on the terminal.
 int no_passphrase(char*, int, int, void*) { return 0; }
 
 // As in Go, a damaged block is skipped.
@@ -102,7 +103,8 @@ TlsCredentials::Time end_of(const Certificate& certificate) {
     return time_of(X509_get0_notAfter(certificate.get()));
 }
 
-// Tools renew a certificate long before its last tenth.
+// Records when the certificate expires, and when to begin warning: in the last tenth of its
+// lifetime, but at most 7 days ahead. Tools normally renew a certificate long before that.
 void note_expiry(const Certificate& certificate, TlsCredentials& credentials) {
     const auto end = end_of(certificate);
     const auto notice = std::min<std::chrono::seconds>(
@@ -139,9 +141,9 @@ int request_ticket(SSL* connection, unsigned /*extension*/, unsigned message, co
     return message == SSL_EXT_CLIENT_HELLO && SSL_get_num_tickets(connection) > 0 ? 1 : 0;
 }
 
-// Only a client that asks gets a ticket: an unread one turns its close into a reset, which loses
-// what it has written. A client that brings a ticket gets no other, so that it cannot put off its
-// verification for ever.
+// Only a client that asks gets a ticket: if a client closes with a ticket unread, TCP resets the
+// connection, which loses what the client has written. A client that brings a ticket gets no other,
+// so that it cannot put off its verification for ever.
 int choose_tickets(SSL* connection, int* /*alert*/, void* /*argument*/) {
     const unsigned char* data = nullptr;
     std::size_t size = 0;
@@ -183,7 +185,8 @@ Result<Context> new_context() {
     return context;
 }
 
-// Follows the issuers of the first certificate. Files may hold others that nobody needs any more.
+// Records the expiry of our certificate and of its issuers up to the CA. Other certificates in the
+// files are ignored, because nobody may need them any more.
 void note_expiry_of_path(const std::vector<Certificate>& chain, const std::vector<Certificate>& authorities,
                          TlsCredentials& credentials) {
     Certificate link = chain.front();
@@ -201,7 +204,7 @@ void note_expiry_of_path(const std::vector<Certificate>& chain, const std::vecto
     }
 }
 
-// The next three return what is wrong with the file, or nothing.
+// The next three functions return what is wrong with the file, or an empty text.
 std::string use_authorities(SSL_CTX* context, const std::vector<Certificate>& authorities,
                             TlsCredentials& credentials) {
     if (authorities.empty()) return "holds no certificate in PEM format";
@@ -261,7 +264,8 @@ bool trusts(const TlsCredentials& client, const TlsCredentials& server) {
     return is_trusted;
 }
 
-// Credentials that do not trust themselves tell nothing about those of the peers.
+// Whether we, with `ours`, and peers with `of_peers` would fail to trust each other. If the CA of
+// `of_peers` has not even issued their own certificate, we cannot tell, and return false.
 bool would_cut_off(const TlsCredentials& ours, const TlsCredentials& of_peers) {
     return trusts(of_peers, of_peers) && !(trusts(ours, of_peers) && trusts(of_peers, ours));
 }

@@ -19,11 +19,13 @@ struct TlsCredentials {
     using Time = std::chrono::sys_seconds;
 
     std::shared_ptr<SSL_CTX> server;
-    std::shared_ptr<SSL_CTX> client;  // the same, unless it has a certificate of its own
+    // The same context as `server`, unless there is a separate client certificate.
+    std::shared_ptr<SSL_CTX> client;
     Time expiry = Time::max();
     Time warn_from = Time::max();
     std::string oddity;  // why OpenSSL will refuse a certificate that Go accepts
-    std::string flaw;    // what is tolerated at the start, but not in a renewal
+    // A problem with the files that is tolerated at the start, but not in a renewal.
+    std::string flaw;
 };
 
 // Not thread-safe.
@@ -37,8 +39,9 @@ public:
 
     // Reads all files, but a pipe only once. Returns whether they differ from what load() last saw.
     Result<bool> read();
-    // `is_renewal`: a new flaw is an error. `of_peers`, if not null: so is a change of the CA that
-    // would cut us off from peers with these credentials.
+    // Makes credentials of the files that were read. With `is_renewal`, a new flaw is an error. If
+    // `of_peers` is not null, a change of the CA that would cut us off from peers with those
+    // credentials is an error, too.
     Result<TlsCredentials> load(bool is_renewal, const TlsCredentials* of_peers);
 
 private:
@@ -54,7 +57,7 @@ private:
     const TlsOptions options_;
     const bool is_for_web_;
     std::map<std::string, File> files_;  // by path
-    std::string flaw_;                   // of the credentials in use
+    std::string flaw_;                   // the flaw of the credentials in use
     bool has_changed_ = false;
 };
 

@@ -26,12 +26,13 @@ TlsStream::TlsStream(asio::ip::tcp::socket& socket, SSL* connection)
     : socket_(socket),
       connection_(connection),
       turn_(socket.get_executor(), asio::steady_timer::time_point::max()) {
-    // A write then makes one record at a time, which bounds `output_`.
+    // With partial writes, each write makes only one TLS record, which bounds `output_`.
     SSL_set_mode(connection, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
     SSL_set_bio(connection, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
 }
 
-// OpenSSL forgets the session of a connection that ends without its notice.
+// Pretends that we have sent a TLS close_notify, because OpenSSL forgets the session of a
+// connection that ends without one.
 void TlsStream::free_connection(SSL* connection) {
     SSL_set_shutdown(connection, SSL_SENT_SHUTDOWN);
     SSL_free(connection);
@@ -66,7 +67,7 @@ TlsStream::Step TlsStream::take_step(Call call) {
 std::error_code TlsStream::failure_of(int kind) const {
     if (kind == SSL_ERROR_NONE || kind == SSL_ERROR_WANT_READ) return {};
     if (kind == SSL_ERROR_ZERO_RETURN) return Errc::stream_closed;
-    // A step that is under way when the cleanup begins can fail anywhere.
+    // A step that is under way when OpenSSL's cleanup at exit begins can fail anywhere.
     if (!TlsUse()) return tls_has_ended();
     const unsigned long cause = ERR_get_error();
     if (cause == 0) return Errc::stream_closed;

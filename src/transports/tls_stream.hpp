@@ -4,8 +4,8 @@
 // lets OpenSSL work only on memory, in steps that never wait, and moves the bytes itself.
 //
 // Errors: those of the socket, a TlsErrc, tls_has_ended(), or `stream_closed` for the peer's
-// notice. One read and one write may run at a time. No call returns before the executor has had a
-// turn.
+// close_notify. One read and one write may run at a time. No call returns before the executor has
+// had a turn.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -24,7 +24,8 @@ namespace memberlist::transports {
 
 class TlsStream {
 public:
-    // Takes `connection`, which has its role. Needs a TlsUse. `socket` must outlive the stream.
+    // Takes ownership of `connection`, which must already be set up as a client or a server. Needs
+    // a TlsUse. `socket` must outlive the stream.
     TlsStream(asio::ip::tcp::socket& socket, SSL* connection);
 
     asio::awaitable<std::error_code> shake_hands();
@@ -57,13 +58,20 @@ private:
     asio::ip::tcp::socket& socket_;
     const std::unique_ptr<SSL, FreeUnlessEnded<free_connection>> connection_;
     std::array<std::uint8_t, 17 * 1024> input_{};  // has room for the largest record
-    std::size_t input_bytes_ = 0;                  // that OpenSSL has yet to get
-    Bytes output_;                                 // waits to be sent
-    Bytes sending_;                                // empty unless the socket is writing it
-    asio::steady_timer turn_;  // never expires; canceled when the socket has read or written
+    // The number of bytes in `input_` that OpenSSL has not been given yet.
+    std::size_t input_bytes_ = 0;
+    // TLS records that wait to be sent.
+    Bytes output_;
+    // The TLS records that the socket is writing now, if any.
+    Bytes sending_;
+    // Wakes a call that waits for the socket: never expires, but is canceled after each read and
+    // write.
+    asio::steady_timer turn_;
     std::error_code send_error_;
     bool is_receiving_ = false;
-    bool is_refused_ = false;  // OpenSSL reports the peer's alert to only one call
+    // The peer has refused our certificate. We remember that, because OpenSSL reports the peer's
+    // alert to only one call.
+    bool is_refused_ = false;
     bool has_heard_peer_ = false;
 };
 

@@ -14,16 +14,19 @@ namespace {
 
 constinit ExitGate tls_gate;
 
-// Asks for nothing that a use of the error queue does not.
+// This call fails once OpenSSL has cleaned up. It initializes only what any use of the error queue
+// would.
 bool is_libcrypto_alive() { return OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CRYPTO_STRINGS, nullptr) == 1; }
 
-// OpenSSL runs its handlers when it begins to clean up, so TLS lasts as long as it can. But it
-// would also call into a plugin that is long gone. A library therefore takes an ordinary exit
-// handler, which runs earlier than OpenSSL's because it is registered later.
+// Closes the gate before OpenSSL cleans up. An executable uses OPENSSL_atexit(), whose handlers run
+// when the cleanup begins, so that TLS works as long as possible. But OpenSSL would call such a
+// handler even after a plugin was unloaded. A library therefore uses an ordinary exit handler,
+// which runs earlier than OpenSSL's because it is registered later.
 bool watch_cleanup() {
     static std::atomic<bool> is_watched = false;
     if (is_watched || is_watched.exchange(true)) return true;
-    // libssl's own handler must run after ours. If this fails, SSL_CTX_new() will tell why.
+    // libssl's own handler must run after ours. If initializing libssl fails, SSL_CTX_new() will
+    // tell why.
     std::ignore = OPENSSL_init_ssl(0, nullptr);
     const auto close = [] { tls_gate.close(); };
     is_watched = os::is_in_executable() ? OPENSSL_atexit(close) == 1 : os::at_exit_or_unload(close);

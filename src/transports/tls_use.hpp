@@ -1,8 +1,8 @@
 // TlsUse: a short use of OpenSSL for TLS. Each call that needs OpenSSL's shared state has one.
 //
 // exit() lets OpenSSL free that state while our threads still run, and before it destroys older
-// globals. TLS cannot work without it. So this is false from the start of that cleanup, which waits
-// for the uses that are under way.
+// globals. TLS cannot work without it. So a TlsUse converts to false from the start of that
+// cleanup, and the cleanup waits for the uses that are under way.
 #pragma once
 
 #include <system_error>
@@ -24,7 +24,7 @@ private:
 // What an operation fails with if its TlsUse is false. is_tls_failure() holds for it.
 std::error_code tls_has_ended();
 
-// Keeps an object that can no longer be freed where leak checkers find it.
+// Keeps a pointer to an object that can no longer be freed, so that leak checkers do not report it.
 void keep_unfreed(void* object);
 
 // A deleter for OpenSSL's objects that outlive a TlsUse.
