@@ -55,12 +55,13 @@ ClosestWord closest_word(std::string_view word, const std::vector<std::string>& 
     return best;
 }
 
-// "--rpc-auth" of "--rpc-auth=KEY", and "-k" of "-kKEY".
+// Returns an option without its value: "--rpc-auth" for "--rpc-auth=KEY", and "-k" for "-kKEY".
 std::string without_value(const std::string& option) {
     const char* const name_letters = "abcdefghijklmnopqrstuvwxyz0123456789-_";
     const std::string name =
         option.substr(0, option.starts_with("--") ? option.find_first_not_of(name_letters) : 2);
-    // What begins with a capital may be a secret, too.
+    // If "--" is followed by a capital or another unusual character, the whole word may be a
+    // secret, so show only that character.
     return name == "--" && option != name ? option.substr(0, 3) + "..." : name;
 }
 
@@ -78,7 +79,7 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
     if (unexpected.empty()) return {};
     const std::string& first = unexpected.front();
     const CLI::App* command = &app;
-    std::string before;  // "keys "
+    std::string before;  // the parent commands, such as "keys "
     std::size_t depth = 0;
     for (; !command->get_subcommands().empty(); ++depth) {
         command = command->get_subcommands().front();
@@ -92,7 +93,8 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
         if (closest.match != ClosestWord::Match::near_miss || closest.word == name) return {};
         return "there is no option --" + name + "; did you mean --" + closest.word + '?';
     }
-    // As Go's programs take them. What resembles no option may be "-kKEY".
+    // The user may have written a long option with one dash, as Go's programs allow. A word that
+    // resembles no option may be "-kKEY", so it is not repeated.
     if (first.starts_with('-') && first.size() > 2) {
         const std::string name = without_value('-' + first).substr(2);
         const ClosestWord closest = closest_word(name, option_names(*command));
@@ -101,7 +103,7 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
         return "there is no option " + (is_near ? '-' + name : without_value(first) + "...") +
                "; did you mean --" + closest.word + '?';
     }
-    // Elsewhere, the word may be a part of a secret.
+    // Unless the word stands where a command belongs, it may be a part of a secret.
     const bool is_in_place_of_command = depth < arguments.size() && first == arguments[depth];
     if (first.starts_with('-') || (!is_in_place_of_command && is_about_secrets(arguments))) return {};
     std::vector<std::string> names;
@@ -111,7 +113,8 @@ std::string explain_misspelling(const CLI::App& app, std::span<const char* const
     return "there is no command '" + before + first + "'; did you mean '" + before + closest.word + "'?";
 }
 
-// A value may be the secret of a misspelled option, or the second word of one.
+// Describes the first unexpected argument without revealing secrets. A stray value may be the
+// secret of a misspelled option, or the second word of a secret.
 std::string explain_unexpected(const std::vector<std::string>& unexpected,
                                std::span<const char* const> arguments) {
     if (unexpected.empty()) return "too many arguments";

@@ -1,4 +1,4 @@
-// Command lines as CLI11 has to be given them, and its errors as we show them.
+// Prepares command lines for the CLI11 parser, and turns its errors into our messages.
 #pragma once
 
 #include <optional>

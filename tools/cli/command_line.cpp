@@ -10,7 +10,8 @@ namespace memberlist::tools {
 
 namespace {
 
-// CLI11 takes an empty variable for one that is not set, but it usually means a missing secret.
+// CLI11 takes an empty environment variable for one that is not set, but an empty key variable
+// usually means a missing secret.
 void warn_of_empty_key(const std::string& program, const CLI::App& command) {
     for (const CLI::App* chosen : command.get_subcommands()) warn_of_empty_key(program, *chosen);
     const CLI::Option* const key = command.get_option_no_throw("--encrypt");

@@ -11,7 +11,8 @@ namespace memberlist::tools {
 
 namespace {
 
-// Neither escapes nor, at the start of a line, requests; hyphens can be copied and searched for.
+// Escapes `text` for roff, so that it contains no escape sequences and starts no request. Hyphens
+// become plain minus signs, which can be copied and searched for.
 std::string escaped(std::string_view text) {
     std::string roff = text.starts_with('.') || text.starts_with('\'') ? "\\&" : "";
     for (const char c : text) roff += c == '\\' ? "\\e" : c == '-' ? "\\-" : std::string(1, c);
@@ -41,7 +42,7 @@ std::vector<const CLI::Option*> shown_options(const CLI::App& app) {
     return app.get_options([](const CLI::Option* option) { return !option->get_group().empty(); });
 }
 
-// The other programs with a manual page, and the documentation.
+// Appends the section SEE ALSO: our other programs with a manual page, and the documentation.
 void append_see_also(std::string_view name, std::string& page) {
     std::string others;
     for (const std::string_view program :
@@ -103,7 +104,7 @@ void append_option_list(const CLI::App& app, const Manual& manual, std::string& 
     }
 }
 
-// For single quotes in a shell, within the brackets of zsh's _arguments.
+// Escapes `text` for use inside a shell's single quotes, within the brackets of zsh's _arguments.
 std::string zsh_quoted(std::string_view text) {
     std::string out;
     for (const char c : text) {

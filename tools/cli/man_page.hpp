@@ -8,7 +8,7 @@
 
 namespace memberlist::tools {
 
-// In roff, for section 1.
+// Returns the manual page in roff format, for section 1 of the manual.
 std::string man_page(const CLI::App& app, const Manual& manual);
 
 // Completes options and commands, and otherwise file names.

@@ -58,7 +58,7 @@ void append_lines(const std::string& title, const std::vector<std::string>& line
     for (const std::string& line : lines) out.append(section_indent, ' ').append(line).append("\n");
 }
 
-// "memberlist-debug-codec encode ping"
+// Returns the program's name with all subcommands, such as "memberlist-debug-codec encode ping".
 std::string full_name(const CLI::App& app) {
     const CLI::App* parent = app.get_parent();
     return (parent == nullptr ? "" : full_name(*parent) + " ") + app.get_name();
@@ -69,14 +69,15 @@ std::string in_capitals(std::string text) {
     return text;
 }
 
-// "--join HOST", "-h,--help", or the name of a positional argument.
+// Returns how an option is written: "--join HOST", "-h,--help", or a positional argument's name.
 std::string option_usage(const CLI::Option& option) {
     if (option.get_positional()) return option.get_name(true);
     const std::string value = option.get_type_name();
     return option.get_name(false, true) + (value.empty() ? "" : " " + value);
 }
 
-// Leaves out the options that commands share, which are in groups of their own.
+// Returns the arguments of a command for its synopsis. Leaves out the options that commands share,
+// which are in groups of their own.
 std::string arguments_of(const CLI::App& command) {
     const std::string own_group = CLI::OptionDefaults().get_group();
     std::string text;
@@ -113,7 +114,8 @@ void append_columns(const std::vector<std::pair<std::string, std::string>>& rows
         out.append(section_indent, ' ').append(left).append(column - left.size(), ' ').append(right) += '\n';
 }
 
-// One screen: examples, the first sentence about each common option, and the commands by topic.
+// Returns the short help, which fits one screen: examples, the first sentence about each common
+// option, and the commands by topic.
 std::string overview(const CLI::App& app, const Manual& manual) {
     const std::string& name = app.get_name();
     std::string out = name + " - " + manual.summary + "\n";
@@ -218,7 +220,8 @@ std::vector<std::pair<std::string, std::vector<const CLI::Option*>>> grouped_opt
                 group_called(option->get_group(), groups).push_back(option);
         }
     }
-    const CLI::Option* const help = app.get_help_ptr();  // once, after the options of all owners
+    // List the help option only once, after the options of the command and its groups.
+    const CLI::Option* const help = app.get_help_ptr();
     if (help != nullptr) group_called(help->get_group(), groups).push_back(help);
     return groups;
 }

@@ -1,4 +1,5 @@
-// Parser: a command line that is read, and whose help is laid out, alike in all versions of CLI11.
+// Parser: a CLI::App that parses and lays out its help in the same way with all versions of CLI11.
+// Subcommands inherit both behaviors.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -14,7 +15,8 @@ public:
     Parser(std::string description, std::string name) : App(std::move(description), std::move(name)) {
         formatter(std::make_shared<Help>());
 #if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206
-        // As in earlier versions, values are read before needs and exclusions are checked.
+        // As before CLI11 2.6, parse the values of options before checking which options need or
+        // exclude each other.
         option_defaults()->callback_priority(CLI::CallbackPriority::PreRequirementsCheck);
 #endif
     }

@@ -21,7 +21,8 @@ struct RouteOptions {
     std::optional<transports::Framing> framing;  ///< Absent: udp.
     transports::TlsOptions tls;
 
-    // Reads the files. `listens`: nodes will dial us. The error names the options.
+    // Reads the TLS files and returns the route. `listens` says that nodes will dial us. An error
+    // names the options that are wrong or missing.
     Result<Route> open(bool listens) const;
 };
 
@@ -32,7 +33,8 @@ struct TlsOption {
     const char* help;
 
     bool names_file() const { return value == std::string_view("FILE"); }
-    // Returns what is wrong with `text`, or nothing. An unset variable must not turn TLS off.
+    // Returns what is wrong with `text`, or nothing. An empty file name is refused, so that an
+    // unset shell variable cannot silently turn TLS off.
     std::string check(const std::string& text) const {
         return names_file() && text.empty() ? "must not be empty" : "";
     }

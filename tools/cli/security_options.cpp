@@ -36,7 +36,8 @@ void require_cipher(const char* option) {
         throw CLI::ValidationError(option, checked.error().detail);
 }
 
-// The agent's names for the key. --key is an older name of --encrypt.
+// Adds the options for keys, under the same names as in the agent. --key is an older name of
+// --encrypt.
 void add_key_options(CLI::App& app, std::vector<Bytes>& keys, KeyUse use) {
     static constexpr const char* names = "--encrypt,--secret-key,--key";
     const auto add_key = [&keys, use](Bytes key) {
