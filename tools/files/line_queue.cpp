@@ -16,10 +16,11 @@ namespace {
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 
-// A write that takes longer has met a reader that has stalled.
+// If a write takes longer than this, its reader counts as stalled.
 constexpr std::chrono::seconds stalled_after{1};
 
-// Lines that are complete, or are made when their turn comes.
+// One entry of the queue: either finished text, or a function that makes the text when its turn
+// comes.
 struct Order {
     std::string text;
     LineQueue::MakeLines make;  // null: `text` is complete
@@ -48,7 +49,8 @@ struct LineQueue::State {
     LineClock clock;
     std::deque<Order> lines;
     std::size_t held_bytes = 0;  // the memory of `lines`
-    SteadyTime paid_until{};     // the rate allows what was written from then on
+    // The time by which the rate limit allows all bytes that were written so far.
+    SteadyTime paid_until{};
     std::size_t dropped = 0;
     bool is_held = false;
     bool is_writing = false;
@@ -59,7 +61,7 @@ struct LineQueue::State {
 
 namespace {
 
-// A line that could not be made, for lack of memory, is an empty one.
+// Returns the text of `order`, or an empty text if there is no memory to make it.
 std::string make_lines(Order order) {
     if (!order.make) return std::move(order.text);
     try {
@@ -87,7 +89,8 @@ void LineQueue::State::write_lines() {
     }
 }
 
-// Returns false if the queue was destroyed meanwhile.
+// Waits until the rate limit allows `bytes` more. Returns false if the queue was destroyed
+// meanwhile.
 bool LineQueue::State::wait_for_turn(std::unique_lock<std::mutex>& lock, std::size_t bytes) {
     if (config.bytes_per_second == 0) return !is_closed;
     using Seconds = std::chrono::duration<double>;
@@ -122,7 +125,8 @@ void LineQueue::State::report(const std::error_code& error) const {
     try {
         config.on_failure(error);
     } catch (const std::bad_alloc&) {
-        // The next failure after a success is reported.
+        // This failure stays unreported. The next failure after a successful write is reported
+        // again.
     }
 }
 
@@ -151,7 +155,7 @@ Order LineQueue::State::take() {
     try {
         report_drops();
     } catch (const std::bad_alloc&) {
-        // The next line tries again.
+        // The drops are still counted, so their report is tried again with the next line.
     }
     return order;
 }

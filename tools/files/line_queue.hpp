@@ -27,13 +27,13 @@ public:
     using MakeLines = std::function<std::string(LineClock::Time)>;
 
     struct Config {
-        int descriptor = -1;  ///< Stays open.
+        int descriptor = -1;  ///< Where to write. The queue never closes it.
         /// Memory for waiting lines. The last line that fits may exceed it.
         std::size_t bytes_max = std::size_t{4} * 1024 * 1024;
-        /// The same while the reader keeps up, but has much to read.
+        /// The limit that replaces `bytes_max` while the reader has not stalled, but merely has
+        /// much to read.
         std::size_t backlog_bytes_max = bytes_max;
-        /// How much is written per second once `burst_bytes` have been written faster. Zero: any
-        /// amount.
+        /// The rate limit, which applies after a burst of `burst_bytes`. Zero means no limit.
         std::size_t bytes_per_second = 0;
         std::size_t burst_bytes = 0;
         Duration retry_every = std::chrono::seconds(1);
@@ -59,14 +59,15 @@ public:
     // Calls `make_lines` at once if there is room, with the queue's lock held. For short lines,
     // which take less memory than what they are made from.
     void push_now(const MakeLines& make_lines);
-    // A line that is complete.
+    // Queues a line that is already formatted.
     void push(const std::string& line) {
         push_now([&](LineClock::Time) { return line; });
     }
 
-    // Lines wait from now on, until begin_with() puts a first one before them.
+    // Holds back all lines from now on, until begin_with() puts a first line before them.
     void hold();
-    // `make_line` gets the time of the earliest waiting line, so that the times are in order.
+    // Puts a line before all waiting lines, and ends hold(). `make_line` gets the time of the
+    // earliest waiting line, so that the times are in order.
     void begin_with(MakeLines make_line);
 
     // Waits up to `limit` for all lines to be written, but not while writing fails. Returns the

@@ -12,7 +12,7 @@ void prepare_standard_streams() {
     for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO}) ::_setmode(descriptor, _O_BINARY);
 }
 
-// Sockets have no such descriptors here.
+// Nothing to do: on Windows, a socket cannot take the descriptor number of a standard stream.
 void open_missing_streams() {}
 
 bool sync_descriptor(int descriptor) { return ::_commit(descriptor) == 0 || errno == EBADF; }
