@@ -6,7 +6,7 @@
 
 namespace memberlist::tools {
 
-// "2026-01-02T15:04:05.123Z"
+// Formats `time` in UTC, such as "2026-01-02T15:04:05.123Z".
 std::string iso_time(std::chrono::system_clock::time_point time);
 
 }  // namespace memberlist::tools

@@ -16,11 +16,12 @@ std::optional<std::uint64_t> parse_c_number(const std::string& text) {
     const std::uint64_t number = std::strtoull(text.c_str(), &end, 0);
     const bool is_whole = !text.empty() && end == text.c_str() + text.size() && errno == 0;
     if (is_whole && (number == 0 || text.find('-') == text.npos)) return number;
-    return parse_number<std::uint64_t>(text);  // "08"
+    // Fall back to decimal for a number such as "08", which is not valid octal.
+    return parse_number<std::uint64_t>(text);
 }
 
 Result<Duration> parse_duration(std::string_view text) {
-    // fits a Duration, also counted from now
+    // The limit is low enough that adding it to the current time cannot overflow.
     constexpr Duration longest = std::chrono::hours(1'000'000);
     const auto time = parse_go_duration(text);
     if (time && *time >= std::chrono::milliseconds(1) && *time <= longest) return *time;
@@ -35,7 +36,8 @@ std::string in_lower_case(std::string_view text) {
     return lower;
 }
 
-// An absolute path of 32 letters and slashes is base64 of 24 bytes, too.
+// An absolute path of 32 letters and slashes is valid base64 of 24 bytes, too. So a text that
+// starts with a slash counts as a key only if it ends in padding.
 bool has_form_of_key(std::string_view text) {
     return parse_key(text) && (!text.starts_with('/') || text.ends_with('='));
 }

@@ -34,7 +34,8 @@ Result<std::string> sha256(BytesView bytes) {
 }
 
 std::optional<std::map<std::string, std::string>> tags_in(BytesView meta) {
-    constexpr std::size_t meta_bytes_max = 512;  // which also bounds the parser's recursion
+    // The largest metadata of a member. This limit also bounds the parser's recursion.
+    constexpr std::size_t meta_bytes_max = 512;
     constexpr std::uint8_t tags_magic = 0xff;
     if (meta.empty() || meta.front() != tags_magic || meta.size() > meta_bytes_max) return std::nullopt;
     try {

@@ -1,4 +1,5 @@
-// Fields of events that show text from the network: cut, escaped, and still distinct.
+// Adds text from the network to the JSON of an event. The text is cut and escaped, and extra fields
+// keep different texts distinguishable.
 #pragma once
 
 #include <map>
@@ -13,7 +14,8 @@
 
 namespace memberlist::tools {
 
-// In hexadecimal. Error: `encryption_failed`, if OpenSSL does not offer SHA-256.
+// Returns the SHA-256 of `bytes` in hexadecimal. Error: `encryption_failed`, if OpenSSL does not
+// offer SHA-256.
 Result<std::string> sha256(BytesView bytes);
 
 // The tags of a member of Serf or Consul; nullopt for other metadata.

@@ -18,7 +18,8 @@ struct Character {
     }
 };
 
-// Letters and signs, without blanks, fillers and scripts that would turn a row around.
+// The non-ASCII characters that are shown as they are: letters and signs, but no blanks, no
+// invisible fillers, and no right-to-left scripts, which would reverse a row.
 constexpr std::pair<char32_t, char32_t> visible_ranges[] = {
     {0xa1, 0xac},     {0xae, 0x34e},    {0x370, 0x58f},   {0x900, 0x10ff},
     {0x1e00, 0x1fff}, {0x2010, 0x2027}, {0x20a0, 0x20bf}, {0x3001, 0x30ff},
@@ -26,7 +27,8 @@ constexpr std::pair<char32_t, char32_t> visible_ranges[] = {
 constexpr std::pair<char32_t, char32_t> wide_ranges[] = {{0x3001, 0xff60}};
 constexpr std::pair<char32_t, char32_t> accent_ranges[] = {{0x300, 0x36f}};
 
-// `text` is not empty. The code is right only for valid UTF-8.
+// Decodes the first character of `text`, which must not be empty. The code point is right only for
+// valid UTF-8.
 Character first_character(std::string_view text) {
     const auto lead = static_cast<unsigned char>(text.front());
     if (lead < 0xc0) return {lead, 1};
@@ -37,7 +39,7 @@ Character first_character(std::string_view text) {
     return {code, bytes};
 }
 
-// In columns of a terminal.
+// Returns the width of `text` in columns of a terminal.
 std::size_t characters(std::string_view text) {
     std::size_t columns = 0;
     for (Character next; !text.empty(); text.remove_prefix(next.bytes)) {
@@ -52,7 +54,8 @@ std::size_t characters(std::string_view text) {
 std::string readable_text(std::string_view text, std::size_t limit, TextForm form) {
     if (text.size() > limit || render_text(text, limit, TextForm::utf8) != text)
         return render_text(text, limit, form);
-    std::string masked;  // decides on the quotes
+    // `text` with an "x" for each visible non-ASCII character. It shows whether quotes are needed.
+    std::string masked;
     std::string escaped;
     Character next;
     for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(next.bytes)) {
