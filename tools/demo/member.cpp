@@ -184,7 +184,8 @@ void send_round(Memberlist& node, unsigned round) {
             if (const auto sent = node.send_best_effort(member, as_bytes(text)); !sent)
                 report_failure(text, sent.error().code);
         } else {
-            // Without waiting, so that a killed member does not hold up the messages to the others.
+            // Send without waiting, so that a killed member does not delay the messages to the
+            // others.
             node.start_send_reliable(member, to_bytes(text), no_timeout,
                                      [text](std::error_code error) { report_failure(text, error); });
         }
